@@ -10,6 +10,7 @@ import type { StateProgress } from './state-progress.ts';
 import { sizeOfEnvironment } from './state-size.ts';
 
 interface CachedRow {
+  readonly namespace: string;
   readonly name: string;
   readonly key: Uint8Array;
   /** The row in the table before the transaction. */
@@ -60,10 +61,10 @@ export class EnvironmentRows {
     this.#set(namespace, name, null);
   }
 
-  /** Writes the changed rows in name order, because adjacent rows share pages of the store. */
+  /** Writes the changed rows in key order, because adjacent rows share pages of the store. */
   flush(): void {
     if (this.#dirty.length === 0) return;
-    this.#dirty.sort((a, b) => (a.name < b.name ? -1 : 1));
+    this.#dirty.sort((a, b) => ((a.namespace === b.namespace ? a.name < b.name : a.namespace < b.namespace) ? -1 : 1));
     for (const cached of this.#dirty) {
       const { key, row } = cached;
       const stored = cached.written ? this.#tables.get('environments', key) : cached.stored;
@@ -96,7 +97,7 @@ export class EnvironmentRows {
       const key = environmentKeyBytes(namespace, name);
       const stored = this.#tables.get('environments', key);
       const row = stored === undefined ? null : readEnvironmentRow(namespace, name, stored);
-      cached = { name, key, stored, written: false, row, dirty: false };
+      cached = { namespace, name, key, stored, written: false, row, dirty: false };
       rows.set(name, cached);
     }
     return cached;

@@ -1,7 +1,8 @@
 import { type Database, open, type RootDatabase } from 'lmdb';
-import { type TableName, tableNames } from '@env-cli/keyspace';
 import { keyBytesMax } from '@env-cli/snapshot-file';
 import { assert } from '@env-cli/support';
+
+import { type StoredTableName, storedTableNames } from './stored-tables.ts';
 
 /** An LMDB database of byte strings, which stores one table. */
 export type TableHandle = Database<Uint8Array, Uint8Array>;
@@ -24,7 +25,7 @@ export interface LmdbEnvironmentOptions {
  */
 export class LmdbEnvironment {
   readonly root: RootDatabase<Uint8Array, Uint8Array>;
-  readonly #tables = new Map<TableName, TableHandle>();
+  readonly #tables = new Map<StoredTableName, TableHandle>();
   readonly #ends = new Set<() => void>();
 
   constructor(directory: string, options: LmdbEnvironmentOptions) {
@@ -36,7 +37,7 @@ export class LmdbEnvironment {
       overlappingSync: false,
       useWritemap: false,
       mapSize: options.mapBytes,
-      maxDbs: tableNames.length + 1,
+      maxDbs: storedTableNames.length + 1,
       permissionsMode: 0o600,
       // Counts the pages that transactions write (`pagesWritten`). A checkpoint must sync these pages.
       trackMetrics: true,
@@ -53,13 +54,13 @@ export class LmdbEnvironment {
   }
 
   /** The tables. The first call creates missing ones, in one transaction each. */
-  get tables(): Record<TableName, TableHandle> {
+  get tables(): Record<StoredTableName, TableHandle> {
     this.#openTables(true);
-    return Object.fromEntries(this.#tables) as Record<TableName, TableHandle>;
+    return Object.fromEntries(this.#tables) as Record<StoredTableName, TableHandle>;
   }
 
   #openTables(create: boolean): void {
-    for (const name of tableNames) {
+    for (const name of storedTableNames) {
       if (this.#tables.has(name)) continue;
       // lmdb-js returns undefined for a missing table, which its types do not include.
       const options = { name, create, ...bytesOnly };

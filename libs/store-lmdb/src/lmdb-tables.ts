@@ -1,14 +1,15 @@
 import type { RangeOptions, Transaction } from 'lmdb';
-import type { ReadTables, Row, RowRange, TableName, Tables } from '@env-cli/keyspace';
-import { keyBytesMax, valueBytesMax } from '@env-cli/snapshot-file';
+import type { Row, RowRange } from '@env-cli/keyspace';
+import { valueBytesMax } from '@env-cli/snapshot-file';
 import { assert, ByteWriter } from '@env-cli/support';
 
 import type { TableHandle } from './lmdb-environment.ts';
+import { checkKey, type StoredTableName, type StoredTables, type WritableTables } from './stored-tables.ts';
 
-type Handles = Record<TableName, TableHandle>;
+type Handles = Record<StoredTableName, TableHandle>;
 
 /** Reads the tables in the current transaction: the write transaction, or the read transaction of this opening. */
-export class CurrentTables implements ReadTables {
+export class CurrentTables implements StoredTables {
   protected readonly handles: Handles;
   /** True during the call that provides these tables. Later calls would use another transaction. */
   live = false;
@@ -17,19 +18,19 @@ export class CurrentTables implements ReadTables {
     this.handles = handles;
   }
 
-  get(table: TableName, key: Uint8Array): Uint8Array | undefined {
+  get(table: StoredTableName, key: Uint8Array): Uint8Array | undefined {
     this.assertLive();
     checkKey(key);
     const read = this.handles[table].getBinaryFast(key);
     return read === undefined ? undefined : copied(read);
   }
 
-  range(table: TableName, range: RowRange): Row[] {
+  range(table: StoredTableName, range: RowRange): Row[] {
     this.assertLive();
     return rowsOf(this.handles[table], range, null);
   }
 
-  protected assertLive(): void {
+  assertLive(): void {
     assert(this.live, 'tables are used only during the call that provides them');
   }
 }
@@ -37,25 +38,26 @@ export class CurrentTables implements ReadTables {
 const appending = { append: true } as const;
 
 /** The write transaction. */
-export class WriteTables extends CurrentTables implements Tables {
+export class WriteTables extends CurrentTables implements WritableTables {
   /** The number of rows written in all transactions. */
   rowsWritten = 0;
   /** The size of their values. */
   bytesWritten = 0;
 
-  put(table: TableName, key: Uint8Array, value: Uint8Array): void {
+  put(table: StoredTableName, key: Uint8Array, value: Uint8Array): void {
     this.assertLive();
     checkKey(key);
     assert(value.length <= valueBytesMax, 'a value has less than 16 MiB');
     this.rowsWritten++;
     this.bytesWritten += value.length;
     // An ordinary put at the end of a table leaves space for one row in each page. lmdb-js returns false if the key is not above the last one.
-    const isAppended = table === 'changes' && (this.handles[table].putSync(key, value, appending) as unknown) === true;
+    const ascends = table === 'changes' || table === 'buffer';
+    const isAppended = ascends && (this.handles[table].putSync(key, value, appending) as unknown) === true;
     if (!isAppended) this.handles[table].putSync(key, value);
   }
 
   /** Appends a row after all others of its table, which fills the pages completely. */
-  append(table: TableName, key: Uint8Array, value: Uint8Array): void {
+  append(table: StoredTableName, key: Uint8Array, value: Uint8Array): void {
     this.assertLive();
     checkKey(key);
     assert(value.length <= valueBytesMax, 'a value has less than 16 MiB');
@@ -64,16 +66,22 @@ export class WriteTables extends CurrentTables implements Tables {
     assert(appended === true, 'rows are appended in key order');
   }
 
-  remove(table: TableName, key: Uint8Array): void {
+  remove(table: StoredTableName, key: Uint8Array): void {
     this.assertLive();
     checkKey(key);
     this.rowsWritten++;
     this.handles[table].removeSync(key);
   }
+
+  leafBytes(table: StoredTableName): number {
+    this.assertLive();
+    const stats = this.handles[table].getStats() as { readonly treeLeafPageCount: number; readonly pageSize: number };
+    return stats.treeLeafPageCount * stats.pageSize;
+  }
 }
 
 /** Reads the tables in a read transaction that outlives a single call. */
-export class PinnedTables implements ReadTables {
+export class PinnedTables implements StoredTables {
   readonly #handles: Handles;
   /** Throws if the transaction has ended. */
   readonly #transaction: () => Transaction;
@@ -83,12 +91,12 @@ export class PinnedTables implements ReadTables {
     this.#transaction = transaction;
   }
 
-  get(table: TableName, key: Uint8Array): Uint8Array | undefined {
+  get(table: StoredTableName, key: Uint8Array): Uint8Array | undefined {
     checkKey(key);
     return plain(this.#handles[table].get(key, { transaction: this.#transaction() }));
   }
 
-  range(table: TableName, range: RowRange): Row[] {
+  range(table: StoredTableName, range: RowRange): Row[] {
     return rowsOf(this.#handles[table], range, this.#transaction());
   }
 }
@@ -140,7 +148,3 @@ function plain(bytes: Uint8Array | undefined): Uint8Array | undefined {
 }
 
 const lowestKey = Uint8Array.of(0);
-
-function checkKey(key: Uint8Array): void {
-  assert(key.length > 0 && key.length <= keyBytesMax, 'a key has 1 to 1,024 bytes');
-}

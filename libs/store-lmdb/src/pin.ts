@@ -3,6 +3,7 @@ import type { ReadTables } from '@env-cli/keyspace';
 
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { PinnedTables } from './lmdb-tables.ts';
+import { BufferedReads } from './write-buffer/buffered-reads.ts';
 
 /**
  * A long read transaction. LMDB cannot reuse the pages that it sees, so the file grows with each write until the pin is released.
@@ -12,6 +13,7 @@ export class Pin {
   readonly #environment: LmdbEnvironment;
   readonly #transaction: Transaction;
   readonly #end: () => void;
+  #tables: ReadTables | null = null;
   #released = false;
 
   /**
@@ -34,10 +36,13 @@ export class Pin {
    * released.
    */
   get tables(): ReadTables {
-    return new PinnedTables(this.#environment.tables, () => {
-      if (this.#released) throw new PinReleased('the pin was released, or its store was closed');
-      return this.#transaction;
-    });
+    this.#tables ??= new BufferedReads(
+      new PinnedTables(this.#environment.tables, () => {
+        if (this.#released) throw new PinReleased('the pin was released, or its store was closed');
+        return this.#transaction;
+      }),
+    );
+    return this.#tables;
   }
 
   /**

@@ -6,6 +6,7 @@ import { assert } from '@env-cli/support';
 import { dataFileName, LmdbEnvironment, mapBytesDefault } from './lmdb-environment.ts';
 import { CurrentTables } from './lmdb-tables.ts';
 import { Pin } from './pin.ts';
+import { BufferedReads } from './write-buffer/buffered-reads.ts';
 
 /** Reads the state on other threads than the one with the `Store`. Open it after the store and close it before the store. */
 export class StoreReader {
@@ -14,6 +15,7 @@ export class StoreReader {
   readonly #environment: LmdbEnvironment;
   #pins: LmdbEnvironment | null = null;
   readonly #read: CurrentTables;
+  readonly #bufferedReads: BufferedReads;
   #closed = false;
 
   /**
@@ -26,6 +28,7 @@ export class StoreReader {
     this.#mapBytes = options.mapBytes ?? mapBytesDefault;
     this.#environment = new LmdbEnvironment(path, { mapBytes: this.#mapBytes });
     this.#read = new CurrentTables(this.#environment.tables);
+    this.#bufferedReads = new BufferedReads(this.#read);
   }
 
   /**
@@ -42,7 +45,7 @@ export class StoreReader {
     root.resetReadTxn();
     this.#read.live = true;
     try {
-      return work(this.#read);
+      return work(this.#bufferedReads.beginTransaction());
     } finally {
       this.#read.live = false;
       root.resetReadTxn();

@@ -13,6 +13,10 @@ import { parseMetaPages } from './meta-pages.ts';
 import { Pin } from './pin.ts';
 import { DataDirectoryRefused, repairBySnapshot } from './data-directory-refused.ts';
 import { closeParts, openParts, type StoreParts } from './store-parts.ts';
+import type { WriteBufferOptions } from './write-buffer/buffer-policy.ts';
+import { BufferedReads } from './write-buffer/buffered-reads.ts';
+import { BufferedWrites } from './write-buffer/buffered-writes.ts';
+import { IdleDrain } from './write-buffer/idle-drain.ts';
 
 export interface StoreOptions {
   readonly owner: StateOwner;
@@ -30,6 +34,8 @@ export interface StoreOptions {
    * Address space for LMDB's file in bytes. Must be larger than the file will ever be. Defaults to 64 GiB, which uses no memory.
    */
   readonly mapBytes?: number;
+  /** When changed environments are buffered. Defaults to never; rows that are already buffered stay valid. */
+  readonly writeBuffer?: WriteBufferOptions;
 }
 
 const checkpointMsDefault = 1_000;
@@ -59,6 +65,9 @@ export class Store implements StateStore {
   readonly #pins: LmdbEnvironment;
   readonly #write: WriteTables;
   readonly #read: CurrentTables;
+  readonly #bufferedWrites: BufferedWrites;
+  readonly #bufferedReads: BufferedReads;
+  readonly #idleDrain = new IdleDrain();
   readonly #file: number;
   #checkpointed: Checkpoint;
   #pin: Pin;
@@ -84,6 +93,8 @@ export class Store implements StateStore {
     this.#checkpointed = parts.checkpoint;
     this.#write = new WriteTables(parts.environment.tables);
     this.#read = new CurrentTables(parts.environment.tables);
+    this.#bufferedWrites = new BufferedWrites(this.#write, options.writeBuffer ?? null);
+    this.#bufferedReads = new BufferedReads(this.#read);
     this.#pagesAtCheckpoint = parts.environment.pagesWritten();
     this.#countedPages = this.#pagesAtCheckpoint;
     this.opened = this.snapshot(options.readPosition);
@@ -127,8 +138,11 @@ export class Store implements StateStore {
       // Return nothing: lmdb-js would delay the commit for a returned promise.
       this.#environment.root.transactionSync(() => {
         try {
-          outcome.value = work(this.#write);
-          assert(!isThenable(outcome.value), 'a transaction is synchronous');
+          outcome.value = this.#bufferedWrites.transact((tables) => {
+            const value = work(tables);
+            assert(!isThenable(value), 'a transaction is synchronous');
+            return value;
+          });
         } catch (error) {
           outcome.thrown = { error };
           throw error;
@@ -145,6 +159,20 @@ export class Store implements StateStore {
     return outcome.value as T;
   }
 
+  /** The size of the write buffer in bytes. */
+  get bufferedBytes(): number {
+    return this.#bufferedWrites.bytes ?? 0;
+  }
+
+  /**
+   * Empties the write buffer in small steps after its load has ended. Call it a few times per second. `nowMs` is monotonic. Throws
+   * like {@link transact}.
+   */
+  drainIfIdle(nowMs: number): void {
+    const bytes = this.#idleDrain.dueBytes(nowMs, this.#bufferedWrites);
+    if (bytes > 0) this.transact(() => this.#bufferedWrites.drain(bytes));
+  }
+
   /** Reads the newest transaction on this thread. */
   snapshot<T>(work: (tables: ReadTables) => T): T {
     this.#assertUsable();
@@ -153,7 +181,7 @@ export class Store implements StateStore {
     root.resetReadTxn();
     this.#read.live = true;
     try {
-      return work(this.#read);
+      return work(this.#bufferedReads.beginTransaction());
     } finally {
       this.#read.live = false;
       root.resetReadTxn();

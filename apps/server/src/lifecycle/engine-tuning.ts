@@ -9,6 +9,8 @@ const flags = [
   '--no-allocation-site-pretenuring',
   // The threads of a member need the cores more than a collection of a few milliseconds does.
   '--no-parallel-scavenge',
+  // The buffers of entries would otherwise count towards the limit of a small heap, and cause three full collections a second.
+  '--external-memory-accounted-in-global-limit',
   // Most members get few calls per second, and would run unoptimized code for minutes.
   '--invocation-count-for-maglev=100',
   '--invocation-count-for-turbofan=600',

@@ -49,6 +49,7 @@ async function start(options: OptionValues, log: Log, signal: AbortSignal, times
         mapBytes: options['storage.map_size'],
         logSegmentBytes: options['storage.log_segment_size'],
         scrubIntervalMs: options['storage.scrub_interval'],
+        writeBufferThresholdBytes: options['storage.write_buffer_threshold'],
         entryTimes: times?.buffer ?? null,
         signal,
       },

@@ -76,6 +76,8 @@ export interface MemberOptions {
   readonly logTailEntriesMax?: number;
   /** Interval in milliseconds between two scrubs of the state. Defaults to one hour. */
   readonly scrubIntervalMs?: number;
+  /** The size of the environments from which the store buffers their changes. Defaults to 32 MiB. */
+  readonly writeBufferThresholdBytes?: number;
   /** The memory of `EntryTimes`. Defaults to null: the threads record no times. */
   readonly entryTimes?: SharedArrayBuffer | null;
   /** Cancels the start. Otherwise the start waits without a limit for the other members of a new cluster. */
@@ -85,6 +87,7 @@ export interface MemberOptions {
 const tickMsDefault = 100;
 const electionTicksDefault = 10;
 const scrubIntervalMsDefault = 3_600_000;
+const writeBufferThresholdBytesDefault = 32 * 2 ** 20;
 
 /**
  * Opens the data directory of a member and starts its apply thread and its consensus thread. Resolves once the member takes part
@@ -213,6 +216,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
     api: toApply.port1,
     mapBytes: options.mapBytes ?? null,
     scrubIntervalMs: options.scrubIntervalMs ?? scrubIntervalMsDefault,
+    writeBufferThresholdBytes: options.writeBufferThresholdBytes ?? writeBufferThresholdBytesDefault,
   };
   const apply = new WorkerHandle<StateReport>({
     name: 'apply-worker',

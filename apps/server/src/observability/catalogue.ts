@@ -86,6 +86,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   storage_usage_bytes: gauge('Bytes of the state on disk.'),
   storage_map_bytes: gauge('Maximum size of the state on disk (`storage.map_size`).'),
   store_checkpoint_index: gauge('Last log index in the newest checkpoint of the state.'),
+  store_write_buffer_bytes: gauge('Size of the changed environments in the write buffer of the state file.'),
   revision: gauge('Newest revision in this member’s state.'),
   compacted_revision: gauge('Oldest revision that clients can read; 0 before the first compaction.'),
 

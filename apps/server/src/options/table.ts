@@ -177,6 +177,12 @@ export const optionTable = {
     3_600_000,
     'Pause between two scrubs. A scrub slowly reads the whole state to find data that the disk has lost or changed.',
   ),
+  'storage.write_buffer_threshold': option(
+    'write-buffer-threshold',
+    size(0, 2 ** 43),
+    32 * 2 ** 20,
+    'Size of all environments from which the member sorts frequent changes in a write buffer, which needs fewer disk writes. 0B buffers every change.',
+  ),
   'storage.history_keep_time': option(
     'history-keep-time',
     duration(0, 3_650 * 86_400_000),

@@ -39,6 +39,9 @@ export const mirrorOwnerLevel = 3;
 /** From this level on, sessions store a fingerprint of each write, and refuse a different write with the same sequence. */
 export const fingerprintLevel = 3;
 
+/** From this level on, the state file of a member can contain a write buffer. */
+export const writeBufferLevel = 3;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 

@@ -5,6 +5,7 @@ import { ByteReader, ByteWriter } from '@env-cli/support';
 import type { BootstrappedIdentity } from '../directory-identity.ts';
 import { openState } from '../state-directory.ts';
 import type { Store, StoreOptions } from '../store.ts';
+import type { WriteBufferOptions } from '../write-buffer/buffer-policy.ts';
 
 /** The owner of the test directories. */
 export const owner: BootstrappedIdentity = {
@@ -14,8 +15,11 @@ export const owner: BootstrappedIdentity = {
   diskId: new Uint8Array(16).fill(0xd1),
 };
 
+/** Buffers every change of an environment that is small enough. */
+export const alwaysBuffered: WriteBufferOptions = { thresholdBytes: 0, isAllowed: () => true };
+
 export function openTestState(dataDirectory: string, options: Partial<StoreOptions> = {}): Promise<Store> {
-  return openState(dataDirectory, { owner, readPosition, ...options });
+  return openState(dataDirectory, { owner, readPosition, writeBuffer: alwaysBuffered, ...options });
 }
 
 const appliedKey = Uint8Array.of(1);

@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { positionOf, StateMachine } from '@env-cli/environments';
+import { positionOf, StateMachine, writeBufferLevel } from '@env-cli/environments';
 import { readClusterIdentity, readMembership, readRoster, type ReadTables, type Tables } from '@env-cli/keyspace';
 import { type AppliedBatch, ApplyLoop, type MachineTransaction } from '@env-cli/replica';
 import {
@@ -25,8 +25,8 @@ import { TurnScheduler } from '../threads/turn-scheduler.ts';
 import type { ThreadHost, ThreadService } from '../threads/worker-main.ts';
 import { EntryTimes, steps } from '../../tracing/entry-times.ts';
 
-/** Interval in milliseconds at which an idle thread checks whether a checkpoint is due. */
-const checkpointCheckMs = 250;
+/** Interval in milliseconds at which an idle thread checks whether a checkpoint or a drain of the write buffer is due. */
+const checkMs = 250;
 
 /**
  * Delay in milliseconds before the consensus thread is notified of applied entries. Nothing waits for that message there, and
@@ -53,6 +53,8 @@ export class ApplyThread implements ThreadService<StateReport> {
   #installing: string | null = null;
   /** Pending between the close of the old state and the opening of an installed one. There is no state in between. */
   #switching: Promise<void> = Promise.resolve();
+  /** False while the state is switched. */
+  #isOpen = true;
   #halted = false;
   #appliedIndex = 0;
   /** Set when members or the feature level changed and the consensus thread was not notified yet. */
@@ -117,7 +119,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       scrubbed: (scrubbed) => this.#toApi({ kind: 'scrubbed', scrubbed, index: this.#loop.appliedIndex }),
     });
     start.consensus.on('message', (message: ConsensusToApply) => this.#onConsensusMessage(message));
-    this.#timer = setInterval(this.#scheduler.schedule, checkpointCheckMs);
+    this.#timer = setInterval(() => this.#check(), checkMs);
   }
 
   static async open(start: ApplyStart, host: ThreadHost): Promise<ApplyThread> {
@@ -125,6 +127,10 @@ export class ApplyThread implements ThreadService<StateReport> {
       owner: { clusterId: start.clusterId, memberId: start.memberId },
       readPosition: storePositionOf,
       onFailure: (failure) => host.fail(failure),
+      writeBuffer: {
+        thresholdBytes: start.writeBufferThresholdBytes,
+        isAllowed: (tables) => (readClusterIdentity(tables)?.featureLevel ?? 0) >= writeBufferLevel,
+      },
       ...(start.mapBytes === null ? {} : { mapBytes: start.mapBytes }),
     };
     const thread = new ApplyThread(start, host, options, await openState(start.dataDir, options));
@@ -141,6 +147,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       apply_transactions_total: this.#transactions,
       apply_transactions_seconds_total: this.#transactSeconds,
       store_checkpoint_index: this.#store.checkpointed.appliedIndex,
+      store_write_buffer_bytes: this.#store.bufferedBytes,
       ...this.#environments.metrics(),
       ...this.#loopDelay.take(),
     };
@@ -183,6 +190,11 @@ export class ApplyThread implements ThreadService<StateReport> {
         return finished;
       },
     };
+  }
+
+  #check(): void {
+    if (this.#isOpen) this.#runOrFail(() => this.#store.drainIfIdle(processMs()));
+    this.#scheduler.schedule();
   }
 
   #turn(): void {
@@ -273,8 +285,10 @@ export class ApplyThread implements ThreadService<StateReport> {
     try {
       this.#scrubber.restart();
       this.#environments.close();
+      this.#isOpen = false;
       await this.#store.abandon();
       this.#store = await openState(this.#start.dataDir, this.#storeOptions);
+      this.#isOpen = true;
       this.#machine = new StateMachine();
       this.#environments = this.#newCounter();
       this.#reportApplied();

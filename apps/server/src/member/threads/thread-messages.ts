@@ -27,6 +27,7 @@ export interface ApplyStart extends WorkerStart {
   readonly api: MessagePort;
   readonly mapBytes: number | null;
   readonly scrubIntervalMs: number;
+  readonly writeBufferThresholdBytes: number;
 }
 
 export interface ConsensusStart extends WorkerStart {

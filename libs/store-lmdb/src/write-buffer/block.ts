@@ -1,0 +1,43 @@
+// A block contains rows in key order. A row is the length of its key u16, the length of its value u16, the key and the value.
+// A marker is a row without a value. It states that the table has a newer version of the key than all earlier runs.
+
+import { type ByteWriter, MalformedBytes } from '@env-cli/support';
+
+/** The size of both lengths. */
+export const rowHeadBytes = 4;
+/** The length of the value of a marker. */
+const markerLength = 0xffff;
+
+/** Writes a row, or a marker if `value` is null. */
+export function writeRow(writer: ByteWriter, key: Uint8Array, value: Uint8Array | null): void {
+  writer
+    .u16(key.length)
+    .u16(value?.length ?? markerLength)
+    .raw(key);
+  if (value !== null) writer.raw(value);
+}
+
+/** The end of the key of the row that begins at `start`. */
+export function keyEndOf(block: Uint8Array, start: number): number {
+  return start + rowHeadBytes + u16At(block, start);
+}
+
+export function isMarker(block: Uint8Array, start: number): boolean {
+  return u16At(block, start + 2) === markerLength;
+}
+
+/** The start of each row, and then the end of the block. */
+export function rowStartsOf(block: Uint8Array): number[] {
+  const starts = [0];
+  let at = 0;
+  while (at + rowHeadBytes < block.length) {
+    at = keyEndOf(block, at) + (isMarker(block, at) ? 0 : u16At(block, at + 2));
+    starts.push(at);
+  }
+  if (at !== block.length || at === 0) throw new MalformedBytes('a block of the write buffer that ends within a row');
+  return starts;
+}
+
+function u16At(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 8) | bytes[at + 1]!;
+}
