@@ -2,7 +2,9 @@ import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 
+import { FrameReader } from './frames.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
+import { acceptedStreamOf } from './http2-streams.ts';
 
 /** This member's hello, or the reason why the caller was refused. */
 export type HelloDecision = { readonly hello: Hello } | { readonly refusal: HelloRefusal };
@@ -23,7 +25,10 @@ export interface AcceptedStreamOptions {
 /** Milliseconds within which a caller must send its hello. */
 const helloMsMax = 3_000;
 
-/** A stream that another member opened. The first message is its hello. */
+/**
+ * A stream that another member opened. The first message is its hello. All later ones are read directly from the HTTP/2 stream, which
+ * is possible because the caller sends none before the reply.
+ */
 export class AcceptedStream {
   readonly #options: AcceptedStreamOptions;
   readonly #timer: NodeJS.Timeout;
@@ -39,7 +44,7 @@ export class AcceptedStream {
     this.#options = options;
     const { call } = options;
     this.#timer = setTimeout(() => this.close(), helloMsMax);
-    call.on('data', (bytes: Uint8Array) => this.#take(bytes));
+    call.on('data', (bytes: Uint8Array) => this.#take(() => this.#takeHello(bytes)));
     call.on('error', () => this.close());
     call.on('end', () => this.close());
     call.on('cancelled', () => this.close());
@@ -62,11 +67,11 @@ export class AcceptedStream {
     if (opened) this.#options.onClosed(this);
   }
 
-  #take(bytes: Uint8Array): void {
+  /** Closes the stream if `read` finds malformed data. */
+  #take(read: () => void): void {
     if (this.#state === 'closed') return;
     try {
-      if (this.#state === 'open') this.#options.onFrame(this, bytes);
-      else this.#takeHello(decodeHello(bytes));
+      read();
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error;
       const who = this.memberId === 0 ? this.#options.call.getPeer() : `member ${this.memberId}`;
@@ -75,7 +80,9 @@ export class AcceptedStream {
     }
   }
 
-  #takeHello(hello: Hello): void {
+  #takeHello(bytes: Uint8Array): void {
+    if (this.#state === 'open') throw new MalformedBytes('a message before the reply to its hello');
+    const hello = decodeHello(bytes);
     const decision = this.#options.checkHello(hello);
     if ('refusal' in decision) {
       // During a bootstrap, members refuse each other until they are ready. This needs no action.
@@ -90,6 +97,17 @@ export class AcceptedStream {
     this.memberId = hello.memberId;
     this.#state = 'open';
     this.write(encodeHelloReply({ welcome: { hello: decision.hello, firstEntry: new Uint8Array() } }));
+    this.#readFrames();
     this.#options.onOpen(this, hello);
+  }
+
+  #readFrames(): void {
+    const frames = new FrameReader((frame) => {
+      if (this.open) this.#options.onFrame(this, frame);
+    });
+    acceptedStreamOf(this.#options.call)
+      .removeAllListeners('data')
+      .on('data', (chunk: Uint8Array) => this.#take(() => frames.add(chunk)))
+      .resume();
   }
 }

@@ -1,8 +1,11 @@
+import type { Http2Stream } from 'node:http2';
 import type { ChannelCredentials, Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 
+import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
+import { dialedStreamOf } from './http2-streams.ts';
 import { metadataOf } from './introduction-metadata.ts';
 import { dialClient, type peersService } from './peers-service.ts';
 
@@ -34,13 +37,18 @@ export interface StreamClosed {
 /** Milliseconds within which the other member must reply to the hello. */
 const helloMsMax = 3_000;
 
-/** A stream to another member on a separate connection. The first message is this member's hello. */
+/**
+ * A stream to another member on a separate connection. The first message is this member's hello. All later ones are written directly
+ * to the HTTP/2 stream, because the layers of grpc-js need more time for a message than Raft does.
+ */
 export class DialedStream {
   readonly #options: DialedStreamOptions;
   readonly #client: Client;
   readonly #call: ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly #timer: NodeJS.Timeout;
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
+  /** Null until the stream is open. */
+  #http2: Http2Stream | null = null;
 
   constructor(options: DialedStreamOptions) {
     this.#options = options;
@@ -65,12 +73,13 @@ export class DialedStream {
 
   /** Bytes that were written but not yet passed to the transport. */
   get bufferedBytes(): number {
-    return this.#call.writableLength;
+    return this.#http2?.writableLength ?? 0;
   }
 
-  /** The stream must be open. */
+  /** The stream must be open. The caller must not change the bytes afterwards. */
   write(bytes: Uint8Array): void {
-    this.#call.write(bytes);
+    // The HTTP/2 stream can end before the call reports it.
+    if (this.#http2?.writable === true) writeFrame(this.#http2, bytes);
   }
 
   close(reason: string, refusal: HelloRefusal | null = null): void {
@@ -114,6 +123,7 @@ export class DialedStream {
     }
     clearTimeout(this.#timer);
     this.#state = 'open';
+    this.#http2 = dialedStreamOf(this.#call);
     this.#options.onOpen(reply.welcome.hello);
   }
 }

@@ -38,6 +38,17 @@ export function rowStartsOf(block: Uint8Array): number[] {
   return starts;
 }
 
+/** Compares two keys in place, because a view of each would cost more than the comparison. */
+export function compareRanges(one: Uint8Array, start: number, end: number, other: Uint8Array, otherStart: number, otherEnd: number): number {
+  let at = start;
+  let otherAt = otherStart;
+  for (; at < end && otherAt < otherEnd; at++, otherAt++) {
+    const difference = one[at]! - other[otherAt]!;
+    if (difference !== 0) return difference;
+  }
+  return end - at - (otherEnd - otherAt);
+}
+
 function u16At(bytes: Uint8Array, at: number): number {
   return (bytes[at]! << 8) | bytes[at + 1]!;
 }

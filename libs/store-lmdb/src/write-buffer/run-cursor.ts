@@ -1,5 +1,5 @@
 import type { StoredTables } from '../stored-tables.ts';
-import { isMarker, keyEndOf, rowHeadBytes, rowStartsOf } from './block.ts';
+import { compareRanges, isMarker, keyEndOf, rowHeadBytes, rowStartsOf } from './block.ts';
 import { blockOf, readPage, type RunIndex } from './run-index.ts';
 
 /** The step from one row to the next: 1 for ascending keys, −1 for descending ones. */
@@ -27,7 +27,7 @@ export class RunCursor {
     this.#tables = tables;
     this.#index = index;
     this.#direction = direction;
-    const blockCount = index.lastKeys.length;
+    const blockCount = index.lastKeyEnds.length;
     const block = bound === null ? (direction === 1 ? 0 : blockCount) : blockOf(index, bound);
     if (bound === null || block === blockCount) {
       this.#enter(direction === 1 ? block : block - 1);
@@ -61,20 +61,13 @@ export class RunCursor {
 
   /** Compares the key of the row with the bytes from `start` to `end`: negative, 0 or positive. */
   compareKey(bytes: Uint8Array, start: number, end: number): number {
-    const { block, keyEnd } = this;
-    let own = this.start + rowHeadBytes;
-    let other = start;
-    for (; own < keyEnd && other < end; own++, other++) {
-      const difference = block[own]! - bytes[other]!;
-      if (difference !== 0) return difference;
-    }
-    return keyEnd - own - (end - other);
+    return compareRanges(this.block, this.start + rowHeadBytes, this.keyEnd, bytes, start, end);
   }
 
   /** Moves to the first row of a block in the direction of the cursor. */
   #enter(blockNumber: number): void {
     this.hasRow = false;
-    if (blockNumber < 0 || blockNumber >= this.#index.lastKeys.length) return;
+    if (blockNumber < 0 || blockNumber >= this.#index.lastKeyEnds.length) return;
     this.#load(blockNumber);
     this.#moveTo(this.#direction === 1 ? 0 : this.#starts.length - 2);
   }

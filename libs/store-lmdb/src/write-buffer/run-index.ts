@@ -1,22 +1,23 @@
-import { ByteReader, ByteWriter, compareBytes, MalformedBytes } from '@env-cli/support';
+import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
 import type { StoredTables } from '../stored-tables.ts';
+import { compareRanges } from './block.ts';
 import { pageKey, type RunPages } from './run.ts';
 
-/** The part of a run that a thread keeps in memory: 6 to 14 bytes for each row of 200 bytes. */
+/** The part of a run that a thread keeps in memory: 6 to 10 bytes for each row of 200 bytes. */
 export interface RunIndex {
   readonly id: number;
   /** See `key-filter.ts`. */
   readonly filter: Int32Array;
-  /** The highest key of each block. */
-  readonly lastKeys: readonly Uint8Array[];
+  /** The highest key of each block, without separators. */
+  readonly lastKeys: Uint8Array;
+  /** The end of each key in `lastKeys`. */
+  readonly lastKeyEnds: Int32Array;
 }
 
-/** Encodes the filter with its length, in the byte order of the machine like all of LMDB's file, then each key with its length. */
-export function encodeIndex(writer: ByteWriter, { filter, lastKeys }: RunIndex): Uint8Array {
-  writer.bytes(new Uint8Array(filter.buffer));
-  for (const key of lastKeys) writer.bytes(key);
-  return writer.lend();
+/** Encodes each array with its length in bytes. Words have the byte order of the machine, like all of LMDB's file. */
+export function encodeIndex(writer: ByteWriter, { filter, lastKeys, lastKeyEnds }: RunIndex): Uint8Array {
+  return writer.bytes(new Uint8Array(filter.buffer)).bytes(lastKeys).bytes(new Uint8Array(lastKeyEnds.buffer)).lend();
 }
 
 export function readIndex(tables: StoredTables, { id, blockCount, pageCount }: RunPages): RunIndex {
@@ -25,10 +26,10 @@ export function readIndex(tables: StoredTables, { id, blockCount, pageCount }: R
   const reader = new ByteReader(parts.lend());
   // The copies release the memory of `parts`, and align the words.
   const filter = new Int32Array(reader.bytes().slice().buffer);
-  const keys = new ByteReader(reader.raw(reader.remaining).slice());
-  const lastKeys = Array.from({ length: blockCount }, () => keys.bytes());
-  keys.end();
-  return { id, filter, lastKeys };
+  const lastKeys = reader.bytes().slice();
+  const lastKeyEnds = new Int32Array(reader.bytes().slice().buffer);
+  reader.end();
+  return { id, filter, lastKeys, lastKeyEnds };
 }
 
 /** Throws `MalformedBytes` if the page is missing, because a read without it would return an outdated row. */
@@ -39,11 +40,12 @@ export function readPage(tables: StoredTables, runId: number, page: number): Uin
 }
 
 /** The first block with a key that is not below `key`; the number of blocks if there is none. */
-export function blockOf({ lastKeys }: RunIndex, key: Uint8Array): number {
+export function blockOf({ lastKeys, lastKeyEnds }: RunIndex, key: Uint8Array): number {
   let low = 0;
-  for (let high = lastKeys.length; low < high;) {
+  for (let high = lastKeyEnds.length; low < high;) {
     const middle = (low + high) >>> 1;
-    if (compareBytes(lastKeys[middle]!, key) < 0) low = middle + 1;
+    const start = middle === 0 ? 0 : lastKeyEnds[middle - 1]!;
+    if (compareRanges(lastKeys, start, lastKeyEnds[middle]!, key, 0, key.length) < 0) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -3,7 +3,7 @@ import type { Row, RowRange } from '@env-cli/keyspace';
 import type { StoredTables } from '../stored-tables.ts';
 import { bitsOf, hashKey, mayContain } from './key-filter.ts';
 import { MergedRuns } from './merged-runs.ts';
-import { decodeRunList, noRuns, type RunList, runListKey } from './run.ts';
+import { decodeRunList, drainedRuns, noRuns, type RunList, runListKey } from './run.ts';
 import { RunCursor } from './run-cursor.ts';
 import { readIndex, type RunIndex } from './run-index.ts';
 
@@ -70,7 +70,7 @@ export class RunSet {
   #buffered(tables: StoredTables, key: Uint8Array): Uint8Array | null {
     const hash = hashKey(key, 0, key.length);
     const bits = bitsOf(hash);
-    for (let at = this.indexes.length - 1; at >= 0; at--) {
+    for (let at = this.indexes.length - 1, drained = drainedRuns(this.list, key); at >= drained; at--) {
       const index = this.indexes[at]!;
       if (!mayContain(index.filter, hash, bits)) continue;
       const cursor = new RunCursor(tables, index, key, 1);

@@ -1,4 +1,4 @@
-import { assert, ByteWriter, compareBytes } from '@env-cli/support';
+import { assert, ByteWriter } from '@env-cli/support';
 
 import type { WritableTables } from '../stored-tables.ts';
 import { keyEndOf, rowHeadBytes, writeRow } from './block.ts';
@@ -14,8 +14,8 @@ export class RunWriter {
   readonly #block = new ByteWriter(pageBytesMax);
   /** The start of the last row in the block. */
   #lastStart = 0;
-  readonly #lastKeys: Uint8Array[] = [];
-  readonly #keyBytes = new ByteWriter(pageBytesMax);
+  readonly #lastKeys = new ByteWriter();
+  readonly #lastKeyEnds: number[] = [];
   readonly #hashes: number[] = [];
   #bytes = 0;
   #pageCount = 0;
@@ -45,10 +45,10 @@ export class RunWriter {
   /** Writes the last block and the index. The run must have a row. */
   finish(): { readonly pages: RunPages; readonly index: RunIndex } {
     this.#endBlock();
-    const index = { id: this.#id, filter: buildFilter(this.#hashes), lastKeys: this.#lastKeys };
+    const index = { id: this.#id, filter: buildFilter(this.#hashes), lastKeys: this.#lastKeys.take(), lastKeyEnds: Int32Array.from(this.#lastKeyEnds) };
     const encoded = encodeIndex(this.#block, index);
     for (let at = 0; at < encoded.length; at += pageBytesMax) this.#writePage(encoded.subarray(at, at + pageBytesMax));
-    return { pages: { id: this.#id, bytes: this.#bytes, blockCount: index.lastKeys.length, pageCount: this.#pageCount }, index };
+    return { pages: { id: this.#id, bytes: this.#bytes, blockCount: index.lastKeyEnds.length, pageCount: this.#pageCount }, index };
   }
 
   #beginRow(bytes: number, hash: number): void {
@@ -59,10 +59,9 @@ export class RunWriter {
 
   #endBlock(): void {
     const block = this.#block.lend();
-    const lastKey = this.#keyBytes.range(block, this.#lastStart + rowHeadBytes, keyEndOf(block, this.#lastStart)).cut();
-    const previous = this.#lastKeys.at(-1);
-    assert(block.length > 0 && (previous === undefined || compareBytes(previous, lastKey) < 0), 'the keys of a run ascend');
-    this.#lastKeys.push(lastKey);
+    assert(block.length > 0, 'a block has a row');
+    this.#lastKeys.range(block, this.#lastStart + rowHeadBytes, keyEndOf(block, this.#lastStart));
+    this.#lastKeyEnds.push(this.#lastKeys.length);
     this.#bytes += block.length;
     this.#writePage(block);
   }

@@ -24,7 +24,7 @@ export interface RunPages {
 export interface Run extends RunPages {
   /** Its class of size (`run-levels.ts`). */
   readonly level: number;
-  /** At this position, the drain has moved all its rows. */
+  /** One pass after its creation. At this position, the drain has moved all its rows. */
   readonly drainedAt: DrainPosition;
 }
 
@@ -40,6 +40,18 @@ export interface RunList {
 }
 
 export const noRuns: RunList = { version: 0, lastId: 0, drain: { pass: 0, key: new Uint8Array(0) }, runs: [] };
+
+/** The number of the oldest runs whose row of this key the drain has already moved, if they have one. */
+export function drainedRuns({ drain, runs }: RunList, key: Uint8Array): number {
+  const nextVisit = { pass: compareBytes(key, drain.key) < 0 ? drain.pass + 1 : drain.pass, key };
+  let low = 0;
+  for (let high = runs.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (hasReached(nextVisit, runs[middle]!.drainedAt)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
 
 /** Maximum size of a value of a run. It fits into one page of LMDB, so that LMDB never needs adjacent free pages for it. */
 export const pageBytesMax = 4000;
