@@ -31,13 +31,11 @@ export const emptyChain: Chain = { depth: 0, heads: [], keyframe: noPosition, ch
 
 /** The heads of the runs after a change at `position` was added. The jump pointer of that change is the second of them. */
 function headsWith(chain: Chain, position: ChangePosition): readonly ChangePosition[] {
-  const [first, second] = smallestRuns(chain.depth);
   // Two equal runs and the new change merge into one run.
-  return chain.heads.toSpliced(0, first !== 0 && first === second ? 2 : 0, position);
+  return chain.heads.toSpliced(0, hasEqualSmallestRuns(chain.depth) ? 2 : 0, position);
 }
 
-/** The lengths of the first two runs; 0 for a missing one. */
-function smallestRuns(depth: number): readonly [number, number] {
+function hasEqualSmallestRuns(depth: number): boolean {
   let rest = depth;
   let smallest = 0;
   let second = 0;
@@ -46,7 +44,7 @@ function smallestRuns(depth: number): readonly [number, number] {
     smallest = longestRunIn(rest);
     rest -= smallest;
   }
-  return [smallest, second];
+  return smallest !== 0 && smallest === second;
 }
 
 /** The greatest 2^k − 1 that is at most `changes` (1 … 2^31 − 1). */

@@ -4,7 +4,8 @@ import { writeVariableChange } from './change-row.ts';
 import type { EnvironmentReader } from './environment-content.ts';
 import { VariableCursor } from './variable-bytes.ts';
 
-const none = new Uint8Array(0);
+/** Reads each new variable while it is compared. */
+const afterCursor = new VariableCursor(new Uint8Array(0), 0, 0);
 
 /** The variables of an environment after a change, and the changes to each of them. */
 export interface MergedVariables {
@@ -32,7 +33,6 @@ export class VariableMerge {
   readonly #before: EnvironmentReader | null;
   readonly #variables: ByteWriter;
   readonly #changes: ByteWriter;
-  readonly #after = new VariableCursor(none, 0, 0);
   #count = 0;
   #changeCount = 0;
   #runStart = 0;
@@ -70,7 +70,7 @@ export class VariableMerge {
   }
 
   #put(before: VariableCursor | null, after: Uint8Array | null, skipSame: boolean): void {
-    if (before !== null && after !== null && skipSame && before.hasSameContent(this.#after.moveTo(after, 0))) {
+    if (before !== null && after !== null && skipSame && before.hasSameContent(afterCursor.moveTo(after, 0))) {
       this.#keep(before);
       return;
     }

@@ -75,7 +75,7 @@ export class Sessions {
   readonly #cache: SessionCache;
   readonly #used = new Set<string>();
   readonly #counts: SessionCounts;
-  readonly #recentKeys: (readonly [id: Uint8Array, key: string])[] = [];
+  readonly #recentKeys: { readonly id: Uint8Array; readonly key: string }[] = [];
 
   constructor(tables: HashedTables, progress: StateProgress, cache: SessionCache) {
     this.#tables = tables;
@@ -207,10 +207,10 @@ export class Sessions {
 
   /** The cache key of a session. Remembers the keys of recently used sessions. */
   #keyOf(id: Uint8Array): string {
-    for (const [recent, key] of this.#recentKeys) if (equalBytes(recent, id)) return key;
+    for (const recent of this.#recentKeys) if (equalBytes(recent.id, id)) return recent.key;
     const key = binaryString(id);
     if (this.#recentKeys.length >= recentKeysMax) this.#recentKeys.shift();
-    this.#recentKeys.push([id.slice(), key]);
+    this.#recentKeys.push({ id: id.slice(), key });
     return key;
   }
 

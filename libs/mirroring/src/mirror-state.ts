@@ -62,6 +62,11 @@ export class MirrorState {
     this.#index = index;
   }
 
+  /** True if the cluster has no mirror. */
+  get isEmpty(): boolean {
+    return this.#mirrors.size === 0;
+  }
+
   /**
    * The outbox rows that a change of an environment requires. `before` and `after` return null if the environment does not exist.
    */

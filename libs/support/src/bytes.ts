@@ -42,6 +42,9 @@ const rangeBytesMax = 64;
 export class ByteWriter {
   readonly #capacityBytes: number;
   #bytes: Uint8Array<ArrayBuffer>;
+  /** The buffer and the length of `#bytes`. Fields are read faster than its getters. */
+  #buffer: ArrayBuffer;
+  #end: number;
   #view: DataView;
   /** The start of the current record in the buffer. */
   #start = 0;
@@ -50,7 +53,9 @@ export class ByteWriter {
   constructor(capacityBytes = 256) {
     this.#capacityBytes = capacityBytes;
     this.#bytes = new Uint8Array(capacityBytes);
-    this.#view = new DataView(this.#bytes.buffer);
+    this.#buffer = this.#bytes.buffer;
+    this.#end = capacityBytes;
+    this.#view = new DataView(this.#buffer);
   }
 
   /** The length of the current record. */
@@ -201,14 +206,14 @@ export class ByteWriter {
    * together. They avoid the many small allocations of `take`.
    */
   cut(): Uint8Array<ArrayBuffer> {
-    const cut = this.#bytes.subarray(this.#start, this.#length);
+    const cut = new Uint8Array(this.#buffer, this.#start, this.length);
     this.#start = this.#length;
     return cut;
   }
 
   /** Returns the record as a view that the next write overwrites, and empties the writer. The caller must copy it immediately. */
   lend(): Uint8Array<ArrayBuffer> {
-    const lent = this.#bytes.subarray(this.#start, this.#length);
+    const lent = new Uint8Array(this.#buffer, this.#start, this.length);
     this.#length = this.#start;
     return lent;
   }
@@ -220,7 +225,7 @@ export class ByteWriter {
   }
 
   #reserve(bytes: number): void {
-    if (this.#length + bytes > this.#bytes.length) this.#grow(bytes);
+    if (this.#length + bytes > this.#end) this.#grow(bytes);
   }
 
   #grow(bytes: number): void {
@@ -229,7 +234,9 @@ export class ByteWriter {
     const grown = new Uint8Array(Math.max(needed * (this.#start === 0 ? 2 : 1), this.#capacityBytes));
     grown.set(this.#bytes.subarray(this.#start, this.#length));
     this.#bytes = grown;
-    this.#view = new DataView(grown.buffer);
+    this.#buffer = grown.buffer;
+    this.#end = grown.length;
+    this.#view = new DataView(this.#buffer);
     this.#length -= this.#start;
     this.#start = 0;
   }
@@ -302,6 +309,20 @@ export class ByteReader {
   }
 
   #longVarint(): number {
+    // Up to 28 bits, the engine keeps the result as an integer. Objects store any other number in memory of its own.
+    const bytes = this.#bytes;
+    for (let count = 0, short = 0; count < 4; count++) {
+      const byte = bytes[this.#at + count] ?? 0;
+      if (byte === 0) break;
+      short |= (byte & 0x7f) << (7 * count);
+      if (byte >= 0x80) continue;
+      this.#at += count + 1;
+      return short;
+    }
+    return this.#anyVarint();
+  }
+
+  #anyVarint(): number {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 8; count++) {
@@ -344,6 +365,16 @@ export class ByteReader {
     } catch {
       throw new MalformedBytes(`a string at byte ${at} that is not valid UTF-8`);
     }
+  }
+
+  /** A varint count, then that many items. */
+  list<T>(readItem: (reader: this) => T): T[] {
+    const count = this.varint();
+    // Most lists have one item, and an array that grows reserves space for 17.
+    if (count === 1) return [readItem(this)];
+    const items: T[] = [];
+    for (let left = count; left > 0; left--) items.push(readItem(this));
+    return items;
   }
 
   /** Throws if bytes remain. They would otherwise be lost without notice. */

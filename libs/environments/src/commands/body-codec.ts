@@ -332,11 +332,7 @@ function onlyMember(members: readonly MemberIdentity[]): MemberIdentity {
 }
 
 function readWrite(reader: ByteReader): WriteBody {
-  const conditions: WriteBody['conditions'][number][] = [];
-  for (let left = reader.varint(); left > 0; left--) conditions.push(readCondition(reader));
-  const operations: WriteBody['operations'][number][] = [];
-  for (let left = reader.varint(); left > 0; left--) operations.push(readOperation(reader));
-  return { kind: 'write', conditions, operations };
+  return { kind: 'write', conditions: reader.list(readCondition), operations: reader.list(readOperation) };
 }
 
 function writeReport(writer: ByteWriter, report: DeliveryReport): void {

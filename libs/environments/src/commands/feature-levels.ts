@@ -2,6 +2,7 @@ import type { MirrorDefinition } from '@env-cli/mirroring';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { CommandBody, WriteBody } from './command.ts';
+import type { Condition, Operation } from './operation.ts';
 
 type Kind = CommandBody['kind'];
 
@@ -59,10 +60,15 @@ function levelOfMirror({ options }: MirrorDefinition): number {
 }
 
 function levelOfWrite({ conditions, operations }: WriteBody): number {
-  const needsFacts =
-    operations.some(
-      (operation) =>
-        'variables' in operation && operation.kind !== 'unset' && operation.variables.some(({ facts }) => facts !== null),
-    ) || conditions.some(({ kind }) => kind === 'variable-has-text');
-  return needsFacts ? undeclaredLevel : 1;
+  return operations.some(hasFacts) || conditions.some(comparesText) ? undeclaredLevel : 1;
+}
+
+function hasFacts(operation: Operation): boolean {
+  if (!('variables' in operation) || operation.kind === 'unset') return false;
+  for (const { facts } of operation.variables) if (facts !== null) return true;
+  return false;
+}
+
+function comparesText({ kind }: Condition): boolean {
+  return kind === 'variable-has-text';
 }

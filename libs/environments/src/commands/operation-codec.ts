@@ -65,10 +65,10 @@ export function readOperation(reader: ByteReader): Operation {
   const environment = reader.text();
   switch (kind) {
     case 'create':
-      return { kind, environment, labels: readLabels(reader), description: reader.bytes(), variables: readVariables(reader) };
+      return { kind, environment, labels: readLabels(reader), description: reader.bytes(), variables: reader.list(readVariableInput) };
     case 'set':
     case 'replace':
-      return { kind, environment, createIfAbsent: reader.u8() === 1, variables: readVariables(reader) };
+      return { kind, environment, createIfAbsent: reader.u8() === 1, variables: reader.list(readVariableInput) };
     case 'unset':
       return { kind, environment, variables: readStrings(reader) };
     case 'label':
@@ -128,12 +128,6 @@ export function writeValue(writer: ByteWriter, value: VariableValue): void {
     writer.u32(value.keyId).raw(value.nonce).varint(value.plainLengthBytes);
   }
   writer.bytes(value.bytes);
-}
-
-function readVariables(reader: ByteReader): VariableInput[] {
-  const variables: VariableInput[] = [];
-  for (let left = reader.varint(); left > 0; left--) variables.push(readVariableInput(reader));
-  return variables;
 }
 
 function readVariableInput(reader: ByteReader): VariableInput {

@@ -1,4 +1,4 @@
-import type { Fingerprint } from '@env-cli/keyspace';
+import type { Fingerprint, Label } from '@env-cli/keyspace';
 import { unreachable, wordsOf } from '@env-cli/support';
 
 import type { Command, WriteBody } from '../commands/command.ts';
@@ -36,15 +36,9 @@ export function fingerprintOf({ namespace, body }: Command, caches: Pick<StateCa
  * keep this value or add a feature level.
  */
 function fingerprintOfWrite(namespace: string, { conditions, operations }: WriteBody, seals: boolean): number {
-  const isSameInRetries =
-    conditions.every(isComparable) &&
-    operations.every((operation) => inputsOf(operation).every((input) => isStableInput(input, seals)));
-  if (!isSameInRetries) return 0;
-  const mix = new Mix();
-  mix.text(namespace);
-  mix.each(conditions, (condition) => mixCondition(mix, condition));
-  mix.each(operations, (operation) => mixOperation(mix, operation));
-  return mix.value;
+  if (!conditions.every(isComparable)) return 0;
+  for (const operation of operations) for (const input of inputsOf(operation)) if (!isStableInput(input, seals)) return 0;
+  return new Mix().text(namespace).each(conditions, mixCondition).each(operations, mixOperation).value;
 }
 
 /** `variable-equals` depends on the state. Members without the present state or without keys propose it. */
@@ -77,21 +71,21 @@ function mixOperation(mix: Mix, operation: Operation): void {
   mix.text(operation.kind).text(operation.environment);
   switch (operation.kind) {
     case 'create':
-      mixLabels(mix, operation.labels);
+      mix.each(operation.labels, mixLabel);
       mix.bytes(operation.description);
-      mixInputs(mix, operation.variables);
+      mix.each(operation.variables, mixInput);
       return;
     case 'set':
     case 'replace':
       mix.number(operation.createIfAbsent ? 1 : 0);
-      mixInputs(mix, operation.variables);
+      mix.each(operation.variables, mixInput);
       return;
     case 'unset':
-      mixStrings(mix, operation.variables);
+      mix.each(operation.variables, mixText);
       return;
     case 'label':
-      mixLabels(mix, operation.set);
-      mixStrings(mix, operation.remove);
+      mix.each(operation.set, mixLabel);
+      mix.each(operation.remove, mixText);
       return;
     case 'describe':
       mix.bytes(operation.description);
@@ -106,23 +100,21 @@ function mixOperation(mix: Mix, operation: Operation): void {
   }
 }
 
-function mixInputs(mix: Mix, inputs: readonly VariableInput[]): void {
-  mix.each(inputs, ({ name, value, secret, hash, type, comment }) => {
-    mix.text(name).number(secret === null ? 0 : secret ? 1 : 2);
-    // A member that has not applied the new feature level yet adds the present type of a secret.
-    if (secret !== true) mix.text(type ?? '');
-    mix.optional(comment);
-    // Each retry encrypts the value differently, but the hash is the same.
-    mix.optional(hash ?? (value?.kind === 'plain' ? value.bytes : null));
-  });
+function mixInput(mix: Mix, { name, value, secret, hash, type, comment }: VariableInput): void {
+  mix.text(name).number(secret === null ? 0 : secret ? 1 : 2);
+  // A member that has not applied the new feature level yet adds the present type of a secret.
+  if (secret !== true) mix.text(type ?? '');
+  mix.optional(comment);
+  // Each retry encrypts the value differently, but the hash is the same.
+  mix.optional(hash ?? (value?.kind === 'plain' ? value.bytes : null));
 }
 
-function mixLabels(mix: Mix, labels: readonly { readonly key: string; readonly value: string }[]): void {
-  mix.each(labels, ({ key, value }) => mix.text(key).text(value));
+function mixLabel(mix: Mix, { key, value }: Label): void {
+  mix.text(key).text(value);
 }
 
-function mixStrings(mix: Mix, strings: readonly string[]): void {
-  mix.each(strings, (text) => mix.text(text));
+function mixText(mix: Mix, text: string): void {
+  mix.text(text);
 }
 
 /**
@@ -137,17 +129,18 @@ class Mix {
   }
 
   /** Adds items in any order. A client can build each retry from a map without a fixed order. */
-  each<T>(items: readonly T[], mixItem: (item: T) => void): void {
+  each<T>(items: readonly T[], mixItem: (mix: Mix, item: T) => void): this {
     const before = this.#state;
     let sum = 0;
     for (const item of items) {
       this.#state = before;
-      mixItem(item);
+      mixItem(this, item);
       sum = (sum + scattered(this.#state)) | 0;
     }
     this.#state = before;
     this.#word(items.length);
     this.#word(sum);
+    return this;
   }
 
   /** Adds an integer from 0 to 2^53 − 1. */

@@ -18,42 +18,40 @@ export function refusalOfWrite(body: WriteBody, bytes: number, limits: Limits): 
     return refusalAt('operations', tooLarge('operationsMax', limits, operations.length));
   if (conditions.length > limits.conditionsMax)
     return refusalAt('conditions', tooLarge('conditionsMax', limits, conditions.length));
-  return (
-    firstRefusal(conditions, 'conditions', (condition, field) => refusalOfCondition(condition, field, limits)) ??
-    firstRefusal(operations, 'operations', (operation, field) => refusalOfOperation(operation, field, limits)) ??
-    refusalOfSize(body, bytes, limits)
-  );
+  for (let index = 0; index < conditions.length; index++) {
+    const found = validateCondition(conditions[index]!, limits);
+    if (found !== null) return refusalAt(`conditions[${index}].${found.part}`, found.violation);
+  }
+  for (let index = 0; index < operations.length; index++) {
+    const found = validateOperation(operations[index]!, limits);
+    if (found !== null) return refusalAt(`operations[${index}].${found.part}`, found.violation);
+  }
+  return refusalOfSize(body, bytes, limits);
 }
 
 /** Bytes that encryption can add to a value. */
 export const sealBytesMax = 64;
 
-/** A field of a request. The path is built only for a refusal. */
-type Field = () => string;
-
-function firstRefusal<T>(
-  items: readonly T[],
-  name: string,
-  refusalOf: (item: T, field: Field) => Refusal | null,
-): Refusal | null {
-  for (let index = 0; index < items.length; index++) {
-    const refusal = refusalOf(items[index]!, () => `${name}[${index}]`);
-    if (refusal !== null) return refusal;
-  }
-  return null;
+/** A violation, and its field within the checked part of a request. */
+interface PartViolation {
+  readonly part: string;
+  readonly violation: Violation;
 }
 
 /** Size limits apply to the plain values. Hashes, facts and encryption of undeclared values do not count. */
 function refusalOfSize(body: WriteBody, sentBytes: number, limits: Limits): Refusal | null {
   const bytes = Math.max(0, sentBytes - sealBytesMax * countUndeclared(body));
-  const [operation] = body.operations;
-  const isOne = body.operations.every(({ environment }) => environment === operation!.environment);
-  if (isOne) {
+  if (namesOneEnvironment(body)) {
     // A write must be able to replace a whole environment of the maximum size.
     const max = 2 * limits.environmentBytesMax;
     return bytes <= max ? null : { code: 'too-large', field: 'operations', limit: 'environmentBytesMax', max, actual: bytes };
   }
   return bytes <= limits.writeBytesMax ? null : refusalAt('operations', tooLarge('writeBytesMax', limits, bytes));
+}
+
+function namesOneEnvironment({ operations }: WriteBody): boolean {
+  for (let index = 1; index < operations.length; index++) if (operations[index]!.environment !== operations[0]!.environment) return false;
+  return true;
 }
 
 function countUndeclared({ operations }: WriteBody): number {
@@ -65,50 +63,49 @@ function countUndeclared({ operations }: WriteBody): number {
   return count;
 }
 
-function refusalOfCondition(condition: Condition, field: Field, limits: Limits): Refusal | null {
+function validateCondition(condition: Condition, limits: Limits): PartViolation | null {
   const name = validateEnvironmentName(condition.environment, limits);
-  if (name !== null) return refusalAt(`${field()}.environment`, name);
+  if (name !== null) return at('environment', name);
   if (!('variable' in condition)) return null;
   const variable = validateVariableName(condition.variable, limits);
-  if (variable !== null) return refusalAt(`${field()}.variable`, variable);
+  if (variable !== null) return at('variable', variable);
   if (condition.kind !== 'variable-equals' || condition.value === null) return null;
-  const value = validateText(condition.value, 'valueBytesMax', limits);
-  return value === null ? null : refusalAt(`${field()}.value`, value);
+  return at('value', validateText(condition.value, 'valueBytesMax', limits));
 }
 
-function refusalOfOperation(operation: Operation, field: Field, limits: Limits): Refusal | null {
+function validateOperation(operation: Operation, limits: Limits): PartViolation | null {
   const name = validateEnvironmentName(operation.environment, limits);
-  if (name !== null) return refusalAt(`${field()}.environment`, name);
+  if (name !== null) return at('environment', name);
   switch (operation.kind) {
     case 'create':
       return (
-        refusalOfLabels(operation.labels, field, 'labels', limits) ??
-        at(field, 'description', validateText(operation.description, 'descriptionBytesMax', limits)) ??
-        refusalOfVariables(operation.variables, field, limits)
+        validateLabels(operation.labels, 'labels', limits) ??
+        at('description', validateText(operation.description, 'descriptionBytesMax', limits)) ??
+        validateVariables(operation.variables, limits)
       );
     case 'set':
     case 'replace':
-      return refusalOfVariables(operation.variables, field, limits);
+      return validateVariables(operation.variables, limits);
     case 'unset':
-      return at(field, 'variables', validateVariableNames(operation.variables, limits));
+      return at('variables', validateVariableNames(operation.variables, limits));
     case 'label':
       return (
-        refusalOfLabels(operation.set, field, 'set', limits) ??
-        at(field, 'remove', operation.remove.map(validateLabelKey).find((found) => found !== null) ?? null)
+        validateLabels(operation.set, 'set', limits) ??
+        at('remove', operation.remove.map(validateLabelKey).find((found) => found !== null) ?? null)
       );
     case 'describe':
-      return at(field, 'description', validateText(operation.description, 'descriptionBytesMax', limits));
+      return at('description', validateText(operation.description, 'descriptionBytesMax', limits));
     case 'delete':
       return null;
     case 'restore':
-      return at(field, 'revision', operation.revision > 0 ? null : violation('must be greater than 0'));
+      return at('revision', operation.revision > 0 ? null : violation('must be greater than 0'));
     default:
       return unreachable(operation);
   }
 }
 
-function at(field: Field, part: string, found: Violation | null): Refusal | null {
-  return found === null ? null : refusalAt(`${field()}.${part}`, found);
+function at(part: string, found: Violation | null): PartViolation | null {
+  return found === null ? null : { part, violation: found };
 }
 
 function validateVariableNames(names: readonly string[], limits: Limits): Violation | null {
@@ -120,34 +117,34 @@ function validateVariableNames(names: readonly string[], limits: Limits): Violat
   return null;
 }
 
-function refusalOfLabels(labels: readonly Label[], field: Field, part: string, limits: Limits): Refusal | null {
-  if (labels.length > limits.labelsMax) return at(field, part, tooLarge('labelsMax', limits, labels.length));
-  if (hasDuplicates(labels.map(({ key }) => key))) return at(field, part, violation('must name each label once'));
+function validateLabels(labels: readonly Label[], part: string, limits: Limits): PartViolation | null {
+  if (labels.length > limits.labelsMax) return at(part, tooLarge('labelsMax', limits, labels.length));
+  if (hasDuplicates(labels.map(({ key }) => key))) return at(part, violation('must name each label once'));
   for (const { key, value } of labels) {
     const found = validateLabelKey(key) ?? validateLabelValue(value);
-    if (found !== null) return at(field, `${part}[${JSON.stringify(key)}]`, found);
+    if (found !== null) return at(`${part}[${JSON.stringify(key)}]`, found);
   }
   return null;
 }
 
-function refusalOfVariables(variables: readonly VariableInput[], field: Field, limits: Limits): Refusal | null {
-  if (variables.length > limits.variablesMax) return at(field, 'variables', tooLarge('variablesMax', limits, variables.length));
+function validateVariables(variables: readonly VariableInput[], limits: Limits): PartViolation | null {
+  if (variables.length > limits.variablesMax) return at('variables', tooLarge('variablesMax', limits, variables.length));
   for (let index = 0; index < variables.length; index++) {
     const variable = variables[index]!;
     const name = validateVariableName(variable.name, limits);
-    if (name !== null) return at(field, `variables[${index}].name`, name);
+    if (name !== null) return at(`variables[${index}].name`, name);
     const found = validateVariable(variable, limits);
-    if (found !== null) return at(field, `variables[${index}].${found.part}`, found.violation);
+    if (found !== null) return at(`variables[${index}].${found.part}`, found.violation);
   }
   return variables.length > 1 && hasDuplicates(variables.map(({ name }) => name))
-    ? at(field, 'variables', violation('must name each variable once'))
+    ? at('variables', violation('must name each variable once'))
     : null;
 }
 
 function validateVariable(
   variable: VariableInput,
   limits: Limits,
-): { readonly part: string; readonly violation: Violation } | null {
+): PartViolation | null {
   const { value, secret, hash, type, comment, facts } = variable;
   const comments = comment === null ? null : validateText(comment, 'commentBytesMax', limits);
   if (comments !== null) return { part: 'comment', violation: comments };

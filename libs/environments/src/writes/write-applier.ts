@@ -51,11 +51,11 @@ export class WriteApplier {
       if (net !== null) changed.push({ draft, net });
     }
     if (changed.length === 0) return { kind: 'unchanged', revision: progress.revision };
-    const outboxRows = changed.map(({ net }) => this.#outboxRowsOf(net));
-    const refusal = refusalOfGrowth(body, changed, rules) ?? work.charge(rowsOf(changed, outboxRows));
+    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap(({ net }) => this.#outboxRowsOf(net));
+    const refusal = refusalOfGrowth(body, changed, rules) ?? work.charge(rowsOf(changed) + outboxRows.length);
     if (refusal !== null) return { kind: 'refused', refusal };
     this.#transaction.commit(changed);
-    for (const enqueued of outboxRows) this.#mirrors.enqueueAll(enqueued, progress.revision);
+    this.#mirrors.enqueueAll(outboxRows, progress.revision);
     return { kind: 'applied', revision: progress.revision };
   }
 
@@ -96,14 +96,12 @@ export class WriteApplier {
   }
 }
 
-/**
- * The cost of the changes of a write in rows: the record and the change row of each environment, and the outbox rows. Reads are
- * counted separately.
- */
-function rowsOf(changed: readonly Changed[], outboxRows: readonly (readonly OutboxChange[])[]): number {
+const noOutboxRows: readonly OutboxChange[] = [];
+
+/** The cost of the changes of a write in rows: the record and the change row of each environment. Reads are counted separately. */
+function rowsOf(changed: readonly Changed[]): number {
   let rows = 0;
   for (const { net } of changed) rows += rowsOfBytes(net.content?.length ?? 0);
-  for (const enqueued of outboxRows) rows += enqueued.length;
   return rows;
 }
 
