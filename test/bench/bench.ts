@@ -154,8 +154,10 @@ async function accessCost(data: string, options: BenchOptions): Promise<void> {
   writeFileSync(join(results, 'access.json'), `${JSON.stringify({ machine: machine(), costs }, null, 2)}\n`);
 }
 
-async function scale(data: string, { scale: environments, pauseMs }: BenchOptions): Promise<void> {
-  printLine(await measureScale({ environments: environments!, pauseMs, cache, data, results: join(results, 'scale.json') }));
+async function scale(data: string, { scale: environments, pauseMs, withEtcd }: BenchOptions): Promise<void> {
+  printLine(
+    await measureScale({ environments: environments!, pauseMs, withEtcd, cache, data, results: join(results, 'scale.json') }),
+  );
 }
 
 const options = readBenchOptions(process.argv.slice(2));

@@ -26,6 +26,8 @@ export interface BenchOptions {
   readonly scale: number | null;
   /** Pause within the import of `scale`, in milliseconds. */
   readonly pauseMs: number;
+  /** Whether `scale` also measures etcd. */
+  readonly withEtcd: boolean;
   readonly help: boolean;
 }
 
@@ -46,6 +48,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
+  --no-etcd      with --scale: measure only env-cli
 `;
 
 /** Reads the command-line arguments. Throws a TypeError that names an unknown or invalid argument. */
@@ -64,6 +67,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
       pause: { type: 'string' },
+      'no-etcd': { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -81,6 +85,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,
+    withEtcd: !values['no-etcd'],
     help,
   };
 }

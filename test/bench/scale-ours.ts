@@ -9,9 +9,10 @@ import { type Client, connect, type EnvCliError } from '@env-cli/client';
 import { LocalCluster } from '../support/cluster.ts';
 import { CostWatch } from './cost-watch.ts';
 import { processTicks, statOf, ticksPerSecond } from './cpu-watch.ts';
-import { environmentName, writeEnvironments } from './scale-environments.ts';
-import { anonymousBytes, diskBytes, gib, type Speed } from './scale-result.ts';
+import { writeEnvironments } from './scale-environments.ts';
+import { anonymousBytes, diskBytes, gib } from './scale-result.ts';
 import { measureQuota } from './scale-quota.ts';
+import { compareSpeeds } from './scale-speeds.ts';
 import { type ScaleSteps, secondsOf } from './scale-steps.ts';
 import { figure } from './text-table.ts';
 
@@ -26,19 +27,20 @@ export interface ScaleSizes {
 const partsCount = 10;
 /** Largest quota, which is half of the default size of the state file. */
 const quotaBytes = 32 * 2 ** 30;
-const callsInFlight = 2048;
-const [warmMs, measureMs] = [3000, 8000];
 const readyMsMax = 7_200_000;
 const logCharactersMax = 1000;
 
 /** Measures three members of env-cli. */
 export async function measureOurScale(data: string, sizes: ScaleSizes, steps: ScaleSteps): Promise<void> {
-  const directory = join(data, 'ours');
+  await withCluster(join(data, 'ours'), (cluster, client) => measure({ cluster, client, data, sizes, steps }));
+}
+
+async function withCluster(directory: string, use: (cluster: LocalCluster, client: Client) => Promise<void>): Promise<void> {
   const cluster = await LocalCluster.start({ directory });
   try {
     const client = await connect(cluster.addresses, { timeoutMs: 60_000 });
     try {
-      await measure({ cluster, client, data, sizes, steps });
+      await use(cluster, client);
     } finally {
       await client.close();
     }
@@ -61,10 +63,6 @@ async function measure(run: Run): Promise<void> {
   const { environments, few } = sizes;
   await client.cluster.setQuota(quotaBytes);
   await importPart(run, 0, few);
-  // Node.js optimizes functions that run often. Without a warm-up, the members would seem to become faster with more environments.
-  await speedAt(run, few);
-  steps.result.speeds.length = 0;
-  await speedAt(run, few);
   for (let part = 0, from = few; part < partsCount; part++) {
     const to = few + Math.round(((environments - few) * (part + 1)) / partsCount);
     await importPart(run, from, to);
@@ -75,16 +73,8 @@ async function measure(run: Run): Promise<void> {
   steps.row('size of the state', gib(stateBytes));
   steps.row('state file of a member', gib(storeBytes));
   steps.row('disk space of a member', gib(diskBytes(cluster.member(1).dataDir)));
-  steps.row(
-    'memory of the members without files',
-    pidsOf(cluster)
-      .map((pid) => gib(anonymousBytes(pid)))
-      .join(', '),
-  );
-  await steps.run('random calls', async () => {
-    await speedAt(run, environments);
-    steps.row('state file after random writes', gib((await client.cluster.status()).storeBytes));
-  });
+  steps.row('memory of the members without files', memoryOf(cluster));
+  await steps.run('random calls', () => measureCalls(run));
   for (const signal of ['SIGTERM', 'SIGKILL'] as const)
     await steps.run(`start of a member until it serves, after ${signal}`, () => restart(run, signal));
   await steps.run('backup', () => backup(run));
@@ -123,13 +113,22 @@ async function restart(run: Run, signal: NodeJS.Signals): Promise<string> {
 
 async function importPart({ cluster, data, steps }: Run, from: number, to: number): Promise<void> {
   if (from === to) return;
-  const file = join(data, 'environments.jsonl');
-  writeEnvironments(file, from, to);
+  const file = writtenFile(data, from, to);
   const cost = new CostWatch(pidsOf(cluster));
-  const seconds = await secondsOf(() => envCli(cluster, ['import', file, '--create', '--no-secret']));
-  rmSync(file);
+  const seconds = await secondsOf(() => importFile(cluster, file));
   steps.result.parts.push({ environments: to, perSecond: (to - from) / seconds, cost: cost.end(to - from) });
   steps.note(`import up to ${to}: ${figure((to - from) / seconds)} per second`);
+}
+
+function writtenFile(data: string, from: number, to: number): string {
+  const file = join(data, 'environments.jsonl');
+  writeEnvironments(file, from, to);
+  return file;
+}
+
+async function importFile(cluster: LocalCluster, file: string): Promise<void> {
+  await envCli(cluster, ['import', file, '--create', '--no-secret']);
+  rmSync(file);
 }
 
 /** Runs the command line like a user. Its progress appears on the terminal. */
@@ -140,38 +139,22 @@ async function envCli(cluster: LocalCluster, args: readonly string[]): Promise<v
   if (code !== 0) throw new Error(`env-cli ${args[0]} failed`);
 }
 
-/** Writes and reads random environments out of `environments`. */
-async function speedAt({ cluster, client, steps }: Run, environments: number): Promise<void> {
-  const random = (): string => environmentName(Math.floor(Math.random() * environments));
-  let written = 0;
-  const writes = await speedOf(cluster, () =>
-    client.environments.set(random(), { LOG_LEVEL: { value: `info-${written++}`, secret: false } }),
-  );
-  const reads = await speedOf(cluster, () => client.environments.get(random()));
-  steps.result.speeds.push({ environments, writes, reads });
-  steps.note(`${environments} environments: ${figure(writes.perSecond)} writes and ${figure(reads.perSecond)} reads per second`);
+/** Compares random calls with those to a second cluster, which has few environments. */
+async function measureCalls(run: Run): Promise<void> {
+  const { data, sizes, steps } = run;
+  await withCluster(join(data, 'few'), async (cluster, client) => {
+    await importFile(cluster, writtenFile(data, 0, sizes.few));
+    const few = { client, pids: pidsOf(cluster), environments: sizes.few };
+    await compareSpeeds(few, { client: run.client, pids: pidsOf(run.cluster), environments: sizes.environments }, steps);
+  });
+  steps.row('state file after random writes', gib((await run.client.cluster.status()).storeBytes));
+  steps.row('memory of the members after random calls', memoryOf(run.cluster));
 }
 
-async function speedOf(cluster: LocalCluster, call: () => Promise<unknown>): Promise<Speed> {
-  let calls = 0;
-  const over = new AbortController();
-  const worker = async (): Promise<void> => {
-    while (!over.signal.aborted) {
-      await call();
-      calls++;
-    }
-  };
-  const workers = Promise.all(Array.from({ length: callsInFlight }, worker))
-    // After a failed call, the other workers must not load the next steps.
-    .finally(() => over.abort());
-  await Promise.race([pause(warmMs), workers]);
-  const [before, beganMs, watch] = [calls, performance.now(), new CostWatch(pidsOf(cluster))];
-  await Promise.race([pause(measureMs), workers]);
-  const measured = calls - before;
-  const speed = { perSecond: (measured * 1000) / (performance.now() - beganMs), cost: watch.end(measured) };
-  over.abort();
-  await workers;
-  return speed;
+function memoryOf(cluster: LocalCluster): string {
+  return pidsOf(cluster)
+    .map((pid) => gib(anonymousBytes(pid)))
+    .join(', ');
 }
 
 async function backup({ cluster, data }: Run): Promise<string> {

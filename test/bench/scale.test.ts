@@ -63,7 +63,8 @@ test('a failed step of the scale benchmark is reported, and the results before a
 });
 
 test('--scale and --pause are numbers, and the scale benchmark is off by default', () => {
-  expect(readBenchOptions([])).toMatchObject({ scale: null, pauseMs: 0 });
+  expect(readBenchOptions([])).toMatchObject({ scale: null, pauseMs: 0, withEtcd: true });
   expect(readBenchOptions(['--scale', '100000', '--pause', '5'])).toMatchObject({ scale: 100_000, pauseMs: 5000 });
+  expect(readBenchOptions(['--scale', '100000', '--no-etcd']).withEtcd).toBe(false);
   expect(() => readBenchOptions(['--scale', 'many'])).toThrow('--scale must be an integer');
 });

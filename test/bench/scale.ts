@@ -26,6 +26,7 @@ export interface ScaleOptions {
   /** Number of environments. */
   readonly environments: number;
   readonly pauseMs: number;
+  readonly withEtcd: boolean;
   /** Directory of the Go programs. */
   readonly cache: string;
   /** The data of the clusters. */
@@ -35,7 +36,7 @@ export interface ScaleOptions {
 }
 
 /** Measures how env-cli and etcd behave with many environments. Returns the report, and sets the exit code if a step failed. */
-export async function measureScale({ environments, pauseMs, cache, data, results }: ScaleOptions): Promise<string> {
+export async function measureScale({ environments, pauseMs, withEtcd, cache, data, results }: ScaleOptions): Promise<string> {
   assertDiskSpace(data, environments);
   const store = (progress: string): void => {
     writeFileSync(
@@ -49,7 +50,7 @@ export async function measureScale({ environments, pauseMs, cache, data, results
   };
   const ours = new ScaleSteps('env-cli', store);
   const etcd = new ScaleSteps('etcd 3.7.4', store);
-  const programs = await buildGoPrograms(cache);
+  const programs = withEtcd ? await buildGoPrograms(cache) : { missing: 'skipped' };
   await ours.run('measurement', () => measureOurScale(data, { environments, few, pauseMs }, ours));
   if ('missing' in programs) etcd.row('measurement', programs.missing);
   else

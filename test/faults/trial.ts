@@ -65,7 +65,13 @@ export class Trial {
         network,
         ...(options.directory === undefined ? {} : { directory: options.directory }),
         // Small segments, so that the log often creates and removes them.
-        flags: ['--log-segment-size=1MiB', '--hash-check-interval=1s', '--heartbeat-interval=100ms', '--election-ticks=10', '--write-buffer-threshold=0B'],
+        flags: [
+          '--log-segment-size=1MiB',
+          '--hash-check-interval=1s',
+          '--heartbeat-interval=100ms',
+          '--election-ticks=10',
+          '--write-buffer-threshold=0B',
+        ],
         nodeFlags: (id) => [`--inspect=${network.hostOf(id)}:0`],
         memberEnv: (id) => disks.get(id)?.env ?? {},
       });

@@ -15,7 +15,7 @@ export class CommitNotices {
   #isAwaited = true;
   /** The index of the last configuration that was sent. */
   #configurationIndex = 0;
-  /** Set for {@link noticeDelayMs} after a notice was sent alone. Notices are delayed only during that time. */
+  /** Set for {@link noticeDelayMs} after a notice was sent alone, and extended by each append. Notices are delayed only during that time. */
   #timer: NodeJS.Timeout | null = null;
 
   /** `flush` is called when delayed notices are due. */
@@ -33,6 +33,8 @@ export class CommitNotices {
   delays(messages: readonly PeerMessage[]): boolean {
     for (const message of messages) {
       if (message.kind !== 'append') continue;
+      // An append contains the commit index, so the next notice can wait for the whole delay again.
+      this.#timer?.refresh();
       for (const { kind, index } of message.entries) if (kind === 'configuration') this.#configurationIndex = index;
     }
     // The notice about a configuration can be the last message to a removed member.

@@ -65,7 +65,13 @@ export function readOperation(reader: ByteReader): Operation {
   const environment = reader.text();
   switch (kind) {
     case 'create':
-      return { kind, environment, labels: readLabels(reader), description: reader.bytes(), variables: reader.list(readVariableInput) };
+      return {
+        kind,
+        environment,
+        labels: readLabels(reader),
+        description: reader.bytes(),
+        variables: reader.list(readVariableInput),
+      };
     case 'set':
     case 'replace':
       return { kind, environment, createIfAbsent: reader.u8() === 1, variables: reader.list(readVariableInput) };

@@ -50,7 +50,8 @@ function refusalOfSize(body: WriteBody, sentBytes: number, limits: Limits): Refu
 }
 
 function namesOneEnvironment({ operations }: WriteBody): boolean {
-  for (let index = 1; index < operations.length; index++) if (operations[index]!.environment !== operations[0]!.environment) return false;
+  for (let index = 1; index < operations.length; index++)
+    if (operations[index]!.environment !== operations[0]!.environment) return false;
   return true;
 }
 
@@ -141,10 +142,7 @@ function validateVariables(variables: readonly VariableInput[], limits: Limits):
     : null;
 }
 
-function validateVariable(
-  variable: VariableInput,
-  limits: Limits,
-): PartViolation | null {
+function validateVariable(variable: VariableInput, limits: Limits): PartViolation | null {
   const { value, secret, hash, type, comment, facts } = variable;
   const comments = comment === null ? null : validateText(comment, 'commentBytesMax', limits);
   if (comments !== null) return { part: 'comment', violation: comments };

@@ -39,7 +39,14 @@ export function rowStartsOf(block: Uint8Array): number[] {
 }
 
 /** Compares two keys in place, because a view of each would cost more than the comparison. */
-export function compareRanges(one: Uint8Array, start: number, end: number, other: Uint8Array, otherStart: number, otherEnd: number): number {
+export function compareRanges(
+  one: Uint8Array,
+  start: number,
+  end: number,
+  other: Uint8Array,
+  otherStart: number,
+  otherEnd: number,
+): number {
   let at = start;
   let otherAt = otherStart;
   for (; at < end && otherAt < otherEnd; at++, otherAt++) {

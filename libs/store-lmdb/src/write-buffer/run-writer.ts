@@ -45,10 +45,18 @@ export class RunWriter {
   /** Writes the last block and the index. The run must have a row. */
   finish(): { readonly pages: RunPages; readonly index: RunIndex } {
     this.#endBlock();
-    const index = { id: this.#id, filter: buildFilter(this.#hashes), lastKeys: this.#lastKeys.take(), lastKeyEnds: Int32Array.from(this.#lastKeyEnds) };
+    const index = {
+      id: this.#id,
+      filter: buildFilter(this.#hashes),
+      lastKeys: this.#lastKeys.take(),
+      lastKeyEnds: Int32Array.from(this.#lastKeyEnds),
+    };
     const encoded = encodeIndex(this.#block, index);
     for (let at = 0; at < encoded.length; at += pageBytesMax) this.#writePage(encoded.subarray(at, at + pageBytesMax));
-    return { pages: { id: this.#id, bytes: this.#bytes, blockCount: index.lastKeyEnds.length, pageCount: this.#pageCount }, index };
+    return {
+      pages: { id: this.#id, bytes: this.#bytes, blockCount: index.lastKeyEnds.length, pageCount: this.#pageCount },
+      index,
+    };
   }
 
   #beginRow(bytes: number, hash: number): void {

@@ -89,7 +89,13 @@ function drain(store: Store, fromMs: number): void {
 }
 
 /** One transaction that sets `count` different environments out of `among` in key order, like the state machine. */
-function writeScattered(store: Store, model: Map<string, string>, random: (below: number) => number, count: number, among: number): void {
+function writeScattered(
+  store: Store,
+  model: Map<string, string>,
+  random: (below: number) => number,
+  count: number,
+  among: number,
+): void {
   const keys = new Set<string>();
   while (keys.size < count) keys.add(keyOf(random(among)));
   const value = `${random(1e9)}`.padEnd(200, '.');
@@ -110,52 +116,56 @@ describe('the write buffer changes no result', () => {
     [3, 3000, 0],
     // Small transactions bypass the buffer, so that buffered and direct changes of a key alternate.
     [4, 600, 1],
-  ])('reads equal a sorted map through merges, drains, failures and restarts (seed %d, %d keys)', async (seed, keyCount, thresholdBytes) => {
-    const directory = temporaryDirectory();
-    const options = { writeBuffer: { ...alwaysBuffered, thresholdBytes } };
-    const random = randomOf(seed);
-    const randomKey = (): string => keyOf(random(keyCount));
-    const randomValue = (): string | null => {
-      const kind = random(20);
-      if (kind === 0) return null;
-      return kind === 1 ? '' : `${random(1e9)}`.padEnd(kind === 2 ? 1000 + random(50) : random(300), '.');
-    };
-    let durable = new Map<string, string>();
-    let bufferedBytesMax = 0;
-    for (let life = 0; life < 3; life++) {
-      const store = await openTestState(directory, options);
-      const reader = new StoreReader(store.path);
-      let model = new Map(durable);
-      expect(reader.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
-      const [pin, pinned] = [reader.pin(), model];
-      for (let step = 0; step < 150; step++) {
-        const keys = Array.from({ length: 1 + random(random(3) === 0 ? 8 : 80) }, randomKey);
-        const changes = (random(10) === 0 ? keys : keys.toSorted()).map((key) => [key, randomValue()] as const);
-        const [next, fails] = [new Map(model), random(15) === 0];
-        try {
-          store.transact((tables) => {
-            change(tables, next, changes);
-            if (random(4) === 0) expect(wrongRead(tables, next, randomKey, random)).toBeNull();
-            if (fails) throw new RangeError('planned');
-          });
-          model = next;
-        } catch (error) {
-          if (!(error instanceof RangeError)) throw error;
+  ])(
+    'reads equal a sorted map through merges, drains, failures and restarts (seed %d, %d keys)',
+    async (seed, keyCount, thresholdBytes) => {
+      const directory = temporaryDirectory();
+      const options = { writeBuffer: { ...alwaysBuffered, thresholdBytes } };
+      const random = randomOf(seed);
+      const randomKey = (): string => keyOf(random(keyCount));
+      const randomValue = (): string | null => {
+        const kind = random(20);
+        if (kind === 0) return null;
+        return kind === 1 ? '' : `${random(1e9)}`.padEnd(kind === 2 ? 1000 + random(50) : random(300), '.');
+      };
+      let durable = new Map<string, string>();
+      let bufferedBytesMax = 0;
+      for (let life = 0; life < 3; life++) {
+        const store = await openTestState(directory, options);
+        const reader = new StoreReader(store.path);
+        let model = new Map(durable);
+        expect(reader.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+        const [pin, pinned] = [reader.pin(), model];
+        for (let step = 0; step < 150; step++) {
+          const keys = Array.from({ length: 1 + random(random(3) === 0 ? 8 : 80) }, randomKey);
+          const changes = (random(10) === 0 ? keys : keys.toSorted()).map((key) => [key, randomValue()] as const);
+          const [next, fails] = [new Map(model), random(15) === 0];
+          try {
+            store.transact((tables) => {
+              change(tables, next, changes);
+              if (random(4) === 0) expect(wrongRead(tables, next, randomKey, random)).toBeNull();
+              if (fails) throw new RangeError('planned');
+            });
+            model = next;
+          } catch (error) {
+            if (!(error instanceof RangeError)) throw error;
+          }
+          bufferedBytesMax = Math.max(bufferedBytesMax, store.bufferedBytes);
+          const source = random(2) === 0 ? reader : store;
+          expect(source.snapshot((tables) => wrongRead(tables, model, randomKey, random))).toBeNull();
+          if (step !== 120) continue;
+          await store.checkpointNow();
+          durable = model;
         }
-        bufferedBytesMax = Math.max(bufferedBytesMax, store.bufferedBytes);
-        const source = random(2) === 0 ? reader : store;
-        expect(source.snapshot((tables) => wrongRead(tables, model, randomKey, random))).toBeNull();
-        if (step !== 120) continue;
-        await store.checkpointNow();
-        durable = model;
+        expect(hasAllRows(pin.tables, pinned)).toBe(true);
+        expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+        await reader.close();
+        await store.abandon();
       }
-      expect(hasAllRows(pin.tables, pinned)).toBe(true);
-      expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
-      await reader.close();
-      await store.abandon();
-    }
-    expect(bufferedBytesMax).toBeGreaterThan(10_000);
-  }, 60_000);
+      expect(bufferedBytesMax).toBeGreaterThan(10_000);
+    },
+    60_000,
+  );
 });
 
 describe('the size of the write buffer', () => {
@@ -163,27 +173,31 @@ describe('the size of the write buffer', () => {
     ['random keys', (random: (below: number) => number) => random(20_000)],
     ['ascending keys', (_random: unknown, n: number) => 1_000_000 + n],
     ['descending keys', (_random: unknown, n: number) => 9_000_000 - n],
-  ])('the buffer stays below a third of its table under a constant load of %s', async (_name, nextKey) => {
-    const store = await openTestState(temporaryDirectory());
-    const [random, model] = [randomOf(5), new Map<string, string>()];
-    let shareMax = 0;
-    for (let n = 0; n < 60_000;) {
-      const keys = Array.from({ length: 100 }, () => keyOf(nextKey(random, n++))).toSorted();
-      store.transact((tables) =>
-        change(
-          tables,
-          model,
-          keys.map((key) => [key, `${n}`.padEnd(200, '.')]),
-        ),
-      );
-      // A page of the table is at least half full.
-      if (model.size > 10_000) shareMax = Math.max(shareMax, store.bufferedBytes / (2 * 230 * model.size));
-    }
-    expect(shareMax).toBeGreaterThan(0.02);
-    expect(shareMax).toBeLessThan(1 / 3);
-    expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
-    await store.abandon();
-  }, 60_000);
+  ])(
+    'the buffer stays below a third of its table under a constant load of %s',
+    async (_name, nextKey) => {
+      const store = await openTestState(temporaryDirectory());
+      const [random, model] = [randomOf(5), new Map<string, string>()];
+      let shareMax = 0;
+      for (let n = 0; n < 60_000;) {
+        const keys = Array.from({ length: 100 }, () => keyOf(nextKey(random, n++))).toSorted();
+        store.transact((tables) =>
+          change(
+            tables,
+            model,
+            keys.map((key) => [key, `${n}`.padEnd(200, '.')]),
+          ),
+        );
+        // A page of the table is at least half full.
+        if (model.size > 10_000) shareMax = Math.max(shareMax, store.bufferedBytes / (2 * 230 * model.size));
+      }
+      expect(shareMax).toBeGreaterThan(0.02);
+      expect(shareMax).toBeLessThan(1 / 3);
+      expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+      await store.abandon();
+    },
+    60_000,
+  );
 
   test('the buffer is emptied after its load, also by the next process, and leaves no pages', async () => {
     const directory = temporaryDirectory();
@@ -213,11 +227,14 @@ describe('when changes are buffered', () => {
     ['an earlier version must be able to open the state', 0, false, 100, false],
     ['the table is small', 10_000_000, true, 100, false],
     ['the transactions are small', 100_000, true, 5, false],
-  ])('a change is buffered only if that is allowed and saves pages: %s', async (_why, thresholdBytes, isAllowed, rows, isBuffered) => {
-    const store = await openTestState(temporaryDirectory(), { writeBuffer: { thresholdBytes, isAllowed: () => isAllowed } });
-    const [random, model] = [randomOf(7), new Map<string, string>()];
-    for (let written = 0; written < 4000; written += rows) writeScattered(store, model, random, rows, 100_000);
-    expect((await storedKeys(store, 'buffer')).length > 0).toBe(isBuffered);
-    await store.abandon();
-  });
+  ])(
+    'a change is buffered only if that is allowed and saves pages: %s',
+    async (_why, thresholdBytes, isAllowed, rows, isBuffered) => {
+      const store = await openTestState(temporaryDirectory(), { writeBuffer: { thresholdBytes, isAllowed: () => isAllowed } });
+      const [random, model] = [randomOf(7), new Map<string, string>()];
+      for (let written = 0; written < 4000; written += rows) writeScattered(store, model, random, rows, 100_000);
+      expect((await storedKeys(store, 'buffer')).length > 0).toBe(isBuffered);
+      await store.abandon();
+    },
+  );
 });
