@@ -7,6 +7,7 @@ import { environmentName } from './scale-environments.ts';
 import type { Speed } from './scale-result.ts';
 import type { ScaleSteps } from './scale-steps.ts';
 import { figure } from './text-table.ts';
+import type { Times } from './workloads.ts';
 
 /** A cluster with the environments from 0 to `environments` − 1. */
 export interface LoadedCluster {
@@ -18,16 +19,18 @@ export interface LoadedCluster {
 type Kind = 'writes' | 'reads';
 
 const callsInFlight = 2048;
-const [warmMs, measureMs] = [2000, 6000];
+const short: Times = { warmMs: 2000, measureMs: 6000 };
+/** For writes to many environments. A short measurement after a pause would hide a disk that does not keep up. */
+const sustained: Times = { warmMs: 10_000, measureMs: 20_000 };
 /** Node.js optimizes functions that run often. Without this time, the new cluster would seem slower than it is. */
-const firstWarmMs = 15_000;
+const first: Times = { warmMs: 10_000, measureMs: 2000 };
 /** Each round measures both clusters, because the speed of a virtual machine changes within minutes. */
-const roundsOf = { writes: 5, reads: 3 } as const satisfies Record<Kind, number>;
+const roundsCount = 5;
 /**
  * Writes before the measurement, as a share of the environments. They fill the write buffer of the members, which would otherwise
  * accept the measured writes without moving as many to the table.
  */
-const fillShare = 1 / 7;
+const fillShare = 1 / 8;
 
 /** Compares random calls to both clusters, and records the round with the median ratio of each kind. */
 export async function compareSpeeds(few: LoadedCluster, many: LoadedCluster, steps: ScaleSteps): Promise<void> {
@@ -39,8 +42,11 @@ export async function compareSpeeds(few: LoadedCluster, many: LoadedCluster, ste
   };
   const medianRound = async (kind: Kind): Promise<readonly [Speed, Speed]> => {
     const rounds: (readonly [Speed, Speed])[] = [];
-    for (let left = roundsOf[kind]; left > 0; left--)
-      rounds.push([await speedOf(few, () => call(few, kind)), await speedOf(many, () => call(many, kind))]);
+    for (let left = roundsCount; left > 0; left--)
+      rounds.push([
+        await speedOf(few, () => call(few, kind)),
+        await speedOf(many, () => call(many, kind), kind === 'writes' ? sustained : short),
+      ]);
     steps.row(
       `${kind} with all environments ÷ with few, in each round`,
       rounds.map((round) => figure(ratioOf(round))).join(', '),
@@ -48,7 +54,7 @@ export async function compareSpeeds(few: LoadedCluster, many: LoadedCluster, ste
     return rounds.toSorted((one, other) => ratioOf(one) - ratioOf(other))[rounds.length >> 1]!;
   };
 
-  await speedOf(few, () => call(few, 'writes'), firstWarmMs);
+  await speedOf(few, () => call(few, 'writes'), first);
   for (const filled = written + many.environments * fillShare; written < filled;) {
     const { perSecond } = await speedOf(many, () => call(many, 'writes'));
     steps.note(`the write buffer is filled with ${figure(perSecond)} writes per second`);
@@ -66,7 +72,7 @@ function ratioOf([few, many]: readonly [Speed, Speed]): number {
   return many.perSecond / few.perSecond;
 }
 
-async function speedOf({ pids }: LoadedCluster, call: () => Promise<unknown>, beforeMs = warmMs): Promise<Speed> {
+async function speedOf({ pids }: LoadedCluster, call: () => Promise<unknown>, { warmMs, measureMs } = short): Promise<Speed> {
   let calls = 0;
   const over = new AbortController();
   const worker = async (): Promise<void> => {
@@ -78,7 +84,7 @@ async function speedOf({ pids }: LoadedCluster, call: () => Promise<unknown>, be
   const workers = Promise.all(Array.from({ length: callsInFlight }, worker))
     // After a failed call, the other workers must not load the next steps.
     .finally(() => over.abort());
-  await Promise.race([pause(beforeMs), workers]);
+  await Promise.race([pause(warmMs), workers]);
   const [before, beganMs, watch] = [calls, performance.now(), new CostWatch(pids)];
   await Promise.race([pause(measureMs), workers]);
   const measured = calls - before;

@@ -27,6 +27,8 @@ const levelBefore = levelOf(packedBuilds().at(-1)!);
 const present = 'apps/server/dist/main.js';
 /** The time for which all members must be ready before the feature level rises. Earlier builds do not support this option. */
 const raiseAfter = '--level-raise-after=1s';
+/** A member that buffered too early would have outdated rows after its downgrade. */
+const alwaysBuffered = '--write-buffer-threshold=0B';
 const loaded = ['load/a', 'load/b'];
 /** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
 const waitMs = 60_000;
@@ -63,7 +65,7 @@ class MixedCluster {
     const cluster = await LocalCluster.start({
       memberCount,
       program: (memberId) => (runsPresent(memberId) ? present : earlier),
-      memberFlags: (memberId) => [...flagsOf(memberId), ...(runsPresent(memberId) ? [raiseAfter] : [])],
+      memberFlags: (memberId) => [...flagsOf(memberId), ...(runsPresent(memberId) ? [raiseAfter, alwaysBuffered] : [])],
     });
     return new MixedCluster(cluster, versions);
   }
@@ -82,6 +84,12 @@ class MixedCluster {
     const { commitIndex } = await client.cluster.status();
     const address = this.cluster.member(memberId).apiAddress;
     while ((await client.cluster.status({ address })).appliedIndex < commitIndex) await pause(pollMs);
+  }
+
+  async bufferedBytes(memberId: number): Promise<number> {
+    const { metricsHost, metricsPort } = this.cluster.member(memberId);
+    const metrics = await (await fetch(`http://${metricsHost}:${metricsPort}/metrics`)).text();
+    return Number(/^env_cli_store_write_buffer_bytes (\d+)$/m.exec(metrics)?.[1]);
   }
 
   /** Resolves once the log of a member contains a string. */
@@ -183,6 +191,7 @@ describe('a rolling upgrade from the newest packed build under load', () => {
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
     expect(await restarted(1, 'present')).toBe(0);
     expect(await restarted(2, 'present')).toBe(0);
+    expect(await mixed.bufferedBytes(1)).toBe(0);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
   }, 120_000);
@@ -220,6 +229,7 @@ describe('a rolling upgrade from the newest packed build under load', () => {
     );
     expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
     await waitForWrites();
+    await mixed.cluster.until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
   }, 90_000);
 
   test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {

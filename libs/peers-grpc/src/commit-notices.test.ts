@@ -50,6 +50,23 @@ test('successive writes need one frame each, and the last commit notice follows 
   expect(frames.slice(3)).toEqual([[notice(3)]]);
 });
 
+test('no commit notice needs a frame of its own as long as appends follow each other', () => {
+  notices.setAwaited(false);
+  send(notice(1));
+  for (let index = 2; index < 10; index++) {
+    send(append(index), notice(index));
+    jest.advanceTimersByTime(noticeDelayMs - 1);
+  }
+  expect(
+    frames
+      .slice(1)
+      .flat()
+      .map(({ kind }) => kind),
+  ).not.toContain('commit');
+  jest.advanceTimersByTime(1);
+  expect(frames.at(-1)).toEqual([notice(9)]);
+});
+
 test('a delayed commit notice is sent as soon as its receiver waits for it', () => {
   notices.setAwaited(false);
   send(notice(1), notice(2));

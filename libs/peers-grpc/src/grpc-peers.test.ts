@@ -1,6 +1,8 @@
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { type ChannelCredentials, credentials, type Server } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import type { Index, MemberId, PeerMessage, Term } from '@env-cli/raft';
@@ -18,6 +20,7 @@ import {
 
 import { HoldingProxy } from '../../../test/support/holding-proxy.ts';
 import { DialedStream } from './dialed-stream.ts';
+import { writeFrame } from './frames.ts';
 import { GrpcPeers, type PeersHost } from './grpc-peers.ts';
 import { noSecurity, type PeerSecurity } from './peer-security.ts';
 import { dialClient, frameBytesMax, peersService } from './peers-service.ts';
@@ -759,6 +762,35 @@ describe('connections from outside of the cluster are refused and reported', () 
     peers[1].send(1 as MemberId, heartbeat(1));
     peers[1].flush();
     await eventually(() => hosts[0].messages.length === 1);
+  });
+
+  test('a frame that was sent before the reply to the hello closes its stream', async () => {
+    const session = connectHttp2(`http://127.0.0.1:${peers[0].port}`);
+    const { path } = peersService.Messages;
+    const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
+    const both = new PassThrough();
+    for (const frame of [encodeHello(hosts[1].hello(1)), Uint8Array.of(1)]) writeFrame(both, frame);
+    stream.write(both.read(both.readableLength));
+    await once(stream.resume(), 'end');
+    expect(hosts[0].reports).toEqual([expect.stringContaining('a message before the reply to its hello')]);
+    session.destroy();
+  });
+
+  test('forwards are refused while 16 MiB of them wait for the connection', async () => {
+    connectPeers();
+    const bytes = new Uint8Array(2 ** 20);
+    const batch = {
+      counters: Float64Array.of(1),
+      deadlinesMs: Float64Array.of(1e9),
+      rows: Uint32Array.of(1),
+      ends: Uint32Array.of(bytes.length),
+      bytes,
+    };
+    const forward = (): boolean => peers[0].forward(2 as MemberId, { id: 1, term: 1 as Term, batch });
+    await eventually(forward);
+    await eventually(() => hosts[1].forwards.length === 1);
+    expect(Array.from({ length: 20 }, forward).filter(Boolean)).toHaveLength(16);
+    await eventually(forward);
   });
 
   test('a frame above the maximum size is refused', async () => {

@@ -83,7 +83,7 @@ export class Scrubber {
     const step = snapshot((tables) => scrub.step(tables, this.#rows));
     const tookMs = nowMs() - beganMs;
     if (tookMs > sliceMs) this.#rows = Math.max(rowsMin, this.#rows >> 1);
-    else if (tookMs < sliceMs / 4) this.#rows = Math.min(rowsMax, this.#rows * 2);
+    else if (tookMs < sliceMs / 2) this.#rows = Math.min(rowsMax, this.#rows * 2);
     if (step.kind === 'more') {
       this.#cancel = after(pauseMs, () => this.#slice());
       return;

@@ -181,7 +181,7 @@ export const optionTable = {
     'write-buffer-threshold',
     size(0, 2 ** 43),
     32 * 2 ** 20,
-    'Size of all environments from which the member sorts frequent changes in a write buffer, which needs fewer disk writes. 0B buffers every change.',
+    'Size of all environments from which the member sorts frequent, scattered changes in a write buffer, which needs fewer disk writes. 0B is for tests: it also buffers single changes.',
   ),
   'storage.history_keep_time': option(
     'history-keep-time',

@@ -1,7 +1,9 @@
 // A block contains rows in key order. A row is the length of its key u16, the length of its value u16, the key and the value.
 // A marker is a row without a value. It states that the table has a newer version of the key than all earlier runs.
 
-import { type ByteWriter, MalformedBytes } from '@env-cli/support';
+import type { ByteWriter } from '@env-cli/support';
+
+import { BufferDamaged } from './checksum.ts';
 
 /** The size of both lengths. */
 export const rowHeadBytes = 4;
@@ -34,7 +36,7 @@ export function rowStartsOf(block: Uint8Array): number[] {
     at = keyEndOf(block, at) + (isMarker(block, at) ? 0 : u16At(block, at + 2));
     starts.push(at);
   }
-  if (at !== block.length || at === 0) throw new MalformedBytes('a block of the write buffer that ends within a row');
+  if (at !== block.length || at === 0) throw new BufferDamaged('a block ends within a row');
   return starts;
 }
 

@@ -1,9 +1,10 @@
 import type { ReadTables } from '@env-cli/keyspace';
+import { ByteWriter, compareBytes } from '@env-cli/support';
 
 import type { WritableTables } from '../stored-tables.ts';
 
 export interface WriteBufferOptions {
-  /** The size of the table of environments from which changes in large transactions are buffered. 0 buffers those of all transactions. */
+  /** The size of the table of environments from which scattered changes are buffered. With 0, changes are buffered also if that saves no pages. */
   readonly thresholdBytes: number;
   /** False as long as versions without a write buffer must be able to open the state. */
   readonly isAllowed: (tables: ReadTables) => boolean;
@@ -35,8 +36,10 @@ export class BufferPolicy {
   #isActive = false;
   #rowsSinceCheck = rowsBetweenChecks;
   #rows = 0;
-  /** The changed environments of the last transaction that had any. The size of the present one is not known in advance. */
-  #previousRows = 0;
+  /** The key of the last changed environment, while the buffer is in use. */
+  readonly #lastKey = new ByteWriter();
+  /** The last transaction that changed environments. It stands for the present one, whose rows are not known in advance. */
+  #previous = { rows: 0, lastKey: new Uint8Array(0) };
 
   /** Null buffers nothing. */
   constructor(options: WriteBufferOptions | null) {
@@ -44,23 +47,28 @@ export class BufferPolicy {
   }
 
   beginTransaction(tables: WritableTables): void {
-    if (this.#rows > 0) this.#previousRows = this.#rows;
+    if (this.#rows > 0) this.#previous = { rows: this.#rows, lastKey: this.#lastKey.take() };
     this.#rowsSinceCheck += this.#rows;
     this.#rows = 0;
-    const options = this.#options;
-    if (options === null || this.#rowsSinceCheck < rowsBetweenChecks) return;
+    if (this.#rowsSinceCheck < rowsBetweenChecks) return;
     const tableBytes = tables.leafBytes('environments');
-    const isLarge = tableBytes >= options.thresholdBytes;
-    this.#isActive = isLarge && options.isAllowed(tables);
+    // The pace of the drain needs this size also if nothing new is buffered.
+    this.passBytes = Math.min(passBytesMax, Math.max(passBytesMin, tableBytes * tableShare));
+    const isLarge = this.#options !== null && tableBytes >= this.#options.thresholdBytes;
+    this.#isActive = isLarge && this.#options.isAllowed(tables);
     // The permission can come without a changed environment.
     if (this.#isActive || !isLarge) this.#rowsSinceCheck = 0;
-    this.passBytes = Math.min(passBytesMax, Math.max(passBytesMin, tableBytes * tableShare));
   }
 
   /** Counts a changed environment. Returns whether its new value belongs into the buffer. */
-  buffers(value: Uint8Array): boolean {
+  buffers(key: Uint8Array, value: Uint8Array): boolean {
     this.#rows++;
-    if (!this.#isActive || value.length > valueBytesMax) return false;
-    return this.#previousRows >= transactionRowsMin || this.#options?.thresholdBytes === 0;
+    if (!this.#isActive) return false;
+    this.#lastKey.recycle();
+    this.#lastKey.raw(key);
+    if (value.length > valueBytesMax) return false;
+    if (this.#options?.thresholdBytes === 0) return true;
+    // Keys that ascend from one transaction to the next, as in an import, already share their pages.
+    return this.#previous.rows >= transactionRowsMin && compareBytes(key, this.#previous.lastKey) <= 0;
   }
 }

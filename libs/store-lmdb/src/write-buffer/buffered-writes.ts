@@ -73,7 +73,7 @@ export class BufferedWrites implements Tables {
   }
 
   put(table: TableName, key: Uint8Array, value: Uint8Array): void {
-    if (table === 'environments' && this.#policy.buffers(value)) return this.#add(key, value);
+    if (table === 'environments' && this.#policy.buffers(key, value)) return this.#add(key, value);
     this.#stored.put(table, key, value);
     if (table === 'environments') this.#markStored(key);
   }

@@ -1,7 +1,8 @@
-import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
+import { ByteWriter } from '@env-cli/support';
 
 import type { StoredTables } from '../stored-tables.ts';
 import { compareRanges } from './block.ts';
+import { BufferDamaged, checkedReader, withChecksum } from './checksum.ts';
 import { pageKey, type RunPages } from './run.ts';
 
 /** The part of a run that a thread keeps in memory: 6 to 10 bytes for each row of 200 bytes. */
@@ -17,13 +18,13 @@ export interface RunIndex {
 
 /** Encodes each array with its length in bytes. Words have the byte order of the machine, like all of LMDB's file. */
 export function encodeIndex(writer: ByteWriter, { filter, lastKeys, lastKeyEnds }: RunIndex): Uint8Array {
-  return writer.bytes(new Uint8Array(filter.buffer)).bytes(lastKeys).bytes(new Uint8Array(lastKeyEnds.buffer)).lend();
+  return withChecksum(writer.bytes(new Uint8Array(filter.buffer)).bytes(lastKeys).bytes(new Uint8Array(lastKeyEnds.buffer)));
 }
 
 export function readIndex(tables: StoredTables, { id, blockCount, pageCount }: RunPages): RunIndex {
   const parts = new ByteWriter();
   for (let page = blockCount; page < pageCount; page++) parts.raw(readPage(tables, id, page));
-  const reader = new ByteReader(parts.lend());
+  const reader = checkedReader(parts.lend(), `the index of run ${id}`);
   // The copies release the memory of `parts`, and align the words.
   const filter = new Int32Array(reader.bytes().slice().buffer);
   const lastKeys = reader.bytes().slice();
@@ -32,10 +33,9 @@ export function readIndex(tables: StoredTables, { id, blockCount, pageCount }: R
   return { id, filter, lastKeys, lastKeyEnds };
 }
 
-/** Throws `MalformedBytes` if the page is missing, because a read without it would return an outdated row. */
 export function readPage(tables: StoredTables, runId: number, page: number): Uint8Array {
   const bytes = tables.get('buffer', pageKey(runId, page));
-  if (bytes === undefined) throw new MalformedBytes(`a write buffer without page ${page} of run ${runId}`);
+  if (bytes === undefined) throw new BufferDamaged(`page ${page} of run ${runId} is missing`);
   return bytes;
 }
 

@@ -1,4 +1,6 @@
-import { ByteReader, ByteWriter, compareBytes, MalformedBytes } from '@env-cli/support';
+import { type ByteReader, ByteWriter, compareBytes, MalformedBytes } from '@env-cli/support';
+
+import { checkedReader, withChecksum } from './checksum.ts';
 
 /** A position of the drain, which moves the buffered rows to their table in passes over all keys. */
 export interface DrainPosition {
@@ -66,17 +68,17 @@ export function pageKey(runId: number, page: number): Uint8Array {
   return keys.u64(runId).u32(page).cut();
 }
 
-/** Encodes format u8, version, last id, the position of the drain, and the fields of each run. */
+/** Encodes format u8, version, last id, the position of the drain, the fields of each run, and a checksum. */
 export function encodeRunList(writer: ByteWriter, { version, lastId, drain, runs }: RunList): Uint8Array {
   writer.u8(format).varint(version).varint(lastId).varint(drain.pass).bytes(drain.key);
   for (const { id, bytes, blockCount, pageCount, level, drainedAt } of runs)
     writer.varint(id).varint(bytes).varint(blockCount).varint(pageCount).u8(level).varint(drainedAt.pass).bytes(drainedAt.key);
-  return writer.lend();
+  return withChecksum(writer);
 }
 
 /** Decodes the result of {@link encodeRunList}. Returns `known` if it has the same version. */
 export function decodeRunList(bytes: Uint8Array, known: RunList): RunList {
-  const reader = new ByteReader(bytes);
+  const reader = checkedReader(bytes, 'the list of runs');
   if (reader.u8() !== format) throw new MalformedBytes('a write buffer of an unknown format');
   const version = reader.varint();
   if (version === known.version) return known;

@@ -3,9 +3,10 @@ import type { ReadTables, RowRange, Tables } from '@env-cli/keyspace';
 import { hexOf } from '@env-cli/support';
 
 import { LmdbEnvironment } from '../lmdb-environment.ts';
+import { openState } from '../state-directory.ts';
 import type { Store } from '../store.ts';
 import { StoreReader } from '../store-reader.ts';
-import { alwaysBuffered, openTestState } from '../testing/fixture.ts';
+import { alwaysBuffered, openTestState, owner, readPosition } from '../testing/fixture.ts';
 import { temporaryDirectory } from '../testing/temporary.ts';
 import { idleMs } from './idle-drain.ts';
 
@@ -18,6 +19,7 @@ function randomOf(seed: number): (below: number) => number {
   };
 }
 
+const planned = new Error('a planned failure');
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -83,6 +85,13 @@ async function storedKeys(store: Store, table: 'buffer' | 'environments'): Promi
   return keys;
 }
 
+async function tableBytes(store: Store): Promise<number> {
+  const environment = new LmdbEnvironment(store.path, { mapBytes: 2 ** 30 });
+  const stats = environment.tables.environments.getStats() as { treeLeafPageCount: number; pageSize: number };
+  await environment.close();
+  return stats.treeLeafPageCount * stats.pageSize;
+}
+
 function drain(store: Store, fromMs: number): void {
   store.drainIfIdle(fromMs);
   for (let steps = 0; steps < 100 && (steps === 0 || store.bufferedBytes > 0); steps++) store.drainIfIdle(fromMs + idleMs);
@@ -144,11 +153,11 @@ describe('the write buffer changes no result', () => {
             store.transact((tables) => {
               change(tables, next, changes);
               if (random(4) === 0) expect(wrongRead(tables, next, randomKey, random)).toBeNull();
-              if (fails) throw new RangeError('planned');
+              if (fails) throw planned;
             });
             model = next;
           } catch (error) {
-            if (!(error instanceof RangeError)) throw error;
+            if (error !== planned) throw error;
           }
           bufferedBytesMax = Math.max(bufferedBytesMax, store.bufferedBytes);
           const source = random(2) === 0 ? reader : store;
@@ -188,10 +197,9 @@ describe('the size of the write buffer', () => {
             keys.map((key) => [key, `${n}`.padEnd(200, '.')]),
           ),
         );
-        // A page of the table is at least half full.
-        if (model.size > 10_000) shareMax = Math.max(shareMax, store.bufferedBytes / (2 * 230 * model.size));
+        if (model.size > 10_000 && n % 1000 === 0) shareMax = Math.max(shareMax, store.bufferedBytes / (await tableBytes(store)));
       }
-      expect(shareMax).toBeGreaterThan(0.02);
+      expect(shareMax).toBeGreaterThan(1 / 16);
       expect(shareMax).toBeLessThan(1 / 3);
       expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
       await store.abandon();
@@ -220,7 +228,69 @@ describe('the size of the write buffer', () => {
   });
 });
 
+test('the largest key with the largest buffered value fits into a run', async () => {
+  const store = await openTestState(temporaryDirectory());
+  const model = new Map<string, string>();
+  const rows = ['c', 'a', 'b', 'd', 'e', 'f'].map((letter) => [letter.repeat(1024), letter.repeat(1024)] as const);
+  store.transact((tables) => change(tables, model, rows));
+  expect(store.bufferedBytes).toBeGreaterThan(2048);
+  expect(store.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+  await store.abandon();
+});
+
+test('a process that buffers nothing drains the rows of an earlier one only as fast as it hides some', async () => {
+  const directory = temporaryDirectory();
+  const [random, model] = [randomOf(8), new Map<string, string>()];
+  const first = await openTestState(directory);
+  for (let left = 300; left > 0; left--) writeScattered(first, model, random, 100, 1_000_000);
+  await first.stop();
+  const second = await openState(directory, { owner, readPosition });
+  const before = (await storedKeys(second, 'environments')).length;
+  const newest = [...model.keys()].slice(-200).toSorted();
+  second.transact((tables) =>
+    change(
+      tables,
+      model,
+      newest.map((key) => [key, 'new']),
+    ),
+  );
+  // 200 markers have the size of 20 rows.
+  expect((await storedKeys(second, 'environments')).length - before).toBeLessThan(200 + 50);
+  expect(second.snapshot((tables) => hasAllRows(tables, model))).toBe(true);
+  await second.abandon();
+});
+
+test.each([
+  // what, position among the values of the table, new value
+  ['the list of runs does not match its checksum', 0, (value: Uint8Array) => value.with(2, 77)],
+  ['the index of run 1 does not match its checksum', 2, (value: Uint8Array) => value.with(1, value[1]! ^ 1)],
+  ['a block ends within a row', 1, (value: Uint8Array) => value.slice(0, -1)],
+  ['page 0 of run 1 is missing', 1, () => null],
+])('a read of a damaged write buffer fails and names the repair: %s', async (problem, position, damaged) => {
+  const store = await openTestState(temporaryDirectory());
+  store.transact((tables) => change(tables, new Map(), [['shop', 'new']]));
+  const environment = new LmdbEnvironment(store.path, { mapBytes: 2 ** 30 });
+  const { buffer } = environment.tables;
+  const { key, value } = [...buffer.getRange({ start: Uint8Array.of(0) })][position]!;
+  const changed = damaged(Uint8Array.from(value));
+  if (changed === null) buffer.removeSync(key);
+  else buffer.putSync(key, changed);
+  await environment.close();
+  expect(() => store.snapshot((tables) => valueOf(tables, 'shop'))).toThrow(`damaged: ${problem}. Run 'env-cli-server repair'`);
+  await store.abandon();
+});
+
 describe('when changes are buffered', () => {
+  test('an import in the order of the keys bypasses the buffer', async () => {
+    const store = await openTestState(temporaryDirectory(), { writeBuffer: { ...alwaysBuffered, thresholdBytes: 1 } });
+    for (let n = 100_000; n < 104_000;) {
+      const rows = Array.from({ length: 100 }, () => [keyOf(n++), 'value'] as const);
+      store.transact((tables) => change(tables, new Map(), rows));
+    }
+    expect(await storedKeys(store, 'buffer')).toEqual([]);
+    await store.abandon();
+  });
+
   test.each([
     // reason, threshold, allowed, rows in a transaction, buffered
     ['large transactions in a large table', 100_000, true, 100, true],
