@@ -17,6 +17,9 @@ const unconsumedBytesMax = 16 * 1024 * 1024;
 /** Messages are added to a frame until it has this size. */
 const frameBytesWanted = 1024 * 1024;
 
+/** A larger append has a frame of its own. Its encoding then serves all members without a copy. */
+const sharedAppendBytesMax = 4096;
+
 /** Milliseconds without any consumed data after which the link reconnects, because the connection may be half open. */
 const silenceMsMax = 4_000;
 
@@ -96,17 +99,16 @@ export class MessageLink {
     if (this.#waiting.length === 0 || this.#notices.delays(this.#waiting)) return;
     const messages = withoutRepeatedNotices(this.#waiting);
     this.#waiting = [];
-    const [first] = messages;
-    if (messages.length === 1 && first?.kind === 'append') {
-      this.#write(appendBytes(first));
-      return;
+    for (const message of messages) {
+      if (message.kind === 'append' && (messages.length === 1 || wireBytesOf(message) > sharedAppendBytesMax)) {
+        this.#writeCollected();
+        this.#write(appendBytes(message));
+        continue;
+      }
+      writePeerMessage(this.#writer, message);
+      if (this.#writer.length >= frameBytesWanted) this.#writeCollected();
     }
-    for (let at = 0; at < messages.length;) {
-      let bytes = 0;
-      do bytes += wireBytesOf(messages[at]!);
-      while ((writePeerMessage(this.#writer, messages[at]!), ++at) < messages.length && bytes < frameBytesWanted);
-      this.#write(this.#writer.take());
-    }
+    this.#writeCollected();
   }
 
   /** Called periodically. Detects a connection that accepts data without any reports, and a member that is no longer trusted. */
@@ -123,6 +125,10 @@ export class MessageLink {
   close(): void {
     this.#notices.close();
     this.#link.close();
+  }
+
+  #writeCollected(): void {
+    if (this.#writer.length > 0) this.#write(this.#writer.take());
   }
 
   #write(frame: Uint8Array): void {

@@ -69,8 +69,17 @@ export function decodeName(bytes: Uint8Array, start: number, end: number): strin
   const place = (hash ^ (hash >>> 10)) & (recentCount - 1);
   const known = recent[place]!;
   if (known.length === length && isAsciiOf(bytes, start, known)) return known;
-  // Decode at once: appending single characters would create a string for each step.
-  return (recent[place] = decoder.decode(bytes.subarray(start, end)));
+  return (recent[place] = asciiOf(bytes, start, length));
+}
+
+/** An array of each length for the characters of a name. */
+const codesOfLength = Array.from({ length: shortStringMax + 1 }, (_, length) => Array.from({ length }, () => 0));
+
+/** Faster than the decoder, which is a native call. Appending single characters would create a string for each step. */
+function asciiOf(bytes: Uint8Array, start: number, length: number): string {
+  const codes = codesOfLength[length]!;
+  for (let i = 0; i < length; i++) codes[i] = bytes[start + i]!;
+  return String.fromCharCode(...codes);
 }
 
 function isAsciiOf(bytes: Uint8Array, start: number, text: string): boolean {
