@@ -55,8 +55,10 @@ export async function compareSpeeds(few: LoadedCluster, many: LoadedCluster, ste
   };
 
   await speedOf(few, () => call(few, 'writes'), first);
-  for (const filled = written + many.environments * fillShare; written < filled;) {
+  for (let left = many.environments * fillShare; left > 0;) {
+    const before = written;
     const { perSecond } = await speedOf(many, () => call(many, 'writes'));
+    left -= written - before;
     steps.note(`the write buffer is filled with ${figure(perSecond)} writes per second`);
   }
   const writes = await medianRound('writes');

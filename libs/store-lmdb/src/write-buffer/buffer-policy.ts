@@ -52,7 +52,7 @@ export class BufferPolicy {
     this.#rows = 0;
     if (this.#rowsSinceCheck < rowsBetweenChecks) return;
     const tableBytes = tables.leafBytes('environments');
-    // The pace of the drain needs this size also if nothing new is buffered.
+    // The rate of the drain needs this size also if nothing new is buffered.
     this.passBytes = Math.min(passBytesMax, Math.max(passBytesMin, tableBytes * tableShare));
     const isLarge = this.#options !== null && tableBytes >= this.#options.thresholdBytes;
     this.#isActive = isLarge && this.#options.isAllowed(tables);

@@ -139,7 +139,7 @@ describe('the write buffer changes no result', () => {
       };
       let durable = new Map<string, string>();
       let bufferedBytesMax = 0;
-      for (let life = 0; life < 3; life++) {
+      for (let starts = 0; starts < 3; starts++) {
         const store = await openTestState(directory, options);
         const reader = new StoreReader(store.path);
         let model = new Map(durable);
@@ -152,7 +152,8 @@ describe('the write buffer changes no result', () => {
           try {
             store.transact((tables) => {
               change(tables, next, changes);
-              if (random(4) === 0) expect(wrongRead(tables, next, randomKey, random)).toBeNull();
+              // A read ends the open run, so most transactions make none.
+              expect(random(4) === 0 ? wrongRead(tables, next, randomKey, random) : null).toBeNull();
               if (fails) throw planned;
             });
             model = next;
@@ -188,8 +189,8 @@ describe('the size of the write buffer', () => {
       const store = await openTestState(temporaryDirectory());
       const [random, model] = [randomOf(5), new Map<string, string>()];
       let shareMax = 0;
-      for (let n = 0; n < 60_000;) {
-        const keys = Array.from({ length: 100 }, () => keyOf(nextKey(random, n++))).toSorted();
+      for (let n = 0; n < 60_000; n += 100) {
+        const keys = Array.from({ length: 100 }, (_, at) => keyOf(nextKey(random, n + at))).toSorted();
         store.transact((tables) =>
           change(
             tables,
@@ -283,8 +284,8 @@ test.each([
 describe('when changes are buffered', () => {
   test('an import in the order of the keys bypasses the buffer', async () => {
     const store = await openTestState(temporaryDirectory(), { writeBuffer: { ...alwaysBuffered, thresholdBytes: 1 } });
-    for (let n = 100_000; n < 104_000;) {
-      const rows = Array.from({ length: 100 }, () => [keyOf(n++), 'value'] as const);
+    for (let n = 100_000; n < 104_000; n += 100) {
+      const rows = Array.from({ length: 100 }, (_, at) => [keyOf(n + at), 'value'] as const);
       store.transact((tables) => change(tables, new Map(), rows));
     }
     expect(await storedKeys(store, 'buffer')).toEqual([]);
