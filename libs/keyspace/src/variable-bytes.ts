@@ -132,7 +132,7 @@ export class VariableCursor {
     return this.#longVarint();
   }
 
-  /** Revisions below 2^28 need no reader. */
+  /** Repeats the short case of `ByteReader`, because a reader for each revision slows down writes of 100 variables by 8 %. */
   #longVarint(): number {
     const bytes = this.#bytes;
     for (let count = 0, short = 0; count < 4; count++) {

@@ -4,11 +4,13 @@ import { env } from 'node:process';
 
 import { describe, expect, test } from '@jest/globals';
 import { incarnationsMax, type PeerDisk, type DiskClaims } from '@env-cli/replica';
+import { ByteWriter } from '@env-cli/support';
 
 import { encodeIdentity, readIdentity } from './directory-identity.ts';
 import { encodeRepaired, forgetRepaired, readRepaired, repairedFileName, writeRepaired } from './repaired-file.ts';
 import { encodeSeenDisks, readSeenDisks, seenDisksFileName, writeSeenDisks } from './seen-disks-file.ts';
-import { owner } from './testing/fixture.ts';
+import { LmdbEnvironment } from './lmdb-environment.ts';
+import { openTestState, owner } from './testing/fixture.ts';
 import { temporaryDirectory } from './testing/temporary.ts';
 
 const claims = (n: number): DiskClaims => ({ term: n + 2, votedFor: n % 4, entryTerm: n, entryIndex: 100 * n });
@@ -16,6 +18,23 @@ const disks: readonly PeerDisk[] = [
   { diskId: new Uint8Array(16).fill(2), earlier: claims(1), incarnations: [{ startNonce: 7, claimed: claims(2) }] },
   { diskId: new Uint8Array(16).fill(3), earlier: claims(0), incarnations: [] },
 ];
+
+const keyOf = (n: number): Uint8Array => new ByteWriter().ascii(`default\0shop/${n}`).take();
+
+/** The keys and values of the table `buffer` with two runs, of which the second contains a marker. */
+async function writeBufferSample(): Promise<Uint8Array> {
+  const store = await openTestState(temporaryDirectory());
+  store.transact((tables) => {
+    for (const n of [1, 2, 3]) tables.put('environments', keyOf(n), new Uint8Array(4 * n).fill(n));
+  });
+  store.transact((tables) => tables.remove('environments', keyOf(2)));
+  const environment = new LmdbEnvironment(store.path, { mapBytes: 2 ** 30 });
+  const rows = new ByteWriter();
+  for (const { key, value } of environment.tables.buffer.getRange({ start: Uint8Array.of(0) })) rows.bytes(key).bytes(value);
+  await environment.close();
+  await store.abandon();
+  return rows.take();
+}
 
 /** One file for each format version. Add files for new formats; never change an existing one. */
 const samples = {
@@ -35,6 +54,12 @@ describe('the encoding of small files never changes', () => {
   test.each(Object.entries(samples))('the encoding is unchanged: %s', (name, bytes) => {
     expect(Buffer.from(bytes).toString('hex')).toBe(readFileSync(golden(name)).toString('hex'));
   });
+});
+
+test('the encoding of the write buffer never changes, including the hashes in its filters', async () => {
+  const bytes = await writeBufferSample();
+  if (env['GOLDEN'] === 'write') writeFileSync(golden('write-buffer-1.bin'), bytes);
+  expect(Buffer.from(bytes).toString('hex')).toBe(readFileSync(golden('write-buffer-1.bin')).toString('hex'));
 });
 
 describe('small files of every earlier format are readable', () => {

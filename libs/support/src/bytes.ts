@@ -44,7 +44,7 @@ export class ByteWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   /** The buffer and the length of `#bytes`. Fields are read faster than its getters. */
   #buffer: ArrayBuffer;
-  #end: number;
+  #bufferBytes: number;
   #view: DataView;
   /** The start of the current record in the buffer. */
   #start = 0;
@@ -54,7 +54,7 @@ export class ByteWriter {
     this.#capacityBytes = capacityBytes;
     this.#bytes = new Uint8Array(capacityBytes);
     this.#buffer = this.#bytes.buffer;
-    this.#end = capacityBytes;
+    this.#bufferBytes = capacityBytes;
     this.#view = new DataView(this.#buffer);
   }
 
@@ -225,7 +225,7 @@ export class ByteWriter {
   }
 
   #reserve(bytes: number): void {
-    if (this.#length + bytes > this.#end) this.#grow(bytes);
+    if (this.#length + bytes > this.#bufferBytes) this.#grow(bytes);
   }
 
   #grow(bytes: number): void {
@@ -235,7 +235,7 @@ export class ByteWriter {
     grown.set(this.#bytes.subarray(this.#start, this.#length));
     this.#bytes = grown;
     this.#buffer = grown.buffer;
-    this.#end = grown.length;
+    this.#bufferBytes = grown.length;
     this.#view = new DataView(this.#buffer);
     this.#length -= this.#start;
     this.#start = 0;

@@ -56,11 +56,11 @@ export class BufferPolicy {
     this.passBytes = Math.min(passBytesMax, Math.max(passBytesMin, tableBytes * tableShare));
     const isLarge = this.#options !== null && tableBytes >= this.#options.thresholdBytes;
     this.#isActive = isLarge && this.#options.isAllowed(tables);
-    // The permission can come without a changed environment.
+    // The feature level can rise in any transaction, so a large table is checked each time until buffering is allowed.
     if (this.#isActive || !isLarge) this.#rowsSinceCheck = 0;
   }
 
-  /** Counts a changed environment. Returns whether its new value belongs into the buffer. */
+  /** Counts a changed environment. Returns whether its new value belongs in the buffer. */
   buffers(key: Uint8Array, value: Uint8Array): boolean {
     this.#rows++;
     if (!this.#isActive) return false;

@@ -2,7 +2,7 @@
 export const idleMs = 30_000;
 /** Added bytes that count as a load. The markers of single writes must not delay the drain for ever. */
 const loadBytesMin = 2 ** 20;
-/** A step takes about 4 ms. Larger ones would slow down reads on a small machine, and enlarge the file during a backup. */
+/** Larger steps would slow down reads on a small machine, and enlarge the file during a backup. */
 const stepBytes = 64 * 1024;
 
 /** Decides when the write buffer is emptied, which makes reads a little faster and frees its pages. */

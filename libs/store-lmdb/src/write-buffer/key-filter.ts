@@ -1,5 +1,6 @@
 // A Bloom filter in which all bits of a key are in one word, so that a test needs one access to the memory.
 // With a word for each key, about one of 1,000 absent keys passes it.
+// Filters are stored, so a change of these functions needs a new format.
 
 const { imul } = Math;
 

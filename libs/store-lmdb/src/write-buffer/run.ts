@@ -24,7 +24,7 @@ export interface RunPages {
 
 /** Rows of the write buffer in key order. A run never changes. */
 export interface Run extends RunPages {
-  /** Its class of size (`run-levels.ts`). */
+  /** Its size class (`run-levels.ts`). */
   readonly level: number;
   /** One pass after its creation. At this position, the drain has moved all its rows. */
   readonly drainedAt: DrainPosition;
