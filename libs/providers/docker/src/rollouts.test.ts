@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 
 import { DockerEngine, dockerOrSkip } from '../../../../test/support/docker-engine.ts';
 import { type DockerUnderTest, dockerUnderTest } from './testing/docker-stores.ts';
-import { type TestService, TestServices } from './testing/test-services.ts';
+import { monitorMsOf, type TestService, TestServices } from './testing/test-services.ts';
 
 const root = dockerOrSkip();
 
@@ -110,8 +110,8 @@ const root = dockerOrSkip();
     async (failureAction) => {
       const worker = await harness.startLeader();
       await deliver({ A: '1' });
-      await create('api', ['A'], { failureAction, monitorMs: 2_000 });
-      await create('web', ['A'], { failureAction, monitorMs: 2_000 });
+      await create('api', ['A'], { failureAction, updates: 'both' });
+      await create('web', ['A'], { failureAction });
       const { revision } = harness.cluster;
       await deliver({ A: 'broken' });
       await services.untilRunning('api', '1');
@@ -153,7 +153,7 @@ const root = dockerOrSkip();
   test('after the leader fails at any write call of a rollback, the next leader completes it', async () => {
     await harness.startLeader();
     await deliver({ A: '0' });
-    await create('web', ['A'], { monitorMs: 2_000 });
+    await create('web', ['A'], { updates: 'failure' });
     let hasDied = true;
     for (let round = 1; hasDied; round++) {
       hasDied = await deliverWithFailure({ A: `broken ${round}` }, round);
@@ -179,8 +179,8 @@ const root = dockerOrSkip();
     harness.define(store.definitionWith({ on_failure: 'leave' }, 'per-variable'));
     const worker = await harness.startLeader();
     await deliver({ A: '1' });
-    await create('api', ['A'], { monitorMs: 2_000 });
-    await create('web', ['A'], { monitorMs: 2_000 });
+    await create('api', ['A'], { updates: 'both' });
+    await create('web', ['A']);
     await deliver({ A: 'broken' });
     const { revision } = harness.cluster;
     expect(worker.status(1, 'shop', null)?.status.reason).toContain(
@@ -198,7 +198,10 @@ const root = dockerOrSkip();
     await deliver({ A: '1' });
     await create('web', ['A']);
     await deliver({ A: '2' });
-    await services.change('web', (spec) => (spec.TaskTemplate.ContainerSpec.Command = ['/bin/busybox', 'false']));
+    await services.change('web', (spec) => {
+      spec.TaskTemplate.ContainerSpec.Command = ['/bin/busybox', 'false'];
+      spec.UpdateConfig.Monitor = monitorMsOf.failure * 1e6;
+    });
     await services.untilState('web', 'paused');
     const { writes } = harness;
     await harness.advance(1_500_000);

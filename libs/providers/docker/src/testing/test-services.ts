@@ -20,6 +20,19 @@ interface Used {
   readonly name: string;
 }
 
+/**
+ * Times for which the engine observes a new task, in milliseconds. An update succeeds after this time. It fails only if the engine notices the end
+ * of the task within this time, which can take seconds on a busy machine.
+ */
+export const monitorMsOf = {
+  /** All updates of the service succeed. */
+  success: 300,
+  /** All updates fail. The time is longer than any test. */
+  failure: 3_600_000,
+  /** An update fails, and a later one succeeds. This is not ideal, because the first one depends on the speed of the machine. */
+  both: 10_000,
+} as const;
+
 /** What a test says about a service. */
 export interface TestService {
   /** The secrets by their file names in the container. */
@@ -28,8 +41,8 @@ export interface TestService {
   readonly mode?: object;
   /** A shell command. A task runs when it succeeds. */
   readonly healthcheck?: string;
-  /** Time in which the engine notices the end of a new task, in milliseconds. Defaults to 300. */
-  readonly monitorMs?: number;
+  /** How the updates of the service end. Defaults to `success`. */
+  readonly updates?: keyof typeof monitorMsOf;
 }
 
 /** Services of real tasks. Their updates are quick, because each task is observed only for a short time. */
@@ -46,7 +59,7 @@ export class TestServices {
       failureAction = 'pause',
       mode = { Replicated: { Replicas: 1 } },
       healthcheck = null,
-      monitorMs = 300,
+      updates = 'success',
     } = service;
     const References = Object.entries(secrets).map(([file, used]) => ({
       SecretID: used.id,
@@ -55,7 +68,8 @@ export class TestServices {
     }));
     const isJob = !('Replicated' in mode);
     // The engine needs 3 seconds to stop a task. With this order, an update does not wait for that.
-    const updates = { Parallelism: 0, Monitor: monitorMs * 1e6, Order: 'start-first' };
+    const RollbackConfig = { Parallelism: 0, Monitor: monitorMsOf.success * 1e6, Order: 'start-first' };
+    const UpdateConfig = { ...RollbackConfig, Monitor: monitorMsOf[updates] * 1e6, FailureAction: failureAction };
     const spec = {
       Name: name,
       Labels: { team: 'shop' },
@@ -74,7 +88,7 @@ export class TestServices {
         Networks: [{ Target: 'host' }],
         RestartPolicy: { Condition: isJob ? 'none' : 'any', Delay: 100_000_000 },
       },
-      ...(isJob ? {} : { UpdateConfig: { ...updates, FailureAction: failureAction }, RollbackConfig: updates }),
+      ...(isJob ? {} : { UpdateConfig, RollbackConfig }),
     };
     await this.#engine.call('POST', '/services/create', spec);
     while ((await this.started(name)).length === 0);
