@@ -1,14 +1,12 @@
 import { ByteWriter } from '@env-cli/support';
 
-import { type Chain, emptyChain, extendChain, noPosition } from './chain.ts';
+import { extendChain } from './chain.ts';
 import { ChangeReader, encodeChange } from './change-row.ts';
+import { writeContent, writeTombstone } from './environment-content.ts';
 import type { NetChange } from './environment-draft.ts';
-import type { EnvironmentRow } from './environment-row.ts';
-import type { EnvironmentRows } from './environment-rows.ts';
-import type { HashedTables } from './hashed-tables.ts';
+import { chainOf, EnvironmentRow, writeRowStart } from './environment-row.ts';
 import { changeKey, type ChangePosition, changePosition, keyAfter } from './row-keys.ts';
 import type { Revision } from './revision.ts';
-import { sizeOfRow } from './state-size.ts';
 import type { ReadTables } from './tables.ts';
 
 /** Maximum number of environments that one revision can change, because ordinals have 16 bits. */
@@ -16,40 +14,34 @@ export const changesPerRevisionMax = 0xffff;
 
 const writer = new ByteWriter(16 * 1024);
 
-/** Appends a change and updates the environment's row. Returns the size of the change row. */
-export function appendChange(
-  tables: HashedTables,
-  rows: EnvironmentRows,
-  row: EnvironmentRow | null,
-  change: NetChange,
-  position: ChangePosition,
-): number {
-  const { parts, content } = change;
-  const before: Chain = row?.chain ?? emptyChain;
-  const isSelfContained = parts.kind !== 'updated';
-  const chain = extendChain(before, position, parts.variableChanges.length, isSelfContained ? null : content!.length);
-  const isKeyframe = chain.keyframe === position;
-  const bytes = encodeChange(writer, parts, {
-    depth: chain.depth,
-    previous: before.heads[0] ?? noPosition,
-    skip: chain.heads[1] ?? noPosition,
-    keyframe: chain.keyframe,
-    keyframeContent: isKeyframe && !isSelfContained ? content : null,
+/** The rows that a change writes. */
+export interface ChangedRows {
+  readonly environment: EnvironmentRow;
+  /** The row of `changes`. The next call of {@link rowsOfChange} overwrites it. */
+  readonly change: Uint8Array;
+}
+
+/** Encodes the rows of a change at a position of the log. The row of the environment is a view of the memory of `rows`. */
+export function rowsOfChange(rows: ByteWriter, net: NetChange, position: ChangePosition): ChangedRows {
+  const { kind, after, stamp } = net;
+  const links = extendChain(writer, net.row === null ? null : chainOf(net.row.bytes), {
+    position,
+    changedBytes: after.variables.changesBytes,
+    contentBytes: kind === 'updated' ? net.contentBytes : null,
   });
-  const key = changeKey(position.revision, position.ordinal);
-  tables.put('changes', key, bytes, undefined);
-  const size = sizeOfRow('changes', key, bytes);
-  if (content !== null) {
-    rows.putLive(parts.namespace, parts.name, chain, content);
-    return size;
-  }
-  rows.putTombstone(parts.namespace, parts.name, chain, {
-    createRevision: parts.head.createRevision,
-    deleteRevision: parts.head.modifyRevision,
-    deleteTimeMs: parts.head.modifyTimeMs,
-    deletedBy: parts.head.modifiedBy,
-  });
-  return size;
+  writeRowStart(rows, kind !== 'deleted', writer.lend());
+  if (kind === 'deleted') {
+    const { createRevision } = net.before!;
+    writeTombstone(rows, {
+      createRevision,
+      deleteRevision: stamp.revision,
+      deleteTimeMs: stamp.timeMs,
+      deletedBy: stamp.principal,
+    });
+  } else writeContent(rows, after);
+  const environment = new EnvironmentRow(net.namespace, net.name, rows.cut());
+  const keyframeContent = kind === 'updated' && links.keyframe === position ? environment.live!.content : null;
+  return { environment, change: encodeChange(writer, net, links, keyframeContent) };
 }
 
 /** Reads a change by its position; null if it was compacted or never existed. */

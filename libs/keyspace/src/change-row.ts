@@ -1,6 +1,8 @@
-import { ByteReader, type ByteWriter, MalformedBytes } from '@env-cli/support';
+import { ByteReader, type ByteWriter, equalBytes, MalformedBytes } from '@env-cli/support';
 
-import { type EnvironmentHead, readHead, writeHead } from './environment-content.ts';
+import { type ChangeLinks, readPosition, writeLinks } from './chain.ts';
+import { type ContentParts, type EnvironmentHead, type EnvironmentReader, readHead } from './environment-content.ts';
+import { afterFlag, beforeFlag } from './merged-variables.ts';
 import type { ChangePosition } from './row-keys.ts';
 import { decodeLabels, type Label } from './label.ts';
 import type { Revision } from './revision.ts';
@@ -15,91 +17,72 @@ export const changeKinds = ['created', 'updated', 'deleted', 'recreated'] as con
 export type ChangeKind = (typeof changeKinds)[number];
 
 const format = 1;
+const updatedCode = changeKinds.indexOf('updated') + 1;
 const labelsFlag = 0x01;
 const descriptionFlag = 0x02;
 const keyframeFlag = 0x04;
-const beforeFlag = 0x01;
-const afterFlag = 0x02;
 
-/** The fields of a change row, as encoded bytes where possible. */
+const none = new Uint8Array(0);
+
+/** The fields of a change row. */
 export interface ChangeParts {
   readonly kind: ChangeKind;
   readonly namespace: string;
   readonly name: string;
-  /**
-   * The head after the change. For `deleted`: the head of the deleted incarnation, with the revision, time and principal of the
-   * deletion.
-   */
-  readonly head: EnvironmentHead;
-  /** The head before the change, as encoded by `writeHead`; null if the environment did not exist. */
-  readonly before: Uint8Array | null;
   readonly reason: Uint8Array;
-  readonly labelsBefore: Uint8Array;
-  readonly labelsAfter: Uint8Array;
-  readonly descriptionBefore: Uint8Array;
-  readonly descriptionAfter: Uint8Array;
-  readonly variableChangeCount: number;
-  /** For each variable, sorted by name: 1 (before), 2 (after) or 3 (both), then the variables. */
-  readonly variableChanges: Uint8Array;
+  /** Null if the environment did not exist. */
+  readonly before: EnvironmentReader | null;
+  /** For `deleted`: an empty environment with the head of the deleted incarnation, and the revision, time and principal of the deletion. */
+  readonly after: ContentParts;
 }
 
-/** The position of the row in the chain of its name. */
-export interface ChangeLinks {
-  readonly depth: number;
-  readonly previous: ChangePosition;
-  readonly skip: ChangePosition;
-  readonly keyframe: ChangePosition;
-  /** The content after the change, if an `updated` row is a keyframe. Rows of other kinds contain the whole state anyway. */
-  readonly keyframeContent: Uint8Array | null;
-}
-
-/** Encodes the change of one variable. Null means that it did not exist before, or does not exist after. */
-export function writeVariableChange(writer: ByteWriter, before: VariableCursor | null, after: Uint8Array | null): void {
-  writer.u8((before === null ? 0 : beforeFlag) | (after === null ? 0 : afterFlag));
-  if (before !== null) before.copyTo(writer);
-  if (after !== null) writer.raw(after);
-}
-
-/** Encodes a row of `changes` in format 1. Returns a view that the next use of `writer` overwrites. */
-export function encodeChange(writer: ByteWriter, parts: ChangeParts, links: ChangeLinks): Uint8Array {
-  const labelsChanged = !sameBytes(parts.labelsBefore, parts.labelsAfter);
-  const descriptionChanged = !sameBytes(parts.descriptionBefore, parts.descriptionAfter);
+/**
+ * Encodes a row of `changes` in format 1. Returns a view that the next use of `writer` overwrites.
+ *
+ * `keyframeContent` is the content after the change, if an `updated` row is a keyframe. Rows of other kinds contain the whole state anyway.
+ */
+export function encodeChange(
+  writer: ByteWriter,
+  { kind, namespace, name, reason, before, after }: ChangeParts,
+  links: ChangeLinks,
+  keyframeContent: Uint8Array | null,
+): Uint8Array {
+  const labelsBefore = before?.labelBytes ?? none;
+  const descriptionBefore = before?.description ?? none;
+  const labelsChanged = !equalBytes(labelsBefore, after.labels);
+  const descriptionChanged = !equalBytes(descriptionBefore, after.description);
   writer
     .u8(format)
-    .u8(changeKinds.indexOf(parts.kind) + 1)
+    .u8(changeKinds.indexOf(kind) + 1)
     .u8(
       (labelsChanged ? labelsFlag : 0) |
         (descriptionChanged ? descriptionFlag : 0) |
-        (links.keyframeContent === null ? 0 : keyframeFlag),
+        (keyframeContent === null ? 0 : keyframeFlag),
     )
-    .text(parts.namespace)
-    .text(parts.name);
-  writeHead(writer, parts.head);
-  writer.bytes(parts.reason).varint(links.depth);
-  writePosition(writer, links.previous);
-  writePosition(writer, links.skip);
-  writePosition(writer, links.keyframe);
-  if (parts.before !== null) writer.raw(parts.before);
-  writer.bytes(parts.labelsAfter);
-  if (labelsChanged) writer.bytes(parts.labelsBefore);
-  writer.bytes(parts.descriptionAfter);
-  if (descriptionChanged) writer.bytes(parts.descriptionBefore);
-  if (links.keyframeContent !== null) writer.bytes(links.keyframeContent);
-  return writer.varint(parts.variableChangeCount).raw(parts.variableChanges).lend();
+    .text(namespace)
+    .text(name);
+  writeLinks(writer.raw(after.head).bytes(reason), links);
+  before?.copyHeadTo(writer);
+  writer.bytes(after.labels);
+  if (labelsChanged) writer.bytes(labelsBefore);
+  writer.bytes(after.description);
+  if (descriptionChanged) writer.bytes(descriptionBefore);
+  if (keyframeContent !== null) writer.bytes(keyframeContent);
+  writer.varint(after.variables.changeCount);
+  after.variables.writeChangesTo(writer);
+  return writer.lend();
 }
 
-function writePosition(writer: ByteWriter, position: ChangePosition): void {
-  writer.varint(position.revision).varint(position.ordinal);
-}
-
-function readPosition(reader: ByteReader): ChangePosition {
-  return { revision: reader.varint() as Revision, ordinal: reader.varint() };
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
+/** Writes the fields before the head, for an update that changes neither labels nor description. `key` is that of the environment's row. */
+export function writeUpdateStart(writer: ByteWriter, key: Uint8Array, isKeyframe: boolean): void {
+  let separator = 0;
+  while (key[separator] !== 0) separator++;
+  writer
+    .u8(format)
+    .u8(updatedCode)
+    .u8(isKeyframe ? keyframeFlag : 0);
+  writer.varint(separator).range(key, 0, separator);
+  writer.varint(key.length - separator - 1).range(key, separator + 1, key.length);
 }
 
 /** The change of one variable. At least one of the two is set. */

@@ -45,9 +45,9 @@ describe('compaction deletes the history before the floor, a few rows at a time'
 
   test('a change at or before the floor is reported as compacted, even if its row still exists', () => {
     const { tables, transaction } = written();
-    const { chain } = transaction.environments.get('default', 'a')!;
-    expect(changeAt(tables, chain, at(15), at(15))).toBe('compacted');
-    expect(changeAt(tables, chain, at(16), at(15))).toMatchObject({ revision: 16 });
+    const row = transaction.environments.get('default', 'a')!;
+    expect(changeAt(tables, row, at(15), at(15))).toBe('compacted');
+    expect(changeAt(tables, row, at(16), at(15))).toMatchObject({ revision: 16 });
   });
 });
 
@@ -77,8 +77,7 @@ describe('compaction and tombstones', () => {
     while (transaction.progress.sweptRevision < revision) transaction.sweepChanges(200);
     const created = edit(transaction, 'b', (draft) => draft.create())!;
     const row = transaction.environments.get('default', 'b')!;
-    expect(row.chain.depth).toBe(1);
     expect(environmentAt(tables, 'default', 'b', row, revision, revision)).toBeNull();
-    expect(changeAt(tables, row.chain, created, revision)).toMatchObject({ kind: 'created', previous: { revision: 0 } });
+    expect(changeAt(tables, row, created, revision)).toMatchObject({ kind: 'created', depth: 1, previous: { revision: 0 } });
   });
 });

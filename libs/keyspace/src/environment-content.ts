@@ -1,6 +1,7 @@
-import { ByteReader, ByteWriter } from '@env-cli/support';
+import { ByteReader, type ByteWriter, varintBytes } from '@env-cli/support';
 
 import { decodeLabels, type Label } from './label.ts';
+import type { MergedVariables } from './merged-variables.ts';
 import type { Revision } from './revision.ts';
 import { VariableCursor } from './variable-bytes.ts';
 import type { Variable } from './variable.ts';
@@ -19,17 +20,19 @@ export interface EnvironmentHead {
   readonly version: number;
 }
 
-export function writeHead(writer: ByteWriter, head: EnvironmentHead): void {
-  writer
+/** Returns a view of the writer's memory. */
+export function encodeHead(writer: ByteWriter, head: EnvironmentHead): Uint8Array {
+  return writer
     .varint(head.createRevision)
     .varint(head.createTimeMs)
     .varint(head.modifyRevision)
     .varint(head.modifyTimeMs)
     .text(head.modifiedBy)
-    .varint(head.version);
+    .varint(head.version)
+    .cut();
 }
 
-/** Reads what {@link writeHead} wrote. */
+/** Reads what {@link encodeHead} wrote. */
 export function readHead(reader: ByteReader): EnvironmentHead {
   return {
     createRevision: reader.varint() as Revision,
@@ -41,21 +44,26 @@ export function readHead(reader: ByteReader): EnvironmentHead {
   };
 }
 
-/** Encodes head, description, labels, number of variables, and the variables sorted by name. */
-export function encodeContent(
-  writer: ByteWriter,
-  parts: {
-    readonly head: EnvironmentHead;
-    readonly description: Uint8Array;
-    /** As encoded by `encodeLabels`. */
-    readonly labels: Uint8Array;
-    readonly variableCount: number;
-    /** The variables, each as encoded by `writeVariable`. */
-    readonly variables: Uint8Array;
-  },
-): Uint8Array {
-  writeHead(writer, parts.head);
-  return writer.bytes(parts.description).bytes(parts.labels).varint(parts.variableCount).raw(parts.variables).cut();
+/** The content of an environment that is not written yet. */
+export interface ContentParts {
+  /** As encoded by {@link encodeHead}. */
+  readonly head: Uint8Array;
+  readonly description: Uint8Array;
+  /** As encoded by `encodeLabels`. */
+  readonly labels: Uint8Array;
+  readonly variables: MergedVariables;
+}
+
+/** Writes head, description, labels, number of variables, and the variables sorted by name. */
+export function writeContent(writer: ByteWriter, { head, description, labels, variables }: ContentParts): void {
+  writer.raw(head).bytes(description).bytes(labels).varint(variables.count);
+  variables.writeTo(writer);
+}
+
+/** The number of bytes of {@link writeContent}. */
+export function contentBytesOfParts({ head, description, labels, variables }: ContentParts): number {
+  const lengths = varintBytes(description.length) + varintBytes(labels.length) + varintBytes(variables.count);
+  return head.length + lengths + description.length + labels.length + variables.lengthBytes;
 }
 
 /**
@@ -78,9 +86,10 @@ export class EnvironmentReader {
   readonly variableCount: number;
   /** The whole content. Equal bytes mean equal environments, including their revisions. */
   readonly content: Uint8Array;
+  /** The offset of the first variable in the content. */
+  readonly variablesAt: number;
   readonly #modifiedByAt: number;
   readonly #headEnd: number;
-  readonly #variablesAt: number;
 
   constructor(namespace: string, name: string, content: Uint8Array) {
     this.namespace = namespace;
@@ -98,7 +107,7 @@ export class EnvironmentReader {
     this.description = reader.bytes();
     this.labelBytes = reader.bytes();
     this.variableCount = reader.varint();
-    this.#variablesAt = reader.position;
+    this.variablesAt = reader.position;
   }
 
   /** The principal that made the last change. */
@@ -108,9 +117,14 @@ export class EnvironmentReader {
     return reader.text();
   }
 
-  /** The fields of {@link head}, as encoded by {@link writeHead}. */
+  /** The fields of {@link head}, as encoded by {@link encodeHead}. */
   get headBytes(): Uint8Array {
     return this.content.subarray(0, this.#headEnd);
+  }
+
+  /** Writes {@link headBytes} without a view. */
+  copyHeadTo(writer: ByteWriter): void {
+    writer.range(this.content, 0, this.#headEnd);
   }
 
   get head(): EnvironmentHead {
@@ -131,7 +145,7 @@ export class EnvironmentReader {
 
   /** Iterates over the variables in name order. */
   variables(): VariableCursor {
-    return new VariableCursor(this.content, this.#variablesAt, this.variableCount);
+    return new VariableCursor(this.content, this.variablesAt, this.variableCount);
   }
 
   /** Returns a variable, or null. */
@@ -160,23 +174,15 @@ export interface Tombstone {
   readonly deletedBy: string;
 }
 
-export function encodeTombstone(writer: ByteWriter, tombstone: Tombstone): Uint8Array {
-  return writer
+export function writeTombstone(writer: ByteWriter, tombstone: Tombstone): void {
+  writer
     .varint(tombstone.createRevision)
     .varint(tombstone.deleteRevision)
     .varint(tombstone.deleteTimeMs)
-    .text(tombstone.deletedBy)
-    .cut();
+    .text(tombstone.deletedBy);
 }
 
-const measured = new ByteWriter(256);
-
-/** The length of the result of {@link encodeTombstone}. */
-export function tombstoneBytes(tombstone: Tombstone): number {
-  return encodeTombstone(measured, tombstone).length;
-}
-
-/** Reads what {@link encodeTombstone} wrote. */
+/** Reads what {@link writeTombstone} wrote. */
 export function decodeTombstone(content: Uint8Array): Tombstone {
   const reader = new ByteReader(content);
   const tombstone = {

@@ -2,13 +2,12 @@ import { assert, equalBytes } from '@env-cli/support';
 
 import type { ChangeKind, ChangeParts } from './change-row.ts';
 import type { DraftBuffers } from './draft-buffers.ts';
-import { encodeContent, type EnvironmentHead, type EnvironmentReader } from './environment-content.ts';
+import { contentBytesOfParts, encodeHead, type EnvironmentReader } from './environment-content.ts';
 import type { EnvironmentRow } from './environment-row.ts';
 import { encodeLabels, type Label, sortedLabels } from './label.ts';
-import { type MergedVariables, VariableMerge } from './merge-variables.ts';
 import type { Revision } from './revision.ts';
-import { cursorOn, type VariableCursor, writeVariable } from './variable-bytes.ts';
-import { VariableFinder } from './variable-finder.ts';
+import { type VariableCursor, writeVariable } from './variable-bytes.ts';
+import { VariableEdits } from './variable-edits.ts';
 import type { Variable } from './variable.ts';
 
 /** The metadata that a write adds to each of its changes. */
@@ -21,11 +20,12 @@ export interface WriteStamp {
 }
 
 /** The net effect of a write on one environment. Its bytes are valid as long as `DraftBuffers` states. */
-export interface NetChange {
-  readonly parts: ChangeParts;
-  /** Null if the environment is deleted. */
-  readonly content: Uint8Array | null;
-  readonly variableCount: number;
+export interface NetChange extends ChangeParts {
+  /** The row before the write; null if the name is unknown. */
+  readonly row: EnvironmentRow | null;
+  readonly stamp: WriteStamp;
+  /** The size of the environment after the write; 0 if it is deleted. */
+  readonly contentBytes: number;
 }
 
 const none = new Uint8Array(0);
@@ -41,9 +41,7 @@ export class EnvironmentDraft {
   /** The environment before the write, or null after an operation deleted it. */
   #base: EnvironmentReader | null;
   #exists: boolean;
-  #finder: VariableFinder | null = null;
-  #keepOthers = true;
-  readonly #overlay = new Map<string, Uint8Array | null>();
+  readonly #variables: VariableEdits;
   #labels: Map<string, string> | null = null;
   #description: Uint8Array | null = null;
 
@@ -55,6 +53,12 @@ export class EnvironmentDraft {
     this.#buffers = buffers;
     this.#base = row?.live ?? null;
     this.#exists = this.#base !== null;
+    this.#variables = new VariableEdits(this.#base);
+  }
+
+  /** The revision of the write, if it changes something. */
+  get revision(): Revision {
+    return this.#stamp.revision;
   }
 
   /** True if the environment exists after the operations so far. */
@@ -64,11 +68,7 @@ export class EnvironmentDraft {
 
   /** A variable after the operations so far, or null. The cursor is valid until the next call. */
   variable(name: string): VariableCursor | null {
-    const set = this.#overlay.get(name);
-    if (set !== undefined) return set === null ? null : cursorOn(set);
-    if (!this.#keepOthers || this.#base === null) return null;
-    this.#finder ??= new VariableFinder(this.#base);
-    return this.#finder.find(name);
+    return this.#variables.get(name);
   }
 
   create(): void {
@@ -89,16 +89,15 @@ export class EnvironmentDraft {
     const { name, value, secret, hash, type, comment } = variable;
     const { parts } = this.#buffers;
     writeVariable(parts, { name, value, secret, hash, type, comment, changedRevision: this.#stamp.revision });
-    this.#overlay.set(name, parts.cut());
+    this.#variables.set(name, parts.cut());
   }
 
   removeVariable(name: string): void {
-    this.#overlay.set(name, null);
+    this.#variables.set(name, null);
   }
 
   clearVariables(): void {
-    this.#overlay.clear();
-    this.#keepOthers = false;
+    this.#variables.clear();
   }
 
   setLabel(label: Label): void {
@@ -125,82 +124,37 @@ export class EnvironmentDraft {
   /** Returns the net effect of the write, or null if there is none. */
   net(): NetChange | null {
     const before = this.row?.live ?? null;
-    if (!this.#exists) return before === null ? null : this.#deletion(before);
-    const kind: ChangeKind = before === null ? 'created' : this.#base === null ? 'recreated' : 'updated';
-    const updated = kind === 'updated';
-    const merged = new VariableMerge(before, this.#buffers.variables, this.#buffers.changes).merge(this.#overlay, {
-      keepOthers: updated && this.#keepOthers,
-      skipSame: updated,
-    });
+    if (!this.#exists && before === null) return null;
+    const kind = this.#kind(before);
+    const variables = this.#variables.merge(kind === 'updated' ? 'skip' : 'replace');
     const labels =
       this.#labels === null ? (this.#base?.labelBytes ?? none) : encodeLabels(this.#buffers.parts, this.#sortedLabels());
     const description = this.#description ?? this.#base?.description ?? none;
-    if (
-      updated &&
-      merged.changeCount === 0 &&
-      equalBytes(labels, before!.labelBytes) &&
-      equalBytes(description, before!.description)
-    ) {
-      return null;
-    }
-    const head = this.#headAfter(updated ? before : null);
-    const content = encodeContent(this.#buffers.contents, {
-      head,
-      description,
-      labels,
-      variableCount: merged.count,
-      variables: merged.variables,
-    });
-    return { parts: this.#parts(kind, head, before, labels, description, merged), content, variableCount: merged.count };
+    const hasSameVariables = kind === 'updated' && variables.changeCount === 0;
+    if (hasSameVariables && equalBytes(labels, before!.labelBytes) && equalBytes(description, before!.description)) return null;
+    const after = { head: this.#headAfter(kind === 'recreated' ? null : before), description, labels, variables };
+    const contentBytes = this.#exists ? contentBytesOfParts(after) : 0;
+    const { namespace, name, row } = this;
+    return { kind, namespace, name, reason: this.#stamp.reason, before, after, row, stamp: this.#stamp, contentBytes };
   }
 
-  #deletion(before: EnvironmentReader): NetChange {
-    const merged = new VariableMerge(before, this.#buffers.variables, this.#buffers.changes).merge(new Map(), {
-      keepOthers: false,
-      skipSame: false,
-    });
-    return {
-      parts: this.#parts('deleted', this.#headAfter(before), before, none, none, merged),
-      content: null,
-      variableCount: 0,
-    };
+  #kind(before: EnvironmentReader | null): ChangeKind {
+    if (!this.#exists) return 'deleted';
+    if (before === null) return 'created';
+    return this.#base === null ? 'recreated' : 'updated';
   }
 
   /** The head after the write. `continues` is the existing incarnation, or null for a new one. */
-  #headAfter(continues: EnvironmentReader | null): EnvironmentHead {
+  #headAfter(continues: EnvironmentReader | null): Uint8Array {
     const { revision, timeMs, principal } = this.#stamp;
-    return {
+    return encodeHead(this.#buffers.parts, {
       createRevision: continues?.createRevision ?? revision,
       createTimeMs: continues?.createTimeMs ?? timeMs,
       modifyRevision: revision,
       modifyTimeMs: timeMs,
       modifiedBy: principal,
       version: (continues?.version ?? 0) + 1,
-    };
-  }
-
-  #parts(
-    kind: ChangeKind,
-    head: EnvironmentHead,
-    before: EnvironmentReader | null,
-    labelsAfter: Uint8Array,
-    descriptionAfter: Uint8Array,
-    merged: MergedVariables,
-  ): ChangeParts {
-    return {
-      kind,
-      namespace: this.namespace,
-      name: this.name,
-      head,
-      before: before?.headBytes ?? null,
-      reason: this.#stamp.reason,
-      labelsBefore: before?.labelBytes ?? none,
-      labelsAfter,
-      descriptionBefore: before?.description ?? none,
-      descriptionAfter,
-      variableChangeCount: merged.changeCount,
-      variableChanges: merged.changes,
-    };
+    });
   }
 
   #labelMap(): Map<string, string> {

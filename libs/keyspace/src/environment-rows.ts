@@ -1,41 +1,36 @@
-import { ByteWriter } from '@env-cli/support';
+import { compareBytes, equalBytes } from '@env-cli/support';
 
-import type { Chain } from './chain.ts';
-import type { Tombstone } from './environment-content.ts';
 import type { EnvironmentCount } from './environment-count.ts';
-import { encodeEnvironmentRow, EnvironmentRow, readEnvironmentRow } from './environment-row.ts';
+import { contentBytesOf, EnvironmentRow, isLiveRow } from './environment-row.ts';
 import type { HashedTables } from './hashed-tables.ts';
 import { environmentKeyBytes } from './row-keys.ts';
 import type { StateProgress } from './state-progress.ts';
-import { sizeOfEnvironment } from './state-size.ts';
 
-interface CachedRow {
-  readonly namespace: string;
-  readonly name: string;
+const { imul } = Math;
+
+/** A key of `environments` during a transaction. Only {@link EnvironmentRows} changes it. */
+export interface CachedRow {
   readonly key: Uint8Array;
-  /** The row in the table before the transaction. */
-  readonly stored: Uint8Array | undefined;
-  /** True if the transaction has already written the row. */
-  written: boolean;
-  /** The new row; null to delete it. */
-  row: EnvironmentRow | null;
-  dirty: boolean;
+  /** The row in the table. */
+  stored: Uint8Array | undefined;
+  /** The row after the changes so far; undefined if there is none. */
+  bytes: Uint8Array | undefined;
+  /** Another key with the same hash. */
+  readonly next: CachedRow | undefined;
 }
 
-const writer = new ByteWriter(64 * 1024);
-const scratch = new ByteWriter(4096);
-
 /**
- * Caches the environments during a transaction: each row is decoded once, and written at the end of the transaction.
+ * Caches the environments during a transaction: each row is read once, and written at the end of the transaction.
  *
- * As with `CachedTable`, results must not depend on unwritten rows.
+ * As with `CachedTable`, results must not depend on unwritten rows. Keys and rows must stay valid until the end of the transaction.
  */
 export class EnvironmentRows {
   /** Is notified of creations and deletions. It has no effect on the rows. */
   count: EnvironmentCount | null = null;
   readonly #tables: HashedTables;
   readonly #progress: Pick<StateProgress, 'stateBytes'>;
-  readonly #namespaces = new Map<string, Map<string, CachedRow>>();
+  /** By the hash of the key, because a string for each key costs more than the read from the table. */
+  readonly #rows = new Map<number, CachedRow>();
   readonly #dirty: CachedRow[] = [];
 
   /** Updates only `progress.stateBytes`. */
@@ -46,68 +41,65 @@ export class EnvironmentRows {
 
   /** The row of a name; null if the name is unknown. */
   get(namespace: string, name: string): EnvironmentRow | null {
-    return this.#cached(namespace, name).row;
+    const { bytes } = this.at(environmentKeyBytes(namespace, name));
+    return bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);
   }
 
-  putLive(namespace: string, name: string, chain: Chain, content: Uint8Array): void {
-    this.#set(namespace, name, new EnvironmentRow(namespace, name, chain, content, null));
-  }
-
-  putTombstone(namespace: string, name: string, chain: Chain, tombstone: Tombstone): void {
-    this.#set(namespace, name, new EnvironmentRow(namespace, name, chain, null, tombstone));
+  put(row: EnvironmentRow): void {
+    this.set(this.at(environmentKeyBytes(row.namespace, row.name)), row.bytes);
   }
 
   removeTombstone(namespace: string, name: string): void {
-    this.#set(namespace, name, null);
+    this.set(this.at(environmentKeyBytes(namespace, name)), undefined);
+  }
+
+  at(key: Uint8Array): CachedRow {
+    const hash = hashOf(key);
+    const next = this.#rows.get(hash);
+    for (let cached = next; cached !== undefined; cached = cached.next) if (equalBytes(cached.key, key)) return cached;
+    const stored = this.#tables.get('environments', key);
+    const cached = { key, stored, bytes: stored, next };
+    this.#rows.set(hash, cached);
+    return cached;
+  }
+
+  /** Replaces a row, or deletes it if `bytes` is undefined. */
+  set(cached: CachedRow, bytes: Uint8Array | undefined): void {
+    const { key, bytes: before } = cached;
+    this.#progress.stateBytes += sizeOf(key, bytes) - sizeOf(key, before);
+    if (isLive(bytes) !== isLive(before)) this.count?.changed(key, isLive(bytes));
+    if (before === cached.stored) this.#dirty.push(cached);
+    cached.bytes = bytes;
   }
 
   /** Writes the changed rows in key order, because adjacent rows share pages of the store. */
   flush(): void {
     if (this.#dirty.length === 0) return;
-    this.#dirty.sort((a, b) => ((a.namespace === b.namespace ? a.name < b.name : a.namespace < b.namespace) ? -1 : 1));
+    this.#dirty.sort((a, b) => compareBytes(a.key, b.key));
     for (const cached of this.#dirty) {
-      const { key, row } = cached;
-      const stored = cached.written ? this.#tables.get('environments', key) : cached.stored;
-      if (row !== null) this.#tables.put('environments', key, encodeEnvironmentRow(writer, scratch, row), stored);
-      else if (stored !== undefined) this.#tables.remove('environments', key, stored);
-      cached.written = true;
-      cached.dirty = false;
+      const { key, bytes, stored } = cached;
+      // A row that was created, deleted and created again is in the list twice.
+      if (bytes === stored) continue;
+      if (bytes === undefined) this.#tables.remove('environments', key, stored!);
+      else this.#tables.put('environments', key, bytes, stored);
+      cached.stored = bytes;
     }
     this.#dirty.length = 0;
   }
-
-  #set(namespace: string, name: string, row: EnvironmentRow | null): void {
-    const cached = this.#cached(namespace, name);
-    this.#progress.stateBytes += sizeOf(cached.key, row) - sizeOf(cached.key, cached.row);
-    if (isLive(row) !== isLive(cached.row)) this.count?.changed(cached.key, isLive(row));
-    cached.row = row;
-    if (cached.dirty) return;
-    cached.dirty = true;
-    this.#dirty.push(cached);
-  }
-
-  #cached(namespace: string, name: string): CachedRow {
-    let rows = this.#namespaces.get(namespace);
-    if (rows === undefined) {
-      rows = new Map();
-      this.#namespaces.set(namespace, rows);
-    }
-    let cached = rows.get(name);
-    if (cached === undefined) {
-      const key = environmentKeyBytes(namespace, name);
-      const stored = this.#tables.get('environments', key);
-      const row = stored === undefined ? null : readEnvironmentRow(namespace, name, stored);
-      cached = { namespace, name, key, stored, written: false, row, dirty: false };
-      rows.set(name, cached);
-    }
-    return cached;
-  }
 }
 
-function isLive(row: EnvironmentRow | null): boolean {
-  return row !== null && row.content !== null;
+/** FNV-1a, in the 30 bits that a `Map` stores without an allocation. */
+function hashOf(key: Uint8Array): number {
+  let hash = 0x811c_9dc5 | 0;
+  for (let i = 0; i < key.length; i++) hash = imul(hash ^ key[i]!, 0x0100_0193);
+  return hash >>> 2;
 }
 
-function sizeOf(key: Uint8Array, row: EnvironmentRow | null): number {
-  return row === null ? 0 : sizeOfEnvironment(key, row.content, row.tombstone);
+function isLive(row: Uint8Array | undefined): boolean {
+  return row !== undefined && isLiveRow(row);
+}
+
+/** The same as `sizeOfRow`. */
+function sizeOf(key: Uint8Array, row: Uint8Array | undefined): number {
+  return row === undefined ? 0 : key.length + contentBytesOf(row);
 }

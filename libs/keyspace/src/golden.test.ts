@@ -1,11 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { env } from 'node:process';
 import { describe, expect, test } from '@jest/globals';
-import { ByteWriter, encodeUtf8 } from '@env-cli/support';
+import { ByteReader, ByteWriter, encodeUtf8 } from '@env-cli/support';
 
-import { ChangeReader, encodeChange, writeVariableChange } from './change-row.ts';
-import { encodeContent, type EnvironmentHead, writeHead } from './environment-content.ts';
-import { encodeEnvironmentRow, EnvironmentRow, readEnvironmentRow } from './environment-row.ts';
+import { extendChain } from './chain.ts';
+import { ChangeReader, encodeChange } from './change-row.ts';
+import { type ContentParts, encodeHead, EnvironmentReader, writeContent, writeTombstone } from './environment-content.ts';
+import { EnvironmentRow, writeRowStart } from './environment-row.ts';
 import { SessionResults } from './session-results.ts';
 import { changeKey, changePosition, type ChangePosition } from './row-keys.ts';
 import { encodeLabels } from './label.ts';
@@ -14,7 +15,8 @@ import { decodeProgress, encodeProgress, type StateProgress, sizeUnknown } from 
 import type { Revision } from './revision.ts';
 import { decodeSession, encodeSession } from './session-row.ts';
 import { formatGolden, parseGolden } from './testing/golden.ts';
-import { cursorOn, writeVariable } from './variable-bytes.ts';
+import { writeVariable } from './variable-bytes.ts';
+import { VariableEdits } from './variable-edits.ts';
 import type { Variable } from './variable.ts';
 
 const at = (revision: number): Revision => revision as Revision;
@@ -57,7 +59,6 @@ const head = {
   version: 4,
 };
 const before = { ...head, modifyRevision: at(5), modifyTimeMs: 1_700_000_300_000, modifiedBy: 'bob', version: 3 };
-const chain = { depth: 4, heads: [place(300, 2), place(5)], keyframe: place(2, 1), changesSince: 3, bytesSince: 512 };
 const labels = encodeLabels(new ByteWriter(), [
   { key: 'region', value: 'eu' },
   { key: 'tier', value: '' },
@@ -69,47 +70,39 @@ function bytesOf(variable: Variable): Uint8Array {
   return writer.take();
 }
 
-function headBytes(parts: EnvironmentHead): Uint8Array {
+/** The environment with the head `head` and the given variables, as the result of edits to `base`. */
+function partsOf(set: readonly Variable[], base: EnvironmentReader | null = null): ContentParts {
+  const edits = new VariableEdits(base);
+  edits.clear();
+  for (const variable of set) edits.set(variable.name, bytesOf(variable));
+  return {
+    head: encodeHead(new ByteWriter(), head),
+    description: encodeUtf8('The shop'),
+    labels,
+    variables: edits.merge('replace'),
+  };
+}
+
+function content(parts = partsOf(variables)): Uint8Array {
   const writer = new ByteWriter();
-  writeHead(writer, parts);
+  writeContent(writer, parts);
   return writer.take();
 }
 
-function content(): Uint8Array {
-  const writer = new ByteWriter();
-  for (const variable of variables) writeVariable(writer, variable);
-  const parts = { head, description: encodeUtf8('The shop'), labels, variableCount: variables.length, variables: writer.take() };
-  return encodeContent(new ByteWriter(), parts);
-}
-
 function change(kind: 'updated' | 'deleted', keyframeContent: Uint8Array | null): Uint8Array {
-  const changes = new ByteWriter();
-  const [apiKey, , , url] = variables.map(bytesOf);
-  writeVariableChange(changes, kind === 'updated' ? null : cursorOn(apiKey!), kind === 'updated' ? apiKey! : null);
-  writeVariableChange(changes, cursorOn(url!), kind === 'updated' ? url! : null);
+  const both = [variables[0]!, variables[3]!];
+  const old = {
+    ...partsOf(kind === 'updated' ? both.slice(1) : both),
+    head: encodeHead(new ByteWriter(), before),
+    description: none,
+  };
+  const base = new EnvironmentReader('default', 'shop/prod', content(old));
+  const after = kind === 'updated' ? partsOf(both, base) : { ...partsOf([], base), labels: none, description: none };
   return encodeChange(
     new ByteWriter(),
-    {
-      kind,
-      namespace: 'default',
-      name: 'shop/prod',
-      head,
-      before: headBytes(before),
-      reason: encodeUtf8('rotation'),
-      labelsBefore: labels,
-      labelsAfter: kind === 'updated' ? labels : none,
-      descriptionBefore: none,
-      descriptionAfter: kind === 'updated' ? encodeUtf8('The shop') : none,
-      variableChangeCount: 2,
-      variableChanges: changes.take(),
-    },
-    {
-      depth: 4,
-      previous: place(5),
-      skip: place(2, 1),
-      keyframe: keyframeContent === null ? place(2, 1) : place(300, 2),
-      keyframeContent,
-    },
+    { kind, namespace: 'default', name: 'shop/prod', reason: encodeUtf8('rotation'), before: base, after },
+    { depth: 4, previous: place(5), skip: place(2, 1), keyframe: keyframeContent === null ? place(2, 1) : place(300, 2) },
+    keyframeContent,
   );
 }
 
@@ -157,13 +150,23 @@ const members = [
 
 const roster = { members: [members[1]!, members[0]!], memberIdLast: 7 };
 
-const row = new EnvironmentRow('default', 'shop/prod', chain, content(), null);
 const tombstone = { createRevision: at(2), deleteRevision: at(300), deleteTimeMs: 1_700_000_600_000, deletedBy: 'alice' };
-const deleted = new EnvironmentRow('default', 'shop/prod', chain, null, tombstone);
+
+/** The row after the fourth change of a name. */
+function row(isLive: boolean): Uint8Array {
+  const writer = new ByteWriter();
+  // Depth 3 with one head at revision 5. After the keyframe at 2/1, there were two changes with 500 bytes.
+  for (const integer of [3, 1, 5, 0, 2, 1, 2, 500]) writer.varint(integer);
+  extendChain(writer, new ByteReader(writer.take()), { position: place(300, 2), changedBytes: 12, contentBytes: 100 });
+  writeRowStart(writer, isLive, writer.take());
+  if (isLive) writeContent(writer, partsOf(variables));
+  else writeTombstone(writer, tombstone);
+  return writer.take();
+}
 
 const samples = {
-  'environment row 1, live (environment-row.ts)': encodeEnvironmentRow(new ByteWriter(), new ByteWriter(), row),
-  'environment row 1, tombstone (environment-row.ts)': encodeEnvironmentRow(new ByteWriter(), new ByteWriter(), deleted),
+  'environment row 1, live (environment-row.ts)': row(true),
+  'environment row 1, tombstone (environment-row.ts)': row(false),
   'change row 1, updated (change-row.ts)': change('updated', null),
   'change row 1, updated, keyframe (change-row.ts)': change('updated', content()),
   'change row 1, deleted (change-row.ts)': change('deleted', null),
@@ -202,9 +205,9 @@ const read = (name: keyof typeof samples): Uint8Array => golden[name] ?? none;
 
 describe('rows of every earlier format are readable', () => {
   test('an environment row is readable', () => {
-    const found = readEnvironmentRow('default', 'shop/prod', read('environment row 1, live (environment-row.ts)'));
+    const found = new EnvironmentRow('default', 'shop/prod', read('environment row 1, live (environment-row.ts)'));
     const { live } = found;
-    expect(found.chain).toEqual(chain);
+    expect(found.newestChange).toEqual(place(300, 2));
     expect(live?.head).toEqual(head);
     expect(variables.map(({ name }) => live?.variable(name))).toEqual(variables);
     expect(live?.variable('NONE')).toBeNull();
@@ -215,8 +218,8 @@ describe('rows of every earlier format are readable', () => {
   });
 
   test('a tombstone is readable', () => {
-    const found = readEnvironmentRow('default', 'shop/prod', read('environment row 1, tombstone (environment-row.ts)'));
-    expect(found).toMatchObject({ chain, content: null, tombstone, live: null });
+    const found = new EnvironmentRow('default', 'shop/prod', read('environment row 1, tombstone (environment-row.ts)'));
+    expect([found.newestChange, found.tombstone, found.live]).toEqual([place(300, 2), tombstone, null]);
   });
 
   test('a change row is readable', () => {

@@ -6,7 +6,7 @@ export { DraftBuffers } from './draft-buffers.ts';
 export { EnvironmentCount } from './environment-count.ts';
 export { type EnvironmentDraft, type NetChange, type WriteStamp } from './environment-draft.ts';
 export { type EnvironmentHead, EnvironmentReader, type Tombstone } from './environment-content.ts';
-export { EnvironmentRow, readEnvironmentRow, readLive } from './environment-row.ts';
+export { EnvironmentRow, readLive } from './environment-row.ts';
 export {
   afterPrefix,
   type ChangePosition,
@@ -63,5 +63,6 @@ export { StateTransaction } from './state-transaction.ts';
 export { type ReadTables, type Row, type RowRange, type TableName, tableNames, type Tables, tablesToCopy } from './tables.ts';
 export { StateCheck, type StateCheckResult } from './state-check.ts';
 export { type SecretValue, withValues } from './with-values.ts';
+export type { VariableDraft } from './variable-draft.ts';
 export { VariableFinder } from './variable-finder.ts';
 export { type Variable, type VariableType, variableTypes, type VariableValue } from './variable.ts';

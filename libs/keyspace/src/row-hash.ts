@@ -30,21 +30,37 @@ export function hashRow(key: Uint8Array, value: Uint8Array): RowHash {
 function mixBytes(bytes: Uint8Array): void {
   let { low, high } = hash;
   const length = bytes.length;
-  const whole = length & ~3;
   const words = wordsOf(bytes);
   let i = 0;
-  for (; i < whole; i += 4) {
+  // Each round of a loop costs as much as the work for one word.
+  for (; i + 16 <= length; i += 16) {
+    const a = words.getInt32(i, true);
+    const b = words.getInt32(i + 4, true);
+    const c = words.getInt32(i + 8, true);
+    const d = words.getInt32(i + 12, true);
+    low = mixLow(mixLow(mixLow(mixLow(low, a), b), c), d);
+    high = mixHigh(mixHigh(mixHigh(mixHigh(high, a), b), c), d);
+  }
+  for (; i + 4 <= length; i += 4) {
     const word = words.getInt32(i, true);
-    low = imul(low ^ word, 0xcc9e2d51);
-    low = (low << 15) | (low >>> 17);
-    high = imul(high + word, 0x1b873593);
-    high = (high << 13) | (high >>> 19);
+    low = mixLow(low, word);
+    high = mixHigh(high, word);
   }
   let rest = 0;
   for (let shift = 0; i < length; i++, shift += 8) rest |= bytes[i]! << shift;
   hash.low = imul(low ^ rest, 0x85ebca6b);
   hash.high = imul(high + rest, 0xc2b2ae35);
 }
+
+const mixLow = (low: number, word: number): number => {
+  const product = imul(low ^ word, 0xcc9e2d51);
+  return (product << 15) | (product >>> 17);
+};
+
+const mixHigh = (high: number, word: number): number => {
+  const product = imul(high + word, 0x1b873593);
+  return (product << 13) | (product >>> 19);
+};
 
 /** The finalizer of MurmurHash3 (A. Appleby, public domain): each input bit changes half of the output bits on average. */
 export function finish(half: number): number {

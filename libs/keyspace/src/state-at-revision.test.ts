@@ -72,7 +72,7 @@ describe('finding one of 3,000 changes needs few reads', () => {
     let worst = 0;
     for (let revision = 1; revision <= transaction.progress.revision; revision += 19) {
       tables.reads = 0;
-      const change = changeAt(tables, row.chain, at(revision), at(0));
+      const change = changeAt(tables, row, at(revision), at(0));
       worst = Math.max(worst, tables.reads);
       expect(change).not.toBe('compacted');
       if (change === null || change === 'compacted') throw new Error('the environment exists since revision 1');
@@ -96,7 +96,7 @@ describe('finding one of 3,000 changes needs few reads', () => {
 
   test('the previous changes of a name form a list of all its changes', () => {
     let met = 0;
-    let change = readChange(tables, row.chain.heads.at(0)!);
+    let change = readChange(tables, row.newestChange);
     while (change !== null) {
       met++;
       expect(change.depth).toBe(count - met + 1);

@@ -2,17 +2,14 @@ import { assert, ByteWriter } from '@env-cli/support';
 
 import { readChange } from './change-log.ts';
 import type { ChangeReader } from './change-row.ts';
-import { type Chain, noPosition } from './chain.ts';
-import { encodeContent, EnvironmentReader } from './environment-content.ts';
+import { encodeHead, EnvironmentReader, writeContent } from './environment-content.ts';
 import type { EnvironmentRow } from './environment-row.ts';
 import type { ChangePosition } from './row-keys.ts';
-import { VariableMerge } from './merge-variables.ts';
 import type { Revision } from './revision.ts';
 import type { ReadTables } from './tables.ts';
+import { VariableEdits } from './variable-edits.ts';
 
 const writer = new ByteWriter(4096);
-const variablesWriter = new ByteWriter(4096);
-const changesWriter = new ByteWriter(4096);
 
 /**
  * Finds the newest change of a name at or before `revision`, which must not be below the floor. Takes O(log n) reads. Returns
@@ -20,11 +17,11 @@ const changesWriter = new ByteWriter(4096);
  */
 export function changeAt(
   tables: ReadTables,
-  chain: Chain,
+  row: EnvironmentRow,
   revision: Revision,
   floor: Revision,
 ): ChangeReader | 'compacted' | null {
-  let position = chain.heads[0] ?? noPosition;
+  let position = row.newestChange;
   while (position.revision > floor) {
     const change = readChange(tables, position);
     assert(change !== null, 'every change above the floor exists');
@@ -52,8 +49,9 @@ export function environmentAt(
   assert(revision >= floor, 'a state below the floor is never read');
   if (row === null) return null;
   if (row.live !== null && row.live.modifyRevision <= revision) return row.live;
-  if (row.tombstone !== null && row.tombstone.deleteRevision <= revision) return null;
-  const newest = readChange(tables, row.chain.heads[0]!);
+  const { tombstone } = row;
+  if (tombstone !== null && tombstone.deleteRevision <= revision) return null;
+  const newest = readChange(tables, row.newestChange);
   assert(newest !== null, 'the newest change of an environment above the floor exists');
   const from = lowestKeyframeAbove(tables, newest, revision);
   const undone = new Undo(from === null ? row.live : contentOf(from));
@@ -96,39 +94,30 @@ function contentOf(keyframe: ChangeReader): EnvironmentReader | null {
 
 /** Undoes changes one at a time. */
 class Undo {
-  #base: EnvironmentReader | null;
+  #variables: VariableEdits;
   /** The last undone change. Its `before` fields are the current state. */
   #last: ChangeReader | null = null;
-  readonly #overlay = new Map<string, Uint8Array | null>();
 
   constructor(newest: EnvironmentReader | null) {
-    this.#base = newest;
+    this.#variables = new VariableEdits(newest);
   }
 
   undo(change: ChangeReader): void {
-    if (change.kind !== 'updated') {
-      // The change contains the complete previous state.
-      this.#base = null;
-      this.#overlay.clear();
-    }
-    for (const { name, before } of change.variableChanges()) this.#overlay.set(name, before?.encoded ?? null);
+    // Other changes than updates contain the complete previous state.
+    if (change.kind !== 'updated') this.#variables = new VariableEdits(null);
+    for (const { name, before } of change.variableChanges()) this.#variables.set(name, before?.encoded ?? null);
     this.#last = change;
   }
 
   state(namespace: string, name: string): EnvironmentReader | null {
-    const head = this.#last?.before ?? null;
-    if (head === null) return null;
-    const merged = new VariableMerge(this.#base, variablesWriter, changesWriter).merge(this.#overlay, {
-      keepOthers: true,
-      skipSame: false,
+    const last = this.#last;
+    if (last?.before == null) return null;
+    writeContent(writer, {
+      head: encodeHead(writer, last.before),
+      description: last.descriptionBefore,
+      labels: last.labelBytesBefore,
+      variables: this.#variables.merge('replace'),
     });
-    const content = encodeContent(writer, {
-      head,
-      description: this.#last!.descriptionBefore,
-      labels: this.#last!.labelBytesBefore,
-      variableCount: merged.count,
-      variables: merged.variables,
-    });
-    return new EnvironmentReader(namespace, name, content);
+    return new EnvironmentReader(namespace, name, writer.cut());
   }
 }

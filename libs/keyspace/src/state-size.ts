@@ -1,4 +1,3 @@
-import { type Tombstone, tombstoneBytes } from './environment-content.ts';
 import { contentBytesOf } from './environment-row.ts';
 import { keyAfter } from './row-keys.ts';
 import type { ReadTables, TableName } from './tables.ts';
@@ -14,11 +13,6 @@ import type { ReadTables, TableName } from './tables.ts';
 export function sizeOfRow(table: TableName, key: Uint8Array, value: Uint8Array): number {
   if (table === 'meta' || table === 'sessions' || table === 'mirrors' || table === 'access') return 0;
   return key.length + (table === 'environments' ? contentBytesOf(value) : value.length);
-}
-
-/** {@link sizeOfRow} for the row of an environment that is not encoded yet. */
-export function sizeOfEnvironment(key: Uint8Array, content: Uint8Array | null, tombstone: Tombstone | null): number {
-  return key.length + (content?.length ?? tombstoneBytes(tombstone!));
 }
 
 const countedTables = ['environments', 'changes', 'outbox', 'deliveries'] as const;

@@ -1,18 +1,22 @@
 import { assert, ByteWriter } from '@env-cli/support';
 
 import { CachedTable } from './cached-table.ts';
-import { appendChange, changesPerRevisionMax } from './change-log.ts';
+import { changesPerRevisionMax, rowsOfChange } from './change-log.ts';
 import { sweepChanges } from './compaction.ts';
 import type { DraftBuffers } from './draft-buffers.ts';
 import { EnvironmentDraft, type NetChange, type WriteStamp } from './environment-draft.ts';
+import { isLiveRow } from './environment-row.ts';
 import { EnvironmentRows } from './environment-rows.ts';
 import { HashedTables } from './hashed-tables.ts';
 import { metaKeys, readHashes, writeHashes } from './meta.ts';
 import { encodeProgress, type StateProgress, sizeUnknown } from './state-progress.ts';
 import { finish as finishHash, hashRow } from './row-hash.ts';
 import { type SessionCache, Sessions } from './sessions.ts';
-import { countSize } from './state-size.ts';
+import type { Revision } from './revision.ts';
+import { changeKey, environmentKeyOfRange } from './row-keys.ts';
+import { countSize, sizeOfRow } from './state-size.ts';
 import type { ReadTables, Tables } from './tables.ts';
+import { VariableDraft } from './variable-draft.ts';
 
 const { imul } = Math;
 
@@ -78,18 +82,45 @@ export class StateTransaction {
   }
 
   /** Assigns the next revision to the changes of one write. */
-  commit(changes: readonly { readonly draft: EnvironmentDraft; readonly net: NetChange }[]): void {
+  commit(changes: readonly NetChange[]): void {
     assert(
       changes.length > 0 && changes.length <= changesPerRevisionMax,
       'a revision changes at least one environment and at most the maximum',
     );
-    const revision = (this.progress.revision + 1) as StateProgress['revision'];
-    changes.forEach(({ draft, net }, ordinal) => {
-      assert(net.parts.head.modifyRevision === revision, 'a change contains the revision of its write');
-      const bytes = appendChange(this.#hashed, this.environments, draft.row, net, { revision, ordinal });
-      this.progress.stateBytes += bytes;
-    });
+    const revision = (this.progress.revision + 1) as Revision;
+    for (let ordinal = 0; ordinal < changes.length; ordinal++) {
+      const net = changes[ordinal]!;
+      assert(net.stamp.revision === revision, 'a change contains the revision of its write');
+      const { environment, change } = rowsOfChange(this.#buffers.rows, net, { revision, ordinal });
+      this.#appendChange(revision, ordinal, change);
+      this.environments.put(environment);
+    }
     this.progress.revision = revision;
+  }
+
+  /**
+   * Begins a write of one variable. The name of the environment is the range of `bytes` from `nameStart` to `nameEnd`. Returns null
+   * if the environment does not exist.
+   */
+  draftOfVariable(
+    namespace: string,
+    bytes: Uint8Array,
+    nameStart: number,
+    nameEnd: number,
+    variable: string,
+  ): VariableDraft | null {
+    this.beginWrite();
+    const cached = this.environments.at(environmentKeyOfRange(this.#buffers.rows, namespace, bytes, nameStart, nameEnd));
+    return cached.bytes !== undefined && isLiveRow(cached.bytes) ? new VariableDraft(cached, variable, this.#buffers) : null;
+  }
+
+  /** Assigns the next revision to a write of one variable, and returns it. */
+  commitVariable(draft: VariableDraft): Revision {
+    const revision = (this.progress.revision + 1) as Revision;
+    const { environment, change } = draft.rowsAt(revision);
+    this.#appendChange(revision, 0, change);
+    this.environments.set(draft.cached, environment);
+    return (this.progress.revision = revision);
   }
 
   /** Deletes at most `rowsMax` rows below the compaction floor. Returns their number. */
@@ -155,6 +186,12 @@ export class StateTransaction {
     this.flush();
     this.#tables.put('meta', metaKeys.progress, encodeProgress(this.#buffers.parts, this.progress));
     writeHashes(this.#tables, this.#hashed.hashes);
+  }
+
+  #appendChange(revision: Revision, ordinal: number, change: Uint8Array): void {
+    const key = changeKey(revision, ordinal);
+    this.#hashed.put('changes', key, change, undefined);
+    this.progress.stateBytes += sizeOfRow('changes', key, change);
   }
 
   #link(word: number): void {

@@ -1,4 +1,4 @@
-import { assert, ByteReader, type ByteWriter, decodeName, MalformedBytes } from '@env-cli/support';
+import { assert, ByteReader, type ByteWriter, decodeName, MalformedBytes, varintBytes } from '@env-cli/support';
 
 import type { Revision } from './revision.ts';
 import { type Variable, type VariableType, variableTypes, type VariableValue } from './variable.ts';
@@ -43,16 +43,10 @@ export function writeVariable(writer: ByteWriter, variable: Variable): void {
 
 /** The length of the encoded variable after the length field. Names are ASCII, so one character is one byte. */
 function encodedLength({ name, value, secret, comment, changedRevision }: Variable): number {
-  let length = varintLength(name.length) + name.length + 1 + varintLength(changedRevision) + value.bytes.length;
+  let length = varintBytes(name.length) + name.length + 1 + varintBytes(changedRevision) + value.bytes.length;
   if (secret || value.kind === 'sealed') length += secretHashBytes;
-  if (comment.length > 0) length += varintLength(comment.length) + comment.length;
-  if (value.kind === 'sealed') length += keyIdBytes + nonceBytes + varintLength(value.plainLengthBytes);
-  return length;
-}
-
-function varintLength(value: number): number {
-  let length = 1;
-  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) length++;
+  if (comment.length > 0) length += varintBytes(comment.length) + comment.length;
+  if (value.kind === 'sealed') length += keyIdBytes + nonceBytes + varintBytes(value.plainLengthBytes);
   return length;
 }
 
@@ -224,11 +218,6 @@ export class VariableCursor {
   /** The encoded variable with its length field, as written by {@link writeVariable}. */
   get encoded(): Uint8Array {
     return this.#bytes.subarray(this.#start, this.#end);
-  }
-
-  /** Writes the {@link encoded} variable. */
-  copyTo(writer: ByteWriter): void {
-    writer.range(this.#bytes, this.#start, this.#end);
   }
 
   /** The start of the variable in the bytes. */

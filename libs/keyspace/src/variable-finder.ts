@@ -1,20 +1,22 @@
 import type { EnvironmentReader } from './environment-content.ts';
 import type { VariableCursor } from './variable-bytes.ts';
 
-/** Number of restarts after which an index is built. */
-const restartsMax = 2;
-
 /**
  * Finds several variables of one environment. Requests in name order need one pass over the record. For any other order an index
  * is built, so that setting 4,096 variables of 4,096 never takes 16 million steps.
  */
 export class VariableFinder {
   readonly #environment: EnvironmentReader;
-  #cursor: VariableCursor;
+  /** At the first variable that is not below `#name`, if `#hasVariable` is set. */
+  readonly #cursor: VariableCursor;
   #hasVariable: boolean;
-  #restarts = 0;
+  /** The last requested name. */
+  #name = '';
+  #isFound = false;
   /** The start of each variable; null until an index is needed. */
-  #index: Map<string, number> | null = null;
+  #starts: readonly number[] | null = null;
+  /** The last place in `#starts` that was compared. */
+  #ordinal = 0;
 
   constructor(environment: EnvironmentReader) {
     this.#environment = environment;
@@ -24,30 +26,44 @@ export class VariableFinder {
 
   /** Returns a cursor at a variable, or null. The cursor is valid until the next call. */
   find(name: string): VariableCursor | null {
-    if (this.#index === null && this.#hasPassed(name)) this.#restart();
-    if (this.#index !== null) {
-      const start = this.#index.get(name);
-      return start === undefined ? null : this.#cursor.moveTo(this.#environment.content, start);
+    if (name !== this.#name) {
+      this.#isFound = this.#starts === null && name > this.#name ? this.#advanceTo(name) : this.#bisect(name);
+      this.#name = name;
     }
+    return this.#isFound ? this.#cursor : null;
+  }
+
+  /** The offset in the content at which the last requested variable starts, or would be inserted. */
+  get start(): number {
+    return this.#hasVariable ? this.#cursor.start : this.#environment.content.length;
+  }
+
+  #advanceTo(name: string): boolean {
     let order = -1;
     while (this.#hasVariable && (order = this.#cursor.compareName(name)) < 0) this.#hasVariable = this.#cursor.next();
-    return order === 0 ? this.#cursor : null;
+    return order === 0;
   }
 
-  /** True if the cursor may have passed the name. */
-  #hasPassed(name: string): boolean {
-    // At the end of the record this is unknown, so assume that it has.
-    return !this.#hasVariable || this.#cursor.compareName(name) > 0;
-  }
-
-  #restart(): void {
-    this.#cursor = this.#environment.variables();
-    this.#restarts++;
-    if (this.#restarts > restartsMax) {
-      this.#index = new Map();
-      while (this.#cursor.next()) this.#index.set(this.#cursor.name, this.#cursor.start);
-      return;
+  #bisect(name: string): boolean {
+    const starts = (this.#starts ??= startsOf(this.#environment));
+    const { content } = this.#environment;
+    let low = 0;
+    // Requests in another order still have long ascending parts, so the search begins after the last result.
+    for (let high = starts.length, middle = Math.min(this.#ordinal + 1, high - 1); low < high; middle = (low + high) >>> 1) {
+      this.#ordinal = middle;
+      const order = this.#cursor.moveTo(content, starts[middle]!).compareName(name);
+      if (order === 0) return (this.#hasVariable = true);
+      if (order < 0) low = middle + 1;
+      else high = middle;
     }
-    this.#hasVariable = this.#cursor.next();
+    this.#hasVariable = low < starts.length;
+    if (this.#hasVariable) this.#cursor.moveTo(content, starts[low]!);
+    return false;
   }
+}
+
+function startsOf(environment: EnvironmentReader): number[] {
+  const starts: number[] = [];
+  for (const cursor = environment.variables(); cursor.next();) starts.push(cursor.start);
+  return starts;
 }

@@ -1,8 +1,9 @@
 import { ByteWriter } from '@env-cli/support';
 
-import { encodeContent, type EnvironmentReader } from './environment-content.ts';
-import { VariableMerge } from './merge-variables.ts';
+import { writeContent } from './environment-content.ts';
+import { EnvironmentRow } from './environment-row.ts';
 import { writeVariable } from './variable-bytes.ts';
+import { VariableEdits } from './variable-edits.ts';
 import type { VariableValue } from './variable.ts';
 
 /** The stored forms of a secret. */
@@ -12,30 +13,22 @@ export interface SecretValue {
 }
 
 const writer = new ByteWriter(64 * 1024);
-const variablesWriter = new ByteWriter(64 * 1024);
-const changesWriter = new ByteWriter(64 * 1024);
 
 /**
- * Replaces the encoding of values in an environment's content. The values themselves, the revisions and all other fields stay the
- * same.
+ * Replaces the encoding of values in the row of an existing environment. The values themselves, the revisions and all other fields
+ * stay the same.
  */
-export function withValues(environment: EnvironmentReader, values: ReadonlyMap<string, SecretValue>): Uint8Array {
-  const overlay = new Map<string, Uint8Array>();
+export function withValues(row: EnvironmentRow, values: ReadonlyMap<string, SecretValue>): EnvironmentRow {
+  const environment = row.live!;
+  const edits = new VariableEdits(environment);
   for (const cursor = environment.variables(); cursor.next();) {
     const value = values.get(cursor.name);
     if (value === undefined) continue;
     writeVariable(writer, { ...cursor.variable(), ...value });
-    overlay.set(cursor.name, writer.cut());
+    edits.set(cursor.name, writer.cut());
   }
-  const merged = new VariableMerge(environment, variablesWriter, changesWriter).merge(overlay, {
-    keepOthers: true,
-    skipSame: false,
-  });
-  return encodeContent(writer, {
-    head: environment.head,
-    description: environment.description,
-    labels: environment.labelBytes,
-    variableCount: merged.count,
-    variables: merged.variables,
-  });
+  const { headBytes: head, description, labelBytes: labels } = environment;
+  row.copyStartTo(writer);
+  writeContent(writer, { head, description, labels, variables: edits.merge('replace') });
+  return new EnvironmentRow(row.namespace, row.name, writer.cut());
 }

@@ -1,6 +1,6 @@
 import { type AccessEdit, readAccessRules } from '@env-cli/access';
 import type { CommandBody } from '@env-cli/environments';
-import { environmentKey, bytesOfBinaryString, readEnvironmentRow, readProgress, type ReadTables } from '@env-cli/keyspace';
+import { environmentKey, bytesOfBinaryString, EnvironmentRow, readProgress, type ReadTables } from '@env-cli/keyspace';
 import type { MemberId } from '@env-cli/raft';
 import { encodeUtf8 } from '@env-cli/support';
 
@@ -83,7 +83,7 @@ export class AccessAdministrators {
 function seenIn(tables: ReadTables): Seen {
   const { accessVersion } = readProgress(tables);
   const row = tables.get('environments', bytesOfBinaryString(environmentKey('default', visited)));
-  const visitedRevision = row === undefined ? 0 : (readEnvironmentRow('default', visited, row).live?.modifyRevision ?? 0);
+  const visitedRevision = row === undefined ? 0 : (new EnvironmentRow('default', visited, row).live?.modifyRevision ?? 0);
   const isGranted = readAccessRules(tables, accessVersion).grants.length > 0;
   return { version: accessVersion, isGranted, visitedRevision };
 }

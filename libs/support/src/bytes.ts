@@ -25,6 +25,13 @@ export function hexOf(bytes: Uint8Array): string {
 /** The largest integer in encoded data: 2^53 − 1, the largest exact `number`. */
 export const integerMax = Number.MAX_SAFE_INTEGER;
 
+/** The number of bytes of {@link ByteWriter.varint}. */
+export function varintBytes(value: number): number {
+  let length = 1;
+  for (let limit = 0x80; value >= limit; limit *= 0x80) length++;
+  return length;
+}
+
 /** Marks a `u32` that is followed by eight bytes, because the value does not fit into four. */
 const u32Max = 0xffff_ffff;
 
@@ -253,10 +260,12 @@ export class MalformedBytes extends Error {
 /** Reads what a {@link ByteWriter} wrote. Checks every read, because data from disk or from a peer is not trusted. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  #at = 0;
+  #at: number;
 
-  constructor(bytes: Uint8Array) {
+  /** Reads from the offset `at` on. */
+  constructor(bytes: Uint8Array, at = 0) {
     this.#bytes = bytes;
+    this.#at = at;
   }
 
   /** The number of unread bytes. */
@@ -349,6 +358,21 @@ export class ByteReader {
   /** Skips the next `length` bytes. */
   skip(length: number): void {
     this.#advance(length);
+  }
+
+  /** Skips varints without checking their values. */
+  skipVarints(count: number): this {
+    const bytes = this.#bytes;
+    let at = this.#at;
+    for (let left = count; left > 0; left--) while ((bytes[at++] ?? 0) >= 0x80);
+    this.#advance(at - this.#at);
+    return this;
+  }
+
+  /** Skips what {@link bytes} reads. */
+  skipBytes(): this {
+    this.#advance(this.varint());
+    return this;
   }
 
   /** A varint length, then the bytes, as a view. */

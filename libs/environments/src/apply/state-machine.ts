@@ -12,9 +12,15 @@ import { type StateCaches, readCaches } from './state-caches.ts';
  */
 export class StateMachine {
   readonly #buffers = new DraftBuffers();
+  readonly #hasDirectWrites: boolean;
   #caches: StateCaches | null = null;
   /** The applied index that the caches belong to. */
   #appliedIndex = -1;
+
+  /** Tests compare the direct writes with a state machine that has none. */
+  constructor({ hasDirectWrites = true } = {}) {
+    this.#hasDirectWrites = hasDirectWrites;
+  }
 
   /** Begins a transaction. Apply the entries with `apply`, then write the rows with `finish`. Do not read `tables` in between. */
   begin(tables: Tables, count: EnvironmentCount | null = null): MachineTransaction {
@@ -23,9 +29,13 @@ export class StateMachine {
     this.#appliedIndex = -1;
     const transaction = new StateTransaction(tables, progress, this.#caches.sessions, this.#buffers);
     transaction.environments.count = count;
-    return new MachineTransaction(transaction, this.#caches, (appliedIndex) => {
-      this.#appliedIndex = appliedIndex;
-    });
+    return new MachineTransaction(
+      transaction,
+      new EntryApplier(transaction, this.#caches, this.#hasDirectWrites),
+      (appliedIndex) => {
+        this.#appliedIndex = appliedIndex;
+      },
+    );
   }
 }
 
@@ -51,9 +61,9 @@ export class MachineTransaction {
   readonly #applier: EntryApplier;
   readonly #onFinish: (appliedIndex: number) => void;
 
-  constructor(transaction: StateTransaction, caches: StateCaches, onFinish: (appliedIndex: number) => void) {
+  constructor(transaction: StateTransaction, applier: EntryApplier, onFinish: (appliedIndex: number) => void) {
     this.#transaction = transaction;
-    this.#applier = new EntryApplier(transaction, caches);
+    this.#applier = applier;
     this.#onFinish = onFinish;
   }
 
@@ -63,6 +73,11 @@ export class MachineTransaction {
    */
   apply(entry: CommittedEntry): EntryOutcome {
     return this.#applier.apply(entry);
+  }
+
+  /** The number of commands that took the direct path. */
+  get directWrites(): number {
+    return this.#applier.directWrites;
   }
 
   /** Writes the rows that the entries changed. */

@@ -6,7 +6,7 @@ import type { Command, RequestId, SessionUse } from './command.ts';
 import { commandLevel, featureLevelMax } from './feature-levels.ts';
 import { UnsupportedVersion } from './unsupported-version.ts';
 
-const format = 1;
+export const commandFormat = 1;
 
 /**
  * Encodes a command in format 1: format u8, level, group, request id (member u32, start nonce u32, counter u48), namespace,
@@ -26,7 +26,7 @@ export function encodeCommandView(command: Omit<Command, 'requestId'>, requestId
   const writer = sharedWriter;
   // Discards the partial output of a command that failed to encode.
   writer.lend();
-  writer.u8(format).varint(command.level).varint(command.group);
+  writer.u8(commandFormat).varint(command.level).varint(command.group);
   writeRequestId(writer, requestId);
   writer.text(command.namespace).text(command.principal).varint(command.authorisationRevision);
   writeSession(writer, command.session);
@@ -45,7 +45,7 @@ export function encodeCommandView(command: Omit<Command, 'requestId'>, requestId
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const found = reader.u8();
-  if (found !== format) throw new UnsupportedVersion('command', found, format);
+  if (found !== commandFormat) throw new UnsupportedVersion('command', found, commandFormat);
   const level = reader.varint();
   if (level > featureLevelMax) throw new UnsupportedVersion('level', level, featureLevelMax);
   const command = {
@@ -71,7 +71,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 export function requestIdOf(bytes: Uint8Array): RequestId | null {
   try {
     const reader = new ByteReader(bytes);
-    if (reader.u8() !== format || reader.varint() > featureLevelMax) return null;
+    if (reader.u8() !== commandFormat || reader.varint() > featureLevelMax) return null;
     reader.varint();
     return readRequestId(reader);
   } catch {
@@ -99,7 +99,7 @@ function writeSession(writer: ByteWriter, session: SessionUse | null): void {
   writer.raw(session.session).varint(session.sequence).varint(session.firstIncomplete);
 }
 
-function readSession(reader: ByteReader): SessionUse | null {
+export function readSession(reader: ByteReader): SessionUse | null {
   if (reader.u8() === 0) return null;
   return { session: reader.raw(sessionIdBytes), sequence: reader.varint(), firstIncomplete: reader.varint() };
 }

@@ -12,7 +12,7 @@ import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable }
 import type { Operation, VariableInput } from './operation.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
-const operationKinds = [
+export const operationKinds = [
   'create',
   'set',
   'replace',
@@ -136,7 +136,7 @@ export function writeValue(writer: ByteWriter, value: VariableValue): void {
   writer.bytes(value.bytes);
 }
 
-function readVariableInput(reader: ByteReader): VariableInput {
+export function readVariableInput(reader: ByteReader): VariableInput {
   const name = reader.text();
   const flags = reader.u8();
   const type = (flags & typeFlag) === 0 ? null : readType(reader);

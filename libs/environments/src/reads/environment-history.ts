@@ -5,7 +5,7 @@ import {
   type ChangeReader,
   environmentKey,
   readChange,
-  readEnvironmentRow,
+  EnvironmentRow,
   readProgress,
   type ReadTables,
   type Revision,
@@ -49,8 +49,7 @@ export function history(tables: ReadTables, request: HistoryRequest): HistoryRes
   const changes: ChangeReader[] = [];
   const bytes = tables.get('environments', bytesOfBinaryString(environmentKey(namespace, name)));
   if (bytes === undefined) return { kind: 'page', changes, next: null, compacted: false };
-  const { chain } = readEnvironmentRow(namespace, name, bytes);
-  const newest = changeAt(tables, chain, upTo, position.floor);
+  const newest = changeAt(tables, new EnvironmentRow(namespace, name, bytes), upTo, position.floor);
   if (newest === null || newest === 'compacted') return { kind: 'page', changes, next: null, compacted: newest === 'compacted' };
   let length = 0;
   for (let change = newest; ;) {

@@ -2,7 +2,7 @@ import {
   environmentAt,
   environmentKeyBytes,
   type EnvironmentReader,
-  readEnvironmentRow,
+  EnvironmentRow,
   readLive,
   readProgress,
   type ReadTables,
@@ -90,5 +90,5 @@ export function readAt(
 ): EnvironmentReader | null {
   const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
   if (bytes === undefined) return null;
-  return environmentAt(tables, namespace, name, readEnvironmentRow(namespace, name, bytes), revision, floor);
+  return environmentAt(tables, namespace, name, new EnvironmentRow(namespace, name, bytes), revision, floor);
 }

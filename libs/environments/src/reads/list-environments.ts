@@ -7,7 +7,7 @@ import {
   type EnvironmentReader,
   keyAfter,
   nameOfKey,
-  readEnvironmentRow,
+  EnvironmentRow,
   readLive,
   readProgress,
   type ReadTables,
@@ -66,7 +66,7 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
       page.visit(name, readLive(request.namespace, name, row.value), 1);
       continue;
     }
-    const read = readEnvironmentRow(request.namespace, name, row.value);
+    const read = new EnvironmentRow(request.namespace, name, row.value);
     const isNewest = read.live !== null && read.live.modifyRevision <= revision;
     const environment = isNewest ? read.live : environmentAt(tables, request.namespace, name, read, revision, position.floor);
     page.visit(name, environment, isNewest ? 1 : rebuildCost);

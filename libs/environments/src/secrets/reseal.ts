@@ -30,7 +30,7 @@ export function reseal(transaction: StateTransaction, namespace: string, { value
       if (cursor !== null && isSourceOf(one, cursor)) replaced.set(one.variable, { hash: one.hash, value: one.value });
     }
     if (replaced.size === 0) continue;
-    transaction.environments.putLive(namespace, name, row.chain, withValues(live, replaced));
+    transaction.environments.put(withValues(row, replaced));
     changed = true;
   }
   return { kind: changed ? 'applied' : 'unchanged', revision };

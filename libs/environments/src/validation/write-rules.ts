@@ -33,7 +33,7 @@ export function refusalOfWrite(body: WriteBody, bytes: number, limits: Limits): 
 export const sealBytesMax = 64;
 
 /** A violation, and its field within the checked part of a request. */
-interface PartViolation {
+export interface PartViolation {
   readonly part: string;
   readonly violation: Violation;
 }
@@ -142,7 +142,7 @@ function validateVariables(variables: readonly VariableInput[], limits: Limits):
     : null;
 }
 
-function validateVariable(variable: VariableInput, limits: Limits): PartViolation | null {
+export function validateVariable(variable: VariableInput, limits: Limits): PartViolation | null {
   const { value, secret, hash, type, comment, facts } = variable;
   const comments = comment === null ? null : validateText(comment, 'commentBytesMax', limits);
   if (comments !== null) return { part: 'comment', violation: comments };

@@ -1,12 +1,5 @@
-import {
-  type EnvironmentDraft,
-  environmentAt,
-  type StateTransaction,
-  type VariableCursor,
-  type VariableType,
-  type VariableValue,
-} from '@env-cli/keyspace';
-import { equalBytes, unreachable } from '@env-cli/support';
+import { type EnvironmentDraft, environmentAt, type StateTransaction, type VariableCursor } from '@env-cli/keyspace';
+import { unreachable } from '@env-cli/support';
 
 import { currentEnvironment } from './conditions.ts';
 import { violation, refusalAt, tooLarge } from '../validation/violation.ts';
@@ -14,7 +7,7 @@ import { entryLimits, type Limits } from '../limits/cluster-limits.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { refusalOfRevision } from '../reads/state-position.ts';
 import type { Refusal } from '../results/command-refusal.ts';
-import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-type-rules.ts';
+import { type InputProblem, problemOfInput, variableAfter } from './variable-rules.ts';
 import type { WorkMeter } from '../limits/work-meter.ts';
 
 export interface OperationContext {
@@ -23,9 +16,9 @@ export interface OperationContext {
   /** The cluster refuses secrets in plain text. */
   readonly seals: boolean;
   readonly operation: Operation;
+  /** The position of the operation in the request. */
+  readonly index: number;
   readonly work: WorkMeter;
-  /** The position in the request, such as `operations[2]`. */
-  readonly field: () => string;
 }
 
 /** Applies an operation to the draft of its environment. A refusal ends the whole write. */
@@ -53,7 +46,7 @@ export function applyOperation(draft: EnvironmentDraft, context: OperationContex
       for (const label of operation.set) draft.setLabel(label);
       const { labelCount } = draft;
       const tooMany = labelCount > context.limits.labelsMax;
-      return tooMany ? refusalAt(`${context.field()}.set`, tooLarge('labelsMax', context.limits, labelCount)) : null;
+      return tooMany ? refusalAt(`operations[${context.index}].set`, tooLarge('labelsMax', context.limits, labelCount)) : null;
     }
     case 'describe':
       if (!draft.exists) return notFound(context);
@@ -70,13 +63,13 @@ export function applyOperation(draft: EnvironmentDraft, context: OperationContex
   }
 }
 
-function notFound({ operation, field }: OperationContext): Refusal {
-  return { code: 'not-found', field: `${field()}.environment`, environment: operation.environment };
+function notFound({ operation, index }: OperationContext): Refusal {
+  return { code: 'not-found', field: `operations[${index}].environment`, environment: operation.environment };
 }
 
-function alreadyExists(draft: EnvironmentDraft, { operation, field }: OperationContext): Refusal {
+function alreadyExists(draft: EnvironmentDraft, { operation, index }: OperationContext): Refusal {
   const current = currentEnvironment(draft.row, null);
-  return { code: 'already-exists', field: `${field()}.environment`, environment: operation.environment, current };
+  return { code: 'already-exists', field: `operations[${index}].environment`, environment: operation.environment, current };
 }
 
 function setOrReplace(
@@ -104,92 +97,43 @@ function setVariables(
   for (let index = 0; index < variables.length; index++) {
     const input = variables[index]!;
     const before = previousVariables === undefined ? draft.variable(input.name) : previousVariables[index]!;
-    const refusal = setVariable(draft, context, input, before, index);
-    if (refusal !== null) return refusal;
+    const problem = problemOfInput(input, before, context.seals);
+    if (problem !== null) return refusalOfInput(problem, context, index, input, before);
+    draft.setVariable(variableAfter(input, before, draft.revision));
   }
   return null;
 }
 
-function setVariable(
-  draft: EnvironmentDraft,
-  context: OperationContext,
-  input: VariableInput,
+function refusalOfInput(
+  found: InputProblem,
+  { operation: { environment }, index }: OperationContext,
+  variableIndex: number,
+  { name: variable }: VariableInput,
   before: VariableCursor | null,
-  index: number,
-): Refusal | null {
-  const value = input.value ?? before?.value ?? null;
-  if (value === null)
-    return refusalAt(valueField(context, index), violation('is required for a variable that does not exist yet'));
-  const secret = input.secret ?? before?.secret ?? false;
-  const refusal = refusalOfMark(draft.name, context, input, before, secret);
-  if (refusal !== null) return refusal;
-  const type = input.type === null ? (before?.type ?? null) : input.type === 'none' ? null : input.type;
-  const problem = type === null ? null : problemOfInput(input, type, value);
-  if (problem !== null) return refusalAt(valueField(context, index), violation(problem));
-  const unchanged = before !== null && isUnchanged(input, before, secret) ? before : null;
-  draft.setVariable({
-    name: input.name,
-    value: unchanged?.value ?? value,
-    secret,
-    hash: unchanged === null ? (input.hash ?? before?.hash ?? null) : unchanged.hash,
-    type,
-    comment: input.comment ?? before?.comment ?? none,
-  });
-  return null;
+): Refusal {
+  switch (found.code) {
+    case 'invalid-value':
+      return refusalAt(`operations[${index}].variables[${variableIndex}].value`, violation(found.problem));
+    case 'secret-mark-changed':
+      return { code: found.code, environment, variable, secret: before?.secret ?? false };
+    case 'secret-not-sealed':
+      return { code: found.code, environment, variable };
+    default:
+      return unreachable(found);
+  }
 }
-
-function valueField({ field }: OperationContext, index: number): string {
-  return `${field()}.variables[${index}].value`;
-}
-
-/** Refuses a value that does not match the secret mark of its variable. */
-function refusalOfMark(
-  environment: string,
-  { seals }: OperationContext,
-  input: VariableInput,
-  before: VariableCursor | null,
-  secret: boolean,
-): Refusal | null {
-  const variable = input.name;
-  // Without facts, the value was prepared for the secret mark at that time: with a hash for a secret, without one otherwise. An
-  // unchanged value allows no change of the mark.
-  const isMade = input.facts !== null || (input.value === null ? secret === before!.secret : secret === (input.hash !== null));
-  if (!isMade) return { code: 'secret-mark-changed', environment, variable, secret: before?.secret ?? false };
-  return seals && secret && input.value?.kind === 'plain' ? { code: 'secret-not-sealed', environment, variable } : null;
-}
-
-/** The violated rule of the variable type, or null. */
-function problemOfInput(
-  { value, type: given, facts }: VariableInput,
-  type: VariableType,
-  resulting: VariableValue,
-): string | null {
-  if (value === null && given === null) return null;
-  if (resulting.kind === 'plain') return problemOfType(type, resulting.bytes);
-  // Without facts, the proposer has checked the sealed value against the type in the write.
-  return facts === null || given !== null || conformsTo(facts.types, type) ? null : ruleOfType(type);
-}
-
-/** Whether the input has the same value as the variable. */
-function isUnchanged({ hash, facts }: VariableInput, before: VariableCursor, secret: boolean): boolean {
-  if (facts === null || before.secret !== secret) return false;
-  if (before.hash === null) return facts.unchangedSince === before.changedRevision;
-  return hash !== null && equalBytes(before.hash, hash);
-}
-
-const none = new Uint8Array(0);
 
 function restore(
   draft: EnvironmentDraft,
   operation: Extract<Operation, { readonly kind: 'restore' }>,
-  { transaction, work, field }: OperationContext,
+  { transaction, work, index }: OperationContext,
 ): Refusal | null {
   const { progress, tables } = transaction;
   const refusal = refusalOfRevision(operation.revision, progress) ?? work.charge(entryLimits.restoreRows);
   if (refusal !== null) return refusal;
   const past = environmentAt(tables, draft.namespace, draft.name, draft.row, operation.revision, progress.floor);
   if (past === null) {
-    return { code: 'not-found', field: `${field()}.revision`, environment: operation.environment };
+    return { code: 'not-found', field: `operations[${index}].revision`, environment: operation.environment };
   }
   if (!draft.exists) draft.create();
   draft.clearVariables();

@@ -12,11 +12,6 @@ import type { CommandResult } from '../results/command-result.ts';
 import { sealBytesMax } from '../validation/write-rules.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 
-interface Changed {
-  readonly draft: EnvironmentDraft;
-  readonly net: NetChange;
-}
-
 /** The cluster settings that apply to writes. */
 export interface WriteRules {
   readonly limits: Limits;
@@ -31,8 +26,6 @@ export interface WriteRules {
 export class WriteApplier {
   readonly #transaction: StateTransaction;
   readonly #mirrors: MirrorState;
-  /** Drafts of the environments in the present write, in the order of its operations. */
-  readonly #drafts = new Map<string, EnvironmentDraft>();
 
   constructor(transaction: StateTransaction, mirrors: MirrorState) {
     this.#transaction = transaction;
@@ -41,17 +34,18 @@ export class WriteApplier {
 
   write(command: Command, body: WriteBody, rules: WriteRules, work: WorkMeter): CommandResult {
     const { progress } = this.#transaction;
+    const drafts: EnvironmentDraft[] = [];
     const earlyRefusal =
       failedCondition(this.#transaction, command.namespace, body.conditions, work, rules.hashKey) ??
-      this.#applyOperations(command, body, rules, work);
+      this.#applyOperations(drafts, command, body, rules, work);
     if (earlyRefusal !== null) return { kind: 'refused', refusal: earlyRefusal };
-    const changed: Changed[] = [];
-    for (const draft of this.#drafts.values()) {
+    const changed: NetChange[] = [];
+    for (const draft of drafts) {
       const net = draft.net();
-      if (net !== null) changed.push({ draft, net });
+      if (net !== null) changed.push(net);
     }
     if (changed.length === 0) return { kind: 'unchanged', revision: progress.revision };
-    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap(({ net }) => this.#outboxRowsOf(net));
+    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
     const refusal = refusalOfGrowth(body, changed, rules) ?? work.charge(rowsOf(changed) + outboxRows.length);
     if (refusal !== null) return { kind: 'refused', refusal };
     this.#transaction.commit(changed);
@@ -59,39 +53,46 @@ export class WriteApplier {
     return { kind: 'applied', revision: progress.revision };
   }
 
-  #applyOperations(command: Command, body: WriteBody, { limits, seals }: WriteRules, work: WorkMeter): Refusal | null {
-    const { progress } = this.#transaction;
+  /** Adds a draft for each environment to `drafts`, in the order of the operations. */
+  #applyOperations(
+    drafts: EnvironmentDraft[],
+    command: Command,
+    { operations }: WriteBody,
+    { limits, seals }: WriteRules,
+    work: WorkMeter,
+  ): Refusal | null {
+    const transaction = this.#transaction;
     const stamp = {
-      revision: (progress.revision + 1) as Revision,
-      timeMs: progress.peopleTimeMs,
+      revision: (transaction.progress.revision + 1) as Revision,
+      timeMs: transaction.progress.peopleTimeMs,
       principal: command.principal,
       reason: command.reason,
     };
-    this.#drafts.clear();
-    this.#transaction.beginWrite();
-    for (let index = 0; index < body.operations.length; index++) {
-      const operation = body.operations[index]!;
-      let draft = this.#drafts.get(operation.environment);
+    // Most writes have one operation, and a map costs more than their other objects.
+    const byName = operations.length === 1 ? null : new Map<string, EnvironmentDraft>();
+    transaction.beginWrite();
+    for (let index = 0; index < operations.length; index++) {
+      const operation = operations[index]!;
+      let draft = byName?.get(operation.environment);
       if (draft === undefined) {
-        draft = this.#transaction.draft(command.namespace, operation.environment, stamp);
-        const limitRefusal = work.charge(rowsOfBytes(draft.row?.content?.length ?? 0));
+        draft = transaction.draft(command.namespace, operation.environment, stamp);
+        const limitRefusal = work.charge(rowsOfBytes(draft.row?.live?.content.length ?? 0));
         if (limitRefusal !== null) return limitRefusal;
-        this.#drafts.set(operation.environment, draft);
+        drafts.push(draft);
+        byName?.set(operation.environment, draft);
       }
-      const field = (): string => `operations[${index}]`;
-      const refusal = applyOperation(draft, { transaction: this.#transaction, limits, seals, operation, work, field });
+      const refusal = applyOperation(draft, { transaction, limits, seals, operation, index, work });
       if (refusal !== null) return refusal;
     }
     return null;
   }
 
-  #outboxRowsOf({ parts }: NetChange): readonly OutboxChange[] {
-    const { kind, namespace, name } = parts;
+  #outboxRowsOf({ kind, namespace, name, before, after }: NetChange): readonly OutboxChange[] {
     return this.#mirrors.affected(
       namespace,
       name,
-      () => (kind === 'created' ? null : decodeLabels(parts.labelsBefore)),
-      () => (kind === 'deleted' ? null : decodeLabels(parts.labelsAfter)),
+      () => before?.labels() ?? null,
+      () => (kind === 'deleted' ? null : decodeLabels(after.labels)),
     );
   }
 }
@@ -99,21 +100,21 @@ export class WriteApplier {
 const noOutboxRows: readonly OutboxChange[] = [];
 
 /** The cost of the changes of a write in rows: the record and the change row of each environment. Reads are counted separately. */
-function rowsOf(changed: readonly Changed[]): number {
+function rowsOf(changed: readonly NetChange[]): number {
   let rows = 0;
-  for (const { net } of changed) rows += rowsOfBytes(net.content?.length ?? 0);
+  for (const { contentBytes } of changed) rows += rowsOfBytes(contentBytes);
   return rows;
 }
 
 /** Refuses a write that would leave an environment above its size limits. */
-function refusalOfGrowth(body: WriteBody, changed: readonly Changed[], { limits, featureLevel }: WriteRules): Refusal | null {
-  for (const { draft, net } of changed) {
-    const { variableCount } = net;
+function refusalOfGrowth(body: WriteBody, changed: readonly NetChange[], { limits, featureLevel }: WriteRules): Refusal | null {
+  for (const { name, after, contentBytes } of changed) {
+    const variableCount = after.variables.count;
     // Encryption must not reduce the capacity of an environment.
     const sealing = featureLevel >= undeclaredLevel ? sealBytesMax * variableCount : 0;
-    const bytes = Math.max(0, (net.content?.length ?? 0) - sealing);
+    const bytes = Math.max(0, contentBytes - sealing);
     if (bytes <= limits.environmentBytesMax && variableCount <= limits.variablesMax) continue;
-    const field = `operations[${body.operations.findLastIndex(({ environment }) => environment === draft.name)}]`;
+    const field = `operations[${body.operations.findLastIndex(({ environment }) => environment === name)}]`;
     return variableCount > limits.variablesMax
       ? refusalAt(field, tooLarge('variablesMax', limits, variableCount))
       : refusalAt(field, tooLarge('environmentBytesMax', limits, bytes));

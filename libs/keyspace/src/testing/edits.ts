@@ -38,7 +38,7 @@ export function edit(transaction: StateTransaction, name: string, change: (draft
   change(draft);
   const net = draft.net();
   if (net === null) return null;
-  transaction.commit([{ draft, net }]);
+  transaction.commit([net]);
   return revision;
 }
 

@@ -1,0 +1,67 @@
+import type { Revision, Variable, VariableCursor, VariableType, VariableValue } from '@env-cli/keyspace';
+import { equalBytes } from '@env-cli/support';
+
+import type { VariableInput } from '../commands/operation.ts';
+import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-type-rules.ts';
+
+/** Why an input cannot be applied to the present variable. */
+export type InputProblem =
+  | { readonly code: 'invalid-value'; readonly problem: string }
+  | { readonly code: 'secret-mark-changed' }
+  | { readonly code: 'secret-not-sealed' };
+
+const none = new Uint8Array(0);
+
+/** Checks an input against the present variable. With `seals`, the cluster refuses secrets in plain text. */
+export function problemOfInput(input: VariableInput, before: VariableCursor | null, seals: boolean): InputProblem | null {
+  const value = input.value ?? before?.value ?? null;
+  if (value === null) return { code: 'invalid-value', problem: 'is required for a variable that does not exist yet' };
+  const secret = secretAfter(input, before);
+  // Without facts, the value was prepared for the secret mark at that time: with a hash for a secret, without one otherwise. An
+  // unchanged value allows no change of the mark.
+  const isMade = input.facts !== null || (input.value === null ? secret === before!.secret : secret === (input.hash !== null));
+  if (!isMade) return { code: 'secret-mark-changed' };
+  if (seals && secret && input.value?.kind === 'plain') return { code: 'secret-not-sealed' };
+  const type = typeAfter(input, before);
+  const problem = type === null ? null : violatedRule(input, type, value);
+  return problem === null ? null : { code: 'invalid-value', problem };
+}
+
+/** The variable after an input without a problem. */
+export function variableAfter(input: VariableInput, before: VariableCursor | null, changedRevision: Revision): Variable {
+  const secret = secretAfter(input, before);
+  const unchanged = before !== null && isUnchanged(input, before, secret) ? before : null;
+  return {
+    name: input.name,
+    value: unchanged?.value ?? input.value ?? before!.value,
+    secret,
+    hash: unchanged === null ? (input.hash ?? before?.hash ?? null) : unchanged.hash,
+    type: typeAfter(input, before),
+    comment: input.comment ?? before?.comment ?? none,
+    changedRevision,
+  };
+}
+
+function secretAfter(input: VariableInput, before: VariableCursor | null): boolean {
+  return input.secret ?? before?.secret ?? false;
+}
+
+function typeAfter({ type }: VariableInput, before: VariableCursor | null): VariableType | null {
+  if (type === null) return before?.type ?? null;
+  return type === 'none' ? null : type;
+}
+
+/** The violated rule of the variable type, or null. */
+function violatedRule({ value, type: given, facts }: VariableInput, type: VariableType, resulting: VariableValue): string | null {
+  if (value === null && given === null) return null;
+  if (resulting.kind === 'plain') return problemOfType(type, resulting.bytes);
+  // Without facts, the proposer has checked the sealed value against the type in the write.
+  return facts === null || given !== null || conformsTo(facts.types, type) ? null : ruleOfType(type);
+}
+
+/** Whether the input has the same value as the variable. */
+function isUnchanged({ hash, facts }: VariableInput, before: VariableCursor, secret: boolean): boolean {
+  if (facts === null || before.secret !== secret) return false;
+  if (before.hash === null) return facts.unchangedSince === before.changedRevision;
+  return hash !== null && equalBytes(before.hash, hash);
+}
