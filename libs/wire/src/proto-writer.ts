@@ -52,7 +52,9 @@ export class ProtoWriter {
 
   /** Returns a copy of the bytes from `start` on. */
   copyFrom(start: number): Buffer {
-    return Buffer.from(this.#bytes.subarray(start, this.#length));
+    const copy = Buffer.allocUnsafe(this.#length - start);
+    this.#bytes.copy(copy, 0, start, this.#length);
+    return copy;
   }
 
   /** An integer from 0 to 2^53 − 1, or an enum. */

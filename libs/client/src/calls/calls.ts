@@ -54,8 +54,8 @@ export class Calls {
     return options.namespace ?? this.defaults.namespace;
   }
 
-  bounds(options: CallOptions): Bounds {
-    return boundsFrom(options.timeoutMs ?? this.defaults.timeoutMs, options.signal, activeTraceparent());
+  bounds(options: CallOptions, timeoutMs = options.timeoutMs ?? this.defaults.timeoutMs): Bounds {
+    return boundsFrom(timeoutMs, options.signal, activeTraceparent());
   }
 
   /**

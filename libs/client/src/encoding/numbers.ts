@@ -1,8 +1,10 @@
 import { EnvCliError } from '../errors/error.ts';
 
+const safeIntegerMax = BigInt(Number.MAX_SAFE_INTEGER);
+
 /** Converts an int64 of a response. Numbers above 2^53 − 1 do not occur in a valid response. */
 export function numberOf(value: bigint): number {
-  if (value < 0n || value > BigInt(Number.MAX_SAFE_INTEGER)) {
+  if (value < 0n || value > safeIntegerMax) {
     throw new EnvCliError({
       reason: 'MALFORMED_ANSWER',
       message: `the response contains the number ${value}, which is not between 0 and 2^53 - 1`,

@@ -198,7 +198,7 @@ export class Environments {
   ): Promise<WriteAnswer> {
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
-    const bounds = this.#calls.bounds({ ...options, timeoutMs: timeoutMs + waitMs });
+    const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
     const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors);
     const { header, response } = await this.#calls.pipelined('write', bytes, bounds, null, waitMs);
     const { revision, changed, replayed, mirrorsBehind } = response;
@@ -281,11 +281,11 @@ export class Environments {
     return new Watch(this.#watches, { scope, signal, progress, limits, beginTimeoutMs, onInterrupted, onResumed });
   }
 
-  async #writeOne(operation: Operation, options: WriteOneOptions): Promise<WriteAnswer> {
+  #writeOne(operation: Operation, options: WriteOneOptions): Promise<WriteAnswer> {
     const { ifRevision } = options;
     const conditions: Condition[] =
       ifRevision === undefined ? [] : [{ kind: 'at-revision', environment: operation.environment, revision: ifRevision }];
-    return await this.write({ operations: [operation], conditions }, options);
+    return this.write({ operations: [operation], conditions }, options);
   }
 
   /** All pages use the same options and the same token, as the cluster requires. */

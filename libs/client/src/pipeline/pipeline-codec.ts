@@ -2,6 +2,7 @@ import { fromBinary } from '@bufbuild/protobuf';
 import { PipelineResponseSchema, ProtoWriter, type PipelineResponse } from '@env-cli/wire';
 
 import type { EnvCliError } from '../errors/error.ts';
+import { decodeWriteResults } from './write-results.ts';
 
 /** The kinds of pipeline calls with their field numbers in `envcli.v1.PipelineCall`. */
 export const callFields = { get: 2, batchGet: 3, write: 4 } as const;
@@ -76,5 +77,5 @@ export function isTraceparentUnknown({ reason, details: { metadata } }: EnvCliEr
 
 /** Decodes a message of responses. Throws if the bytes are not valid. */
 export function decodePipelineResponse(bytes: Uint8Array): PipelineResponse {
-  return fromBinary(PipelineResponseSchema, bytes, { readUnknownFields: false });
+  return decodeWriteResults(bytes) ?? fromBinary(PipelineResponseSchema, bytes, { readUnknownFields: false });
 }
