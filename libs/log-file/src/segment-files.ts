@@ -36,6 +36,12 @@ const spareName = 'spare';
 /** A new segment is filled and synced in steps of this size, so that the sync of a batch never waits for 64 MiB of zeros. */
 const fillBytes = 2 ** 20;
 
+/**
+ * The size of one write of zeros. Linux caches a write in one piece of memory, and each later write and sync of a page visits all
+ * pages of its piece. With pieces of 1 MiB, a small batch needs a third more processor time.
+ */
+const zerosBytes = 64 * 1024;
+
 /** Manages the segment files: preallocates segments and keeps one unused file for the next one. */
 export class SegmentFiles {
   readonly #options: SegmentFilesOptions;
@@ -121,10 +127,11 @@ export class SegmentFiles {
 
   async #fill(file: FileNumber): Promise<void> {
     const { io, segmentBytes } = this.#options;
-    const zeros = new Uint8Array(Math.min(fillBytes, segmentBytes));
-    for (let at = 0; at < segmentBytes && !this.#stopped; at += zeros.length) {
-      await io.write(file, zeros.subarray(0, Math.min(zeros.length, segmentBytes - at)), at);
-      await io.datasync(file);
+    const zeros = new Uint8Array(zerosBytes);
+    for (let at = 0; at < segmentBytes && !this.#stopped;) {
+      await io.write(file, zeros.subarray(0, Math.min(zerosBytes, segmentBytes - at)), at);
+      at += zerosBytes;
+      if (at % fillBytes === 0 || at >= segmentBytes) await io.datasync(file);
     }
   }
 

@@ -45,7 +45,7 @@ const unsyncedBytesMaxDefault = 512 * 2 ** 20;
 const slowdownMsMax = 100;
 
 /** Rows, and bytes in them, after which LMDB's page counter is read again. A row changes a few pages. */
-const rowsBetweenPageCounts = 256;
+const rowsBetweenPageCounts = 2048;
 const bytesBetweenPageCounts = 4 * 2 ** 20;
 
 /**
