@@ -5,6 +5,9 @@ import type { Entry, Index } from './entry.ts';
 /** The overhead of each entry on disk, on the network and in memory. It limits the number of empty entries too. */
 const entryOverheadBytes = 64;
 
+/** The share of the cache for unneeded entries. It is small, because only a full garbage collection frees an entry that stays for seconds. */
+const unneededShare = 1 / 16;
+
 /** The size of an entry for all limits in bytes. */
 export function sizeOf(entry: { readonly data: Uint8Array }): number {
   return entry.data.length + entryOverheadBytes;
@@ -56,6 +59,11 @@ export class EntryCache {
   evict(flushedIndex: Index): void {
     while (this.#bytes > this.#bytesMax && this.#entries.length > this.#head && this.firstIndex <= flushedIndex)
       this.#evictOldest();
+  }
+
+  /** Removes entries up to `index`, which are flushed and which no member is known to need. The newest ones stay for a new leader. */
+  evictUnneeded(index: Index): void {
+    while (this.#bytes > this.#bytesMax * unneededShare && this.firstIndex <= index) this.#evictOldest();
   }
 
   /** Removes the entries up to `index`. */

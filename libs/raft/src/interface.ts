@@ -270,7 +270,10 @@ export interface RaftOptions {
   readonly uncommittedBytesMax?: number;
   /** Maximum size of the entries that are being applied. One entry is always allowed. Defaults to 16 MiB. */
   readonly applyingBytesMax?: number;
-  /** Maximum size of the newest entries in memory. Entries that are not flushed are kept in addition. Defaults to 16 MiB. */
+  /**
+   * Maximum size of the newest entries in memory. Entries that are not flushed are kept in addition. While the state and all followers
+   * keep up, a sixteenth of it is used. Defaults to 16 MiB.
+   */
   readonly cacheBytesMax?: number;
   /**
    * Ticks for which a joining learner must keep up with the log and reply before it becomes a voter. A learner keeps up if each

@@ -135,6 +135,11 @@ export class LogView {
     this.#cache.evict(this.#writes.flushedIndex);
   }
 
+  /** Frees the memory of entries up to `index`. They can still be loaded. */
+  evictUnneeded(index: Index): void {
+    this.#cache.evictUnneeded(Math.min(index, this.#writes.flushedIndex) as Index);
+  }
+
   /** Removes the entries up to `index`. */
   compactTo(index: Index): void {
     if (index <= this.previousIndex) return;

@@ -114,7 +114,7 @@ export class Raft {
       case 'loaded':
         return onLoaded(member, message.id, message.entries);
       case 'applied':
-        return member.applyProgress.applied(message.index);
+        return onApplied(member, message.index);
       case 'released':
         assert(message.index <= member.applyProgress.appliedIndex, 'only applied entries are compacted');
         return member.log.compactTo(message.index);
@@ -151,6 +151,15 @@ function onTick(member: MemberState): void {
   if (++member.heartbeatElapsed < member.limits.heartbeatTicks) return undefined;
   member.heartbeatElapsed = 0;
   return retryReads(member);
+}
+
+function onApplied(member: MemberState, index: Index): void {
+  const { role, applyProgress, log } = member;
+  applyProgress.applied(index);
+  let unneeded = applyProgress.applyingIndex;
+  if (role.kind === 'leader')
+    for (const { matchIndex } of role.followers.values()) if (matchIndex < unneeded) unneeded = matchIndex;
+  log.evictUnneeded(unneeded);
 }
 
 function onStored(member: MemberState, sequence: number): void {

@@ -183,6 +183,19 @@ describe('the commit index is sent immediately, with entries or alone, and in ea
   });
 });
 
+test('the cache keeps applied entries for a follower that lacks them, and shrinks when all followers have them', () => {
+  const member = replicating({ cacheBytesMax: 16_000 });
+  const commit = (followers: readonly (typeof B)[]): number => {
+    member.propose('x'.repeat(900));
+    for (const id of followers) member.receive(id, accepted(2, member.status.lastIndex));
+    return member.status.cacheBytes;
+  };
+  for (let count = 0; count < 9; count++) commit([B]);
+  expect(commit([B])).toBeGreaterThan(9000);
+  // Only the last entry stays, with its overhead.
+  expect(commit([C, B])).toBe(964);
+});
+
 describe('entries that are not in the cache are loaded from the log', () => {
   const options = { log: [1, 1, 1, 1, 1], cacheBytesMax: 1 };
 

@@ -16,7 +16,32 @@ const flags = [
   '--invocation-count-for-turbofan=600',
 ] as const;
 
+/** A member is busy if it used this many cores in the last interval. */
+const busyCoresMin = 0.25;
+const intervalMs = 1000;
+
+/**
+ * While a member is busy, a heap can grow by this much between two full collections, which is the most that V8 chooses itself. Its own
+ * choice spends 3 % of the time of each thread on them. Other members keep that choice, because their heaps then stay small.
+ */
+const busyGrowthPercent = 300;
+
 /** Adapts V8 to the load of a member. Call it after the start, because V8 discards the compiled code of Node.js for other flags. */
 export function tuneEngine(): void {
-  if (process.versions.v8.startsWith(testedVersion)) for (const flag of flags) setFlagsFromString(flag);
+  if (!process.versions.v8.startsWith(testedVersion)) return;
+  for (const flag of flags) setFlagsFromString(flag);
+  let usedUs = processorUs();
+  let wasBusy = false;
+  setInterval(() => {
+    const beforeUs = usedUs;
+    usedUs = processorUs();
+    const isBusy = usedUs - beforeUs >= busyCoresMin * intervalMs * 1000;
+    if (isBusy !== wasBusy) setFlagsFromString(`--heap-growing-percent=${isBusy ? busyGrowthPercent : 0}`);
+    wasBusy = isBusy;
+  }, intervalMs).unref();
+}
+
+function processorUs(): number {
+  const { user, system } = process.cpuUsage();
+  return user + system;
 }
