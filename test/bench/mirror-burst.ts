@@ -10,7 +10,7 @@ import { randomValues, variableBytes } from './payload.ts';
 import { loadBySdk } from './sdk-load.ts';
 import type { SlowConsulStats } from './slow-consul-child.ts';
 import { figure } from './text-table.ts';
-import { ourRuns, type Times, timesOf } from './workloads.ts';
+import { ourRuns, type Times } from './workloads.ts';
 
 const responseMs = 50;
 const seedInFlight = 512;
@@ -59,12 +59,12 @@ export async function measureMirrorBurst(
     // The members add all environments to the outbox before the measurement.
     await client.mirrors.pause('burst');
     await allPending(client, environments);
-    const alone = await loadBySdk(ours, run, timesOf(run, times));
+    const alone = await loadBySdk(ours, run, times);
     const leader = ours.cluster.member(ours.leaderId).process!.pid!;
     const memoryBefore = peakMemoryMib(leader);
     const beganMs = performance.now();
     await client.mirrors.resume('burst');
-    const together = await loadBySdk(ours, run, timesOf(run, times));
+    const together = await loadBySdk(ours, run, times);
     const { behind } = await client.mirrors.wait({ names: ['burst'], timeoutMs: waitMsMax });
     const seconds = (performance.now() - beganMs) / 1_000;
     const { writes, inFlightMax } = await statsOf(target);

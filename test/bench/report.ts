@@ -79,7 +79,7 @@ export function formatReport({
     'Loopback, no TLS, fsync on. Values of 256 B (W4, R3: environments of 100 variables of 16 B, counted individually). 10,000 keys, or environments',
     'of one variable for each client process. Clients declare variables as not secret, except in `encrypted`. All calls go to the leader. `unary`:',
     'single gRPC calls from one process in Go; `SDK`: client processes in Node.js, one per connection.',
-    `Medians of ${rounds} round(s); each load ${warmMs / 1000} s of warm-up and ${measureMs / 1000} s of measurement (one call in flight: five times the warm-up).`,
+    `Medians of ${rounds} round(s); each load ${warmMs / 1000} s of warm-up and ${measureMs / 1000} s of measurement (warm-up × 5 for one call in flight, × 4 for other SDK writes).`,
     ...(ours.some(({ run }) => run.work === 'C1') ? [watchesLine] : []),
     ...noises.map(noiseLine),
     ...(etcd.length === 0 ? [] : ['\netcd 3.7.4\n', etcdTable(etcd)]),

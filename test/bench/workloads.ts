@@ -185,8 +185,12 @@ export const watchRuns: readonly WatchRun[] = [
  */
 const singleCallWarmupFactor = 5;
 
+/** The same for writes through the SDK. They form less than 100 batches a second, and most functions run once for each batch. */
+const batchedWarmupFactor = 4;
+
 /** The durations for one load on our members. */
 export function timesOf(run: OurRun, times: Times): Times {
-  const { warmMs, measureMs } = times;
-  return { warmMs: run.inFlight === 1 ? warmMs * singleCallWarmupFactor : warmMs, measureMs };
+  const isBatched = run.way === 'sdk' && isWrite(run.operation);
+  const factor = run.inFlight === 1 ? singleCallWarmupFactor : isBatched ? batchedWarmupFactor : 1;
+  return { warmMs: times.warmMs * factor, measureMs: times.measureMs };
 }
