@@ -76,16 +76,16 @@ function drain(loop: ApplyLoop): void {
 }
 
 describe('the apply loop applies committed entries', () => {
-  test('a transaction takes no further entries after 256 commands', () => {
+  test('a transaction takes no further entries after 2,048 commands', () => {
     const loop = loopOn(tables);
-    loop.apply([entry(1, 200), entry(2, 100), entry(3, 256), entry(4, 1)]);
+    loop.apply(Array.from({ length: 18 }, (_, at) => entry(at + 1, at === 0 ? 200 : 256)));
     drain(loop);
-    expect(batches.map(({ index }) => index)).toEqual([2, 3, 4]);
-    expect(batches.map(({ revision }) => revision)).toEqual([300, 556, 557]);
+    expect(batches.map(({ index }) => index)).toEqual([9, 17, 18]);
+    expect(batches.map(({ revision }) => revision)).toEqual([2248, 4296, 4552]);
   });
 
-  test('a transaction ends after 2 ms, but has at least one entry', () => {
-    entryMs = 1.5;
+  test('a transaction ends after 20 ms, but has at least one entry', () => {
+    entryMs = 15;
     const loop = loopOn(tables);
     loop.apply([1, 2, 3, 4, 5].map((index) => entry(index)));
     drain(loop);
@@ -114,7 +114,7 @@ describe('the apply loop applies committed entries', () => {
 
 test('applied entries are removed from memory, even if the queue is never empty', async () => {
   const collect = garbageCollector();
-  entryMs = 3;
+  entryMs = 30;
   const loop = loopOn(tables);
   loop.apply([entry(1)]);
   const applied: WeakRef<Entry>[] = [];
@@ -144,7 +144,7 @@ describe('a transaction fails', () => {
       if (readState(copy.get('meta', stateKey)).index > 2) throw new Error('the disk is full');
       tables = copy;
     });
-    entryMs = 3;
+    entryMs = 30;
     loop.apply([entry(1), entry(2), entry(3)]);
     expect(() => drain(loop)).toThrow('the disk is full');
     expect(batches.map(({ index }) => index)).toEqual([1, 2]);
@@ -159,7 +159,8 @@ describe('a transaction fails', () => {
 
 test('a checkpoint is made between two transactions, even if no entry waits', () => {
   const loop = loopOn(tables);
-  loop.apply([entry(1), entry(2, 256), entry(3)]);
+  entryMs = 15;
+  loop.apply([entry(1), entry(2), entry(3)]);
   checkpointDue = true;
   drain(loop);
   expect(checkpoints).toEqual([2]);

@@ -4,9 +4,12 @@ import { assert } from '@env-cli/support';
 
 import type { AppliedResult, ApplyObserver, Clock, StateMachine, StateStore } from './ports.ts';
 
-/** Maximum number of commands in one transaction, and the time after which a transaction takes no further entries. */
-const transactionCommandsMax = 256;
-const transactionMs = 2;
+/**
+ * The number of commands and the time after which a transaction takes no further entries. It never waits for entries, so only a
+ * backlog makes it long. Each transaction rewrites pages and wakes the API thread, which costs as much as dozens of writes.
+ */
+const transactionCommandsMax = 2048;
+const transactionMs = 20;
 
 export interface ApplyLoopPorts {
   readonly store: StateStore;
