@@ -185,7 +185,7 @@ export const watchRuns: readonly WatchRun[] = [
  */
 const singleCallWarmupFactor = 5;
 
-/** The same for writes through the SDK. They form less than 100 batches a second, and most functions run once for each batch. */
+/** The same for writes through the SDK. They form fewer than 100 batches a second, and most functions run once for each batch. */
 const batchedWarmupFactor = 4;
 
 /** The durations for one load on our members. */

@@ -35,7 +35,7 @@ export interface ChainedChange {
 
 const noPosition: ChangePosition = { revision: 0 as Revision, ordinal: 0 };
 
-/** The chain of a name without changes. */
+/** The chain of a name without changes: six integers that are 0. */
 const emptyChain = new Uint8Array(6);
 
 /**

@@ -1,10 +1,12 @@
 import { compareBytes, equalBytes } from '@env-cli/support';
 
+import { binaryString } from './binary-string.ts';
 import type { EnvironmentCount } from './environment-count.ts';
-import { contentBytesOf, EnvironmentRow, isLiveRow } from './environment-row.ts';
+import { EnvironmentRow, isLiveRow } from './environment-row.ts';
 import type { HashedTables } from './hashed-tables.ts';
 import { environmentKeyBytes } from './row-keys.ts';
 import type { StateProgress } from './state-progress.ts';
+import { sizeOfRow } from './state-size.ts';
 
 const { imul } = Math;
 
@@ -15,8 +17,6 @@ export interface CachedRow {
   stored: Uint8Array | undefined;
   /** The row after the changes so far; undefined if there is none. */
   bytes: Uint8Array | undefined;
-  /** Another key with the same hash. */
-  readonly next: CachedRow | undefined;
 }
 
 /**
@@ -31,6 +31,8 @@ export class EnvironmentRows {
   readonly #progress: Pick<StateProgress, 'stateBytes'>;
   /** By the hash of the key, because a string for each key costs more than the read from the table. */
   readonly #rows = new Map<number, CachedRow>();
+  /** Rows whose hash belongs to an earlier key, by their keys. A client can choose many such names. */
+  readonly #collided = new Map<string, CachedRow>();
   readonly #dirty: CachedRow[] = [];
 
   /** Updates only `progress.stateBytes`. */
@@ -55,12 +57,11 @@ export class EnvironmentRows {
 
   at(key: Uint8Array): CachedRow {
     const hash = hashOf(key);
-    const next = this.#rows.get(hash);
-    for (let cached = next; cached !== undefined; cached = cached.next) if (equalBytes(cached.key, key)) return cached;
-    const stored = this.#tables.get('environments', key);
-    const cached = { key, stored, bytes: stored, next };
-    this.#rows.set(hash, cached);
-    return cached;
+    const cached = this.#rows.get(hash);
+    if (cached === undefined) return this.#read(key, this.#rows, hash);
+    if (equalBytes(cached.key, key)) return cached;
+    const text = binaryString(key);
+    return this.#collided.get(text) ?? this.#read(key, this.#collided, text);
   }
 
   /** Replaces a row, or deletes it if `bytes` is undefined. */
@@ -86,6 +87,13 @@ export class EnvironmentRows {
     }
     this.#dirty.length = 0;
   }
+
+  #read<Id>(key: Uint8Array, cache: Map<Id, CachedRow>, id: Id): CachedRow {
+    const stored = this.#tables.get('environments', key);
+    const cached = { key, stored, bytes: stored };
+    cache.set(id, cached);
+    return cached;
+  }
 }
 
 /** FNV-1a, in the 30 bits that a `Map` stores without an allocation. */
@@ -99,7 +107,6 @@ function isLive(row: Uint8Array | undefined): boolean {
   return row !== undefined && isLiveRow(row);
 }
 
-/** The same as `sizeOfRow`. */
 function sizeOf(key: Uint8Array, row: Uint8Array | undefined): number {
-  return row === undefined ? 0 : key.length + contentBytesOf(row);
+  return row === undefined ? 0 : sizeOfRow('environments', key, row);
 }

@@ -32,7 +32,7 @@ function mixBytes(bytes: Uint8Array): void {
   const length = bytes.length;
   const words = wordsOf(bytes);
   let i = 0;
-  // Each round of a loop costs as much as the work for one word.
+  // Four words per iteration, because an iteration itself costs as much as the work for one word.
   for (; i + 16 <= length; i += 16) {
     const a = words.getInt32(i, true);
     const b = words.getInt32(i + 4, true);

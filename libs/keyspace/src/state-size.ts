@@ -4,8 +4,8 @@ import type { ReadTables, TableName } from './tables.ts';
 
 /**
  * The size that a row contributes to the state: key and value in `environments` (without the chain), `changes`, `outbox` and
- * `deliveries`. The other tables have separate limits. Chains and the rows of mirrors and sessions are not included, because they
- * are encoded once for many changes and their size is known too late for a decision.
+ * `deliveries`. The other tables have separate limits. The rows of mirrors and sessions are not included, because they are
+ * encoded once for many changes and their size is known too late for a decision. All versions must count the same size.
  *
  * The size is updated with each change and not when rows are written. It therefore depends only on the entries, not on their
  * grouping into transactions.

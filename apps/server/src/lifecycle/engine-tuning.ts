@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** The version of V8 in Node.js 24. Flags are not a stable interface, so other versions keep their defaults. */
 const testedVersion = '13.6.';
@@ -25,11 +25,17 @@ const intervalMs = 1000;
  * choice spends 3 % of the time of each thread on them. Other members keep that choice, because their heaps then stay small.
  */
 const busyGrowthPercent = 300;
+/** With a lower limit, as in a small container, V8 lets heaps grow less, and the member keeps that choice too. */
+const heapLimitBytesMin = 2 * 2 ** 30;
 
 /** Adapts V8 to the load of a member. Call it after the start, because V8 discards the compiled code of Node.js for other flags. */
 export function tuneEngine(): void {
   if (!process.versions.v8.startsWith(testedVersion)) return;
   for (const flag of flags) setFlagsFromString(flag);
+  if (getHeapStatistics().heap_size_limit >= heapLimitBytesMin) growHeapsWhileBusy();
+}
+
+function growHeapsWhileBusy(): void {
   let usedUs = processorUs();
   let wasBusy = false;
   setInterval(() => {

@@ -34,7 +34,7 @@ export function decodeSingleSet(bytes: Uint8Array): SingleSet | null {
   const authorisationRevision = reader.varint();
   const session = readSession(reader);
   const reasonBytes = reader.varint();
-  // The numbers are those of the conditions and of the operations.
+  // A single set has no reason, no conditions and one operation.
   if (reasonBytes > 0 || reader.u8() !== writeCode || reader.varint() !== 0 || reader.varint() !== 1) return null;
   if (reader.u8() !== setCode) return null;
   const nameBytes = reader.varint();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { MemoryTables, type Revision, tableNames } from '@env-cli/keyspace';
+import { MemoryTables, readProgress, type Revision, tableNames } from '@env-cli/keyspace';
 import { encodeUtf8, hexOf } from '@env-cli/support';
 import * as fc from 'fast-check';
 
@@ -116,6 +116,9 @@ describe('a write of one variable has the same result and the same rows on the d
     version: null,
     edits: [{ kind, grant }],
   }));
+  const longName = 'n'.repeat(250);
+  /** The kind is followed by the numbers of conditions and operations, and the kind and the name of the operation. */
+  const kindAt = Buffer.from(set(ordinary)).indexOf('shop/prod') - 5;
   const invalidUtf8 = input('B', '', { value: { kind: 'plain', bytes: Uint8Array.of(0xff) } });
 
   test.each<[string, readonly CommandBody[], Uint8Array]>([
@@ -153,7 +156,8 @@ describe('a write of one variable has the same result and the same rows on the d
     ['a lowered length of principals', [limitsOf({ principalBytesMax: 4 })], set(ordinary)],
     ['too many variables', [limitsOf({ variablesMax: 2 })], set(plain('A', ''))],
     ['too large an environment', [limitsOf({ environmentBytesMax: 150 })], set(plain('B', 'x'.repeat(90)))],
-    ['too large a command', [limitsOf({ environmentBytesMax: 100 })], set(sealed('B', 'old'.repeat(99)))],
+    ['too large a command', [writeOf([setOf(longName)]), limitsOf({ environmentBytesMax: 100 })], set(ordinary, {}, longName)],
+    ['another kind of command', [], set(ordinary).with(kindAt, 2)],
   ])('the direct path leaves %s to the general path', (_what, before, command) => {
     const members = new Members();
     members.apply(...before);
@@ -161,11 +165,12 @@ describe('a write of one variable has the same result and the same rows on the d
     expect(members.direct.directWrites).toBe(0);
   });
 
-  test('the direct path refuses a level above that of the cluster, and stops at an unknown one', () => {
+  test('the direct path leaves a level above that of the cluster, and an unknown format, to the general path', () => {
     const members = new Members(2);
     members.entry([set(ordinary, { level: 3 })]);
     expect(members.direct.directWrites).toBe(0);
     expect(() => members.direct.entry([set(ordinary, { level: featureLevelMax + 1 })])).toThrow(UnsupportedVersion);
+    expect(() => new Members().direct.entry([set(ordinary).with(0, 2)])).toThrow(UnsupportedVersion);
   });
 
   test('a retry of a direct write is recognized, and another write with its sequence number is refused', () => {
@@ -175,15 +180,29 @@ describe('a write of one variable has the same result and the same rows on the d
     expect(members.direct.directWrites).toBe(2);
   });
 
-  test('direct writes fill an entry at the same command as others', () => {
+  test.each([
+    // The further columns are the size of a value, the use of a session, and the number of writes that fit into 800 rows.
+    ['a session and a mirror', 0, true, 200],
+    ['a mirror', 0, false, 266],
+    ['a large environment', 70_000, false, 160],
+  ])(
+    'direct writes with %s reach the row limit of an entry at the same command as the general path',
+    (_what, bytes, hasSession, count) => {
+      const members = new Members();
+      members.apply(mirror('web', 'web'), writeOf([setOf('shop/prod', plain('A', 'x'.repeat(bytes)), plain('C', ''))]));
+      members.entry(Array.from({ length: 300 }, (_, n) => set(plain('B', `${n}`), hasSession ? inSession(n + 1) : {})));
+      expect(members.direct.directWrites).toBe(count);
+    },
+  );
+
+  test('the direct path ends when the state has exactly the size of the quota', () => {
     const members = new Members();
-    members.apply(mirror('web', 'web'));
-    members.entry(Array.from({ length: 256 }, (_, n) => set(plain('B', `${n}`), inSession(n + 1))));
-    // Each write uses four of the 800 rows.
-    expect(members.direct.directWrites).toBe(200);
+    members.apply(limitsOf({ quotaBytes: readProgress(members.direct.tables).stateBytes }));
+    members.entry([set(ordinary)]);
+    expect(members.direct.directWrites).toBe(0);
   });
 
-  test('random sequences of direct writes and other commands', () => {
+  test('random sequences of commands give the same results and rows on both paths', () => {
     const environment = fc.constantFrom('shop/prod', 'shop/prod', 'other');
     const name = fc.constantFrom('A', 'B', 'C', 'D', 'E');
     const text = fc.constantFrom('', '1', '2', 'old', 'x'.repeat(130), 'y'.repeat(3000));
