@@ -38,9 +38,10 @@ export class VariableDraft {
   readonly #variableStart: number;
   readonly #variableEnd: number;
   readonly #version: number;
-  /** The fields of the new head from `modifyRevision` on, then the new variable. */
-  #parts: Uint8Array = none;
-  #afterAt = 0;
+  /** The fields of the new head from `modifyRevision` on. */
+  #modified: Uint8Array = none;
+  /** The new variable. */
+  #after: Uint8Array = none;
 
   /** The row must be that of an existing environment. */
   constructor(cached: CachedRow, variable: string, buffers: DraftBuffers) {
@@ -75,16 +76,16 @@ export class VariableDraft {
       .varint(timeMs)
       .text(principal)
       .varint(this.#version + 1);
-    this.#afterAt = parts.length;
+    this.#modified = parts.cut();
     writeVariable(parts, variable);
-    this.#parts = parts.cut();
-    return this.before?.hasSameContent(afterCursor.moveTo(this.#parts, this.#afterAt)) !== true;
+    this.#after = parts.cut();
+    return this.before?.hasSameContent(afterCursor.moveTo(this.#after, 0)) !== true;
   }
 
   /** The size of the environment after {@link set}. */
   get contentBytes(): number {
     const replaced = this.#descriptionAt - this.#modifyRevisionAt + this.#variablesAt - this.#countAt + this.#beforeBytes;
-    return this.contentBytesBefore - replaced + varintBytes(this.variableCount) + this.#parts.length;
+    return this.contentBytesBefore - replaced + this.#modified.length + varintBytes(this.variableCount) + this.#after.length;
   }
 
   labels(): Label[] {
@@ -95,7 +96,7 @@ export class VariableDraft {
   rowsAt(revision: Revision): { readonly environment: Uint8Array; readonly change: Uint8Array } {
     const position = { revision, ordinal: 0 };
     const { contentBytes } = this;
-    const changedBytes = 1 + this.#beforeBytes + this.#parts.length - this.#afterAt;
+    const changedBytes = 1 + this.#beforeBytes + this.#after.length;
     const links = extendChain(writer, chainOf(this.#row), { position, changedBytes, contentBytes });
     const environment = this.#encodeEnvironment(writer.lend());
     const keyframeContent = links.keyframe === position ? environment.subarray(-contentBytes) : null;
@@ -112,7 +113,7 @@ export class VariableDraft {
     writeRowStart(rows, true, chain);
     this.#writeHead(rows);
     rows.range(row, this.#descriptionAt, this.#countAt).varint(this.variableCount);
-    rows.range(row, this.#variablesAt, this.#variableStart).range(this.#parts, this.#afterAt, this.#parts.length);
+    rows.range(row, this.#variablesAt, this.#variableStart).raw(this.#after);
     return rows.range(row, this.#variableEnd, row.length).cut();
   }
 
@@ -126,10 +127,10 @@ export class VariableDraft {
     writer.range(row, this.#labelsAt, this.#countAt).range(row, this.#descriptionAt, this.#labelsAt);
     if (keyframeContent !== null) writer.bytes(keyframeContent);
     writer.varint(1).u8(this.before === null ? afterFlag : beforeFlag | afterFlag);
-    return writer.range(row, this.#variableStart, this.#variableEnd).range(this.#parts, this.#afterAt, this.#parts.length).lend();
+    return writer.range(row, this.#variableStart, this.#variableEnd).raw(this.#after).lend();
   }
 
   #writeHead(to: ByteWriter): void {
-    to.range(this.#row, this.#contentAt, this.#modifyRevisionAt).range(this.#parts, 0, this.#afterAt);
+    to.range(this.#row, this.#contentAt, this.#modifyRevisionAt).raw(this.#modified);
   }
 }

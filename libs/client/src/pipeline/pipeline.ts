@@ -2,12 +2,13 @@ import { unreachable } from '@env-cli/support';
 import type { PipelineResponse, PipelineResult, ResponseHeader } from '@env-cli/wire';
 
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
-import { boundsFrom, expiredError, onExpired, type Bounds } from '../calls/bounds.ts';
+import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
 import type { Channel } from '../connection/channel.ts';
 import { EnvCliError } from '../errors/error.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { errorOfStatus, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
 import { closedError, type Members } from '../connection/members.ts';
+import { CallDeadlines } from './call-deadlines.ts';
 import type { ResponseWithHeader, ResponseByKind, PendingCall } from './pending-call.ts';
 import { callOverheadBytes, type CallKind, type EncodedCall, isTraceparentUnknown } from './pipeline-codec.ts';
 import { PipelineStream } from './pipeline-stream.ts';
@@ -39,6 +40,7 @@ export class Pipeline {
   readonly #members: Members;
   readonly #options: PipelineOptions;
   readonly #waiting = new WaitingCalls();
+  readonly #deadlines = new CallDeadlines((call) => this.#onCallExpired(call));
   #current: PipelineStream | null = null;
   readonly #streams = new Set<PipelineStream>();
   #session: Session | null = null;
@@ -97,7 +99,7 @@ export class Pipeline {
         lastError: null,
       };
       this.#enqueue(call);
-      call.unbind = onExpired(bounds, () => this.#onCallExpired(call));
+      call.unbind = this.#deadlines.add(call);
     });
   }
 

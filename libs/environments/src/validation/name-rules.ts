@@ -9,11 +9,24 @@ const searchPrefixPattern = /^[a-z0-9._/-]*$/;
 const variablePattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 const mirrorPattern = /^[a-z0-9][a-z0-9._-]*$/;
 
+/** Tests a pattern, and remembers the last match. Consecutive commands repeat their names. */
+function repeatedTest(pattern: RegExp): (name: string) => boolean {
+  let matched: string | null = null;
+  return (name) => {
+    if (name !== matched && !pattern.test(name)) return false;
+    matched = name;
+    return true;
+  };
+}
+
+const isNamespace = repeatedTest(namespacePattern);
+const isVariableName = repeatedTest(variablePattern);
+
 const namespaceLengthMax = 63;
 const mirrorNameLengthMax = 64;
 
 export function validateNamespace(name: string): Violation | null {
-  if (name.length <= namespaceLengthMax && namespacePattern.test(name)) return null;
+  if (name.length <= namespaceLengthMax && isNamespace(name)) return null;
   return violation(`must be 1 to ${namespaceLengthMax} characters of a-z, 0-9 and -, with a letter or digit at both ends`);
 }
 
@@ -47,7 +60,7 @@ export function validateSearchPrefix(prefix: string, limits: Limits): Violation 
 }
 
 export function validateVariableName(name: string, limits: Limits): Violation | null {
-  if (!variablePattern.test(name)) return violation('must start with a letter or _, followed by letters, digits, _, . and -');
+  if (!isVariableName(name)) return violation('must start with a letter or _, followed by letters, digits, _, . and -');
   return name.length > limits.variableNameBytesMax ? tooLarge('variableNameBytesMax', limits, name.length) : null;
 }
 
