@@ -7,7 +7,7 @@ import { allocatedBytes } from './counters.ts';
  * exceeds a limit, look for new objects or views per variable.
  */
 test.each([
-  { variablesPerWrite: 1, bytesMax: 7800 },
+  { variablesPerWrite: 1, bytesMax: 4200 },
   { variablesPerWrite: 100, bytesMax: 900 },
 ])(
   'a write of $variablesPerWrite variables allocates at most $bytesMax bytes for each',

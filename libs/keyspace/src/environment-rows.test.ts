@@ -15,16 +15,17 @@ test('two names whose keys have the same hash have separate rows', () => {
   expect(names.map((name) => decodeUtf8(environments.get('default', name)!.live!.cursorAt('NAME')!.valueBytes))).toEqual(names);
 });
 
+const hashesOf = (flushes: boolean): Uint8Array => {
+  const transaction = beginOn(new MemoryTables());
+  edit(transaction, 'a', (draft) => draft.create());
+  edit(transaction, 'a', (draft) => draft.delete());
+  if (flushes) transaction.flush();
+  transaction.environments.removeTombstone('default', 'a');
+  if (flushes) transaction.flush();
+  edit(transaction, 'a', (draft) => draft.create());
+  return transaction.hashes();
+};
+
 test('a row that is created, removed and created again in one transaction is counted once in the hashes', () => {
-  const hashesOf = (flushes: boolean): Uint8Array => {
-    const transaction = beginOn(new MemoryTables());
-    edit(transaction, 'a', (draft) => draft.create());
-    edit(transaction, 'a', (draft) => draft.delete());
-    if (flushes) transaction.flush();
-    transaction.environments.removeTombstone('default', 'a');
-    if (flushes) transaction.flush();
-    edit(transaction, 'a', (draft) => draft.create());
-    return transaction.hashes();
-  };
   expect(hashesOf(false)).toEqual(hashesOf(true));
 });

@@ -1,6 +1,11 @@
 import type { ByteWriter } from '@env-cli/support';
 
-import type { EnvironmentReader } from './environment-content.ts';
+/** The variables before a change. They are the end of `content`. */
+export interface StoredVariables {
+  readonly content: Uint8Array;
+  readonly variablesAt: number;
+  readonly variableCount: number;
+}
 
 /** The new state of one variable. */
 export interface VariableEdit {
@@ -32,7 +37,7 @@ export class MergedVariables {
   readonly #variablesAt: number;
   readonly #edits: VariableEdit[] = [];
 
-  constructor(base: EnvironmentReader | null) {
+  constructor(base: StoredVariables | null) {
     this.#content = base?.content ?? none;
     this.#variablesAt = base?.variablesAt ?? 0;
     this.count = base?.variableCount ?? 0;

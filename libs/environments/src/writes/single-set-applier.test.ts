@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, test } from '@jest/globals';
 import { MemoryTables, readProgress, type Revision, tableNames } from '@env-cli/keyspace';
 import { encodeUtf8, hexOf } from '@env-cli/support';
@@ -62,16 +63,17 @@ class Members {
 
   /** Applies an entry to both members, and compares the results and all rows. */
   entry(commands: readonly Uint8Array[]): void {
-    expect(this.direct.entry(commands)).toEqual(this.#reference.entry(commands));
-    expect(rowsOf(this.direct)).toEqual(rowsOf(this.#reference));
-    expect(this.#reference.directWrites).toBe(0);
+    assert.deepEqual(this.direct.entry(commands), this.#reference.entry(commands));
+    assert.deepEqual(rowsOf(this.direct), rowsOf(this.#reference));
+    assert.equal(this.#reference.directWrites, 0);
   }
 }
 
 function rowsOf({ tables }: TestMember): string[] {
-  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
   return tableNames.flatMap((table) =>
-    tables.range(table, { limit: 10_000 }).map(({ key, value }) => `${table} ${hexOf(key)} ${text(value)}`),
+    tables
+      .range(table, { limit: 10_000 })
+      .map(({ key, value }) => `${table} ${hexOf(key)} ${Buffer.from(value).toString('hex')}`),
   );
 }
 
@@ -79,12 +81,12 @@ const set = (variable: VariableInput, parts: Partial<Command> = {}, environment 
   bytesOf(writeOf([setOf(environment, variable)]), parts);
 const ordinary = plain('B', 'new');
 
-describe('a write of one variable has the same result and the same rows on the direct path', () => {
-  const mirror = (name: string, value: string): CommandBody => ({
-    kind: 'create-mirror',
-    definition: mirrorOf(name, { labels: [{ kind: 'in', key: 'tier', values: [value] }] }),
-  });
+const mirror = (name: string, value: string): CommandBody => ({
+  kind: 'create-mirror',
+  definition: mirrorOf(name, { labels: [{ kind: 'in', key: 'tier', values: [value] }] }),
+});
 
+describe('a write of one variable has the same result and the same rows on the direct path', () => {
   test.each<[string, readonly CommandBody[], Uint8Array]>([
     ['a new value', [], set(ordinary)],
     ['a new first variable', [], set(plain('A', ''))],
