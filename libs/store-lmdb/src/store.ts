@@ -44,8 +44,8 @@ const unsyncedBytesMaxDefault = 512 * 2 ** 20;
 /** The highest delay of a transaction. Most disks can write its pages within this time. */
 const slowdownMsMax = 100;
 
-/** Rows, and bytes in them, after which LMDB's page counter is read again. A row changes a few pages, so the count can lag by 32 MiB. */
-const rowsBetweenPageCounts = 2048;
+/** Rows, and bytes in them, after which LMDB's page counter is read again. A row changes a few pages. */
+const rowsBetweenPageCounts = 256;
 const bytesBetweenPageCounts = 4 * 2 ** 20;
 
 /**
