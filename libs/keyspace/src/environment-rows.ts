@@ -29,7 +29,7 @@ export class EnvironmentRows {
   count: EnvironmentCount | null = null;
   readonly #tables: HashedTables;
   readonly #progress: Pick<StateProgress, 'stateBytes'>;
-  /** By the hash of the key, because a string for each key costs more than the read from the table. */
+  /** By the hash of the key, so that a lookup needs no string. */
   readonly #rows = new Map<number, CachedRow>();
   /** Rows whose hash belongs to an earlier key, by their keys. A client can choose many such names. */
   readonly #collided = new Map<string, CachedRow>();

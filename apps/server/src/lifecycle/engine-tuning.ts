@@ -21,11 +21,11 @@ const busyCoresMin = 0.25;
 const intervalMs = 1000;
 
 /**
- * While a member is busy, a heap can grow by this much between two full collections, which is the most that V8 chooses itself. Its own
- * choice spends 3 % of the time of each thread on them. Other members keep that choice, because their heaps then stay small.
+ * The growth of a heap between two full collections while a member is busy. With the default of V8, the consensus thread spends 3 %
+ * of its time on them. A member that is not busy uses the default, so that its heaps stay small.
  */
 const busyGrowthPercent = 300;
-/** With a lower limit, as in a small container, V8 lets heaps grow less, and the member keeps that choice too. */
+/** A member with a lower heap limit, as in a small container, always uses the default. */
 const heapLimitBytesMin = 2 * 2 ** 30;
 
 /** Adapts V8 to the load of a member. Call it after the start, because V8 discards the compiled code of Node.js for other flags. */

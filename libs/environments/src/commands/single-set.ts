@@ -10,7 +10,7 @@ import type { VariableInput } from './operation.ts';
 const writeCode = bodyKinds.indexOf('write') + 1;
 const setCode = operationKinds.indexOf('set') + 1;
 
-/** The most frequent command: a write that sets one variable, without conditions and without a reason. */
+/** A write that sets one variable, without conditions and without a reason. */
 export interface SingleSet extends Omit<Command, 'reason' | 'body'> {
   /** The encoded command. */
   readonly bytes: Uint8Array;
