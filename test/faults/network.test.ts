@@ -87,8 +87,8 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
       await at(id).waitForOutput('ready');
     }
     for (const { from, to } of allLinks(ids)) {
-      send(from, to, `hello-${from}`);
-      await at(from).waitForOutput(`answered hello-${from}`);
+      send(from, to, `hello-${to}`);
+      await at(from).waitForOutput(`answered hello-${to}`);
     }
   }, 60_000);
   afterAll(async () => {

@@ -12,6 +12,9 @@ const heldBytesMax = 1 << 20;
 /** Minimum time after which TCP sends a lost packet again. All later data waits for it (RFC 6298; 200 ms on Linux). */
 const retransmitMs = 200;
 
+/** The kernel returns its table of sockets in pieces. A read can miss a row if other sockets close meanwhile. */
+const socketTableReadsMax = 5;
+
 /** The reason why proxies are not available on this machine, or null. */
 export function proxiesMissing(): string | null {
   if (process.platform !== 'linux')
@@ -52,7 +55,7 @@ export class Proxies implements FaultyNetwork {
     const [host, port] = [listen.slice(0, listen.lastIndexOf(':')), Number(listen.slice(listen.lastIndexOf(':') + 1))];
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (inward) => {
       const outward = createConnection({ host, port, allowHalfOpen: true, noDelay: true });
-      const from = this.#ownerOf(inward.remotePort ?? 0);
+      const from = this.#ownerOf(inward);
       this.#join(inward, outward, { from, to: memberId });
       this.#join(outward, inward, { from: memberId, to: from });
     });
@@ -93,17 +96,26 @@ export class Proxies implements FaultyNetwork {
     return kind === 'loss' && this.#fraction() * 100 < lossPercent ? retransmitMs : 0;
   }
 
-  /** The member whose process owns the socket with this port on 127.0.0.1. 0 if the process is a client. */
-  #ownerOf(port: number): number {
-    const hex = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-    const row = readFileSync('/proc/net/tcp', 'utf8')
-      .split('\n')
-      .map((line) => line.trim().split(/\s+/))
-      .find((fields) => fields[1] === hex);
-    const socket = `socket:[${row?.[9]}]`;
+  /** The member whose process owns the other end of a connection. 0 if the process is a client. */
+  #ownerOf(inward: Socket): number {
+    const socket = `socket:[${inodeOfSender(inward)}]`;
     for (const [id, pid] of this.#pids) if (holds(pid, socket)) return id;
     return 0;
   }
+}
+
+/** The inode of the socket at the other end of a connection. Null if that end is closed. */
+function inodeOfSender({ remotePort = 0, localPort = 0 }: Socket): string | null {
+  // Connections to different addresses can have the same source port, so both ends must match.
+  const [from, to] = [remotePort, localPort].map((port) => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`);
+  for (let read = 0; read < socketTableReadsMax; read++) {
+    const row = readFileSync('/proc/net/tcp', 'utf8')
+      .split('\n')
+      .map((line) => line.trim().split(/\s+/))
+      .find((fields) => fields[1] === from && fields[2] === to && fields[9] !== '0');
+    if (row !== undefined) return row[9]!;
+  }
+  return null;
 }
 
 function holds(pid: number, link: string): boolean {
