@@ -15,6 +15,8 @@ export interface MemoryReport {
   readonly bytes: number;
   readonly watches: number;
   readonly revision: number;
+  /** Messages that were created for all streams. */
+  readonly messages: number;
 }
 
 /**
@@ -49,6 +51,15 @@ const api = new Api(member, idle, {
   faults,
 });
 
+let messages = 0;
+
+async function* counted<T>(source: AsyncIterable<T>): AsyncIterable<T> {
+  for await (const message of source) {
+    messages++;
+    yield message;
+  }
+}
+
 const server = new Server();
 server.addService(serviceDefinition(Environments), {
   Watch: ((call: ServerDuplexStream<never, unknown>) => {
@@ -65,7 +76,7 @@ server.addService(serviceDefinition(Environments), {
       sharesMessages: false,
       draining,
     });
-    void pull(stream.messages(), call);
+    void pull(counted(stream.messages()), call);
   }) as UntypedHandleCall,
 });
 server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, port) => process.send!({ port }));
@@ -104,7 +115,12 @@ process.on('message', ({ write, environments = write }: { readonly write: number
       globalThis.gc!();
     }
     const { heapUsed, external } = process.memoryUsage();
-    const report: MemoryReport = { bytes: heapUsed + external, watches: api.dispatcher.count, revision: member.revision };
+    const report: MemoryReport = {
+      bytes: heapUsed + external,
+      watches: api.dispatcher.count,
+      revision: member.revision,
+      messages,
+    };
     process.send!(report);
   })();
 });

@@ -44,6 +44,8 @@ test('a client that stops reading costs less than 16 MiB', async () => {
 
 const clientsCount = 100;
 const clientWrites = 5_000;
+/** These writes exceed the buffers of a connection. They stay below the backlog of a stream, so that no watch becomes late. */
+const fillingWrites = 1_000;
 
 /** Starts watches on a stream of the client, and waits until the member has accepted them. */
 async function startWatches(client: TestClient, scopes: readonly WatchStart['scope'][]) {
@@ -51,6 +53,12 @@ async function startWatches(client: TestClient, scopes: readonly WatchStart['sco
   for (const [i, scope] of scopes.entries()) stream.send({ watchId: BigInt(i + 1), action: { case: 'start', value: { scope } } });
   for (let started = 0; started < scopes.length;) if ((await stream.next())?.event.case === 'started') started++;
   return stream;
+}
+
+/** Resolves when each client has received what the member sent before, and the member has received the reply to it. */
+async function exchangeMessages(clients: readonly TestClient[]): Promise<void> {
+  for (let trip = 0; trip < 2; trip++)
+    await Promise.all(clients.map((client) => expect(client.call(Environments, 'get', {})).rejects.toThrow('UNIMPLEMENTED')));
 }
 
 /** Reads a number of changes, and returns their revisions. */
@@ -78,14 +86,21 @@ test('100 clients with 10,000 watches that never read need bounded memory, and a
     const control = await write(clientWrites);
     const streams = await Promise.all(stopped.map((client) => startWatches(client, scopes)));
     for (const stream of streams) stream.call.pause();
-    const first = await write(clientWrites);
+    // A paused client still reads until its buffers are full. If its watches are late by then, they read the change log for it.
+    let filled = await write(fillingWrites);
+    for (let before = -1; before !== filled.messages; filled = await write(0)) {
+      before = filled.messages;
+      await exchangeMessages(stopped);
+    }
+    const first = await write(clientWrites - fillingWrites);
     const second = await write(clientWrites);
     const revisions = Array.from({ length: 3 * clientWrites }, (_, i) => i + 1);
     expect(await readRevisions(reading, revisions.length)).toEqual(revisions);
     expect(second.watches).toBe(clientsCount * scopes.length + 1);
     // The fake member keeps its history in memory.
     const historyBytes = control.bytes - empty.bytes;
-    expect(first.bytes - control.bytes - historyBytes).toBeLessThan(clientsCount * 512 * 1024);
+    // The watches of a client need 256 KiB. Its unsent messages need up to 256 KiB, and grpc-js copies them.
+    expect(first.bytes - control.bytes - historyBytes).toBeLessThan(clientsCount * 1024 * 1024);
     expect(second.bytes - first.bytes - historyBytes).toBeLessThan(clientsCount * 32 * 1024);
 
     // A client that reads again has lost nothing.
