@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 
 import { boundsFrom } from '../calls/bounds.ts';
@@ -53,4 +55,16 @@ test('a signal ends only its own call', () => {
   const [, cancelled] = [start(100), start(100, controller.signal)];
   controller.abort();
   expect(expired).toEqual([cancelled]);
+});
+
+test('a settled call without a deadline leaves the memory while another one waits', async () => {
+  jest.useRealTimers();
+  const waiting = start(Infinity);
+  const settled = new WeakRef(start(Infinity));
+  settle(settled.deref()!);
+  // A WeakRef keeps its target alive until the end of the current turn.
+  await new Promise((resolve) => setImmediate(resolve));
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
+  expect([settled.deref(), waiting.state]).toEqual([undefined, 'sent']);
 });

@@ -10,7 +10,10 @@ interface Group {
   unsettled: number;
 }
 
-/** Reports the calls of a pipeline whose bounds expire. Calls that start together share a timer, which costs a tenth of a call. */
+/**
+ * Reports the calls of a pipeline whose bounds expire.
+ * Calls that start together share a timer, because one timer for each would take a tenth of their time.
+ */
 export class CallDeadlines {
   readonly #expire: (call: PendingCall) => void;
   /** The group that can take further calls. */
@@ -23,7 +26,8 @@ export class CallDeadlines {
   /** Returns a function that must be called once, when the call is settled. */
   add(call: PendingCall): () => void {
     const { bounds } = call;
-    if (bounds.signal !== undefined) return onExpired(bounds, () => this.#expire(call));
+    // Calls without a deadline would all join one group, which keeps its settled calls in memory.
+    if (bounds.signal !== undefined || bounds.deadlineMs === Infinity) return onExpired(bounds, () => this.#expire(call));
     const deadlineMs = Math.ceil(bounds.deadlineMs);
     const group = this.#last?.deadlineMs === deadlineMs ? this.#last : (this.#last = this.#newGroup(call, deadlineMs));
     group.calls.push(call);
