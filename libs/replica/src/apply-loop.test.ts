@@ -28,6 +28,7 @@ let nowMs: number;
 /** Milliseconds that each transaction takes per entry. */
 let entryMs: number;
 let checkpointDue: boolean;
+let isSlow: boolean;
 
 beforeEach(() => {
   tables = new MemoryTables();
@@ -35,6 +36,7 @@ beforeEach(() => {
   checkpoints = [];
   nowMs = 0;
   entryMs = 0;
+  isSlow = false;
   checkpointDue = false;
 });
 
@@ -45,6 +47,7 @@ function loopOn(store: MemoryTables, transact = (work: (tables: Tables) => void)
     {
       store: {
         transact,
+        isSlow: () => isSlow,
         checkpointDue: () => checkpointDue,
         checkpoint: (_nowMs, done) => {
           checkpointDue = false;
@@ -90,6 +93,17 @@ describe('the apply loop applies committed entries', () => {
     loop.apply([1, 2, 3, 4, 5].map((index) => entry(index)));
     drain(loop);
     expect(batches.map(({ index }) => index)).toEqual([2, 4, 5]);
+  });
+
+  test('while the disk is slow, a transaction ends after 256 commands or 2 ms', () => {
+    isSlow = true;
+    const loop = loopOn(tables);
+    loop.apply([1, 2, 3, 4].map((index) => entry(index, 128)));
+    drain(loop);
+    entryMs = 1;
+    loop.apply([5, 6, 7].map((index) => entry(index)));
+    drain(loop);
+    expect(batches.map(({ index }) => index)).toEqual([2, 4, 6, 7]);
   });
 
   test('the loop reports the results of this process with the index of their entry', () => {

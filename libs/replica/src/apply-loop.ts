@@ -8,8 +8,9 @@ import type { AppliedResult, ApplyObserver, Clock, StateMachine, StateStore } fr
  * The number of commands and the time after which a transaction takes no further entries. It never waits for entries, so only a
  * backlog makes it long. Each transaction rewrites pages and wakes the API thread, which costs as much as dozens of writes.
  */
-const transactionCommandsMax = 2048;
-const transactionMs = 20;
+const transactionLimits = { commandsMax: 2048, durationMs: 20 } as const;
+/** The limits while the store is slow. The delay between transactions limits the rate of writes only if they are short. */
+const slowTransactionLimits = { commandsMax: 256, durationMs: 2 } as const;
 
 export interface ApplyLoopPorts {
   readonly store: StateStore;
@@ -93,9 +94,10 @@ export class ApplyLoop {
     let end = first;
     let hashes: StateHashes | null = null;
     let progress = { revision: 0, backgroundDue: false };
+    const { commandsMax, durationMs } = store.isSlow() ? slowTransactionLimits : transactionLimits;
     store.transact((tables) => {
       const transaction = machine.begin(tables);
-      const untilMs = clock.monotonicMs() + transactionMs;
+      const untilMs = clock.monotonicMs() + durationMs;
       let commands = 0;
       do {
         const entry = this.#entries[end]!;
@@ -108,7 +110,7 @@ export class ApplyLoop {
         }
         hashes = outcome.hashes ?? hashes;
         end++;
-      } while (end < this.#entries.length && commands < transactionCommandsMax && clock.monotonicMs() < untilMs);
+      } while (end < this.#entries.length && commands < commandsMax && clock.monotonicMs() < untilMs);
       progress = transaction.finish();
     });
     const { index, term } = this.#entries[end - 1]!;

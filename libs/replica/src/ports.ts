@@ -148,6 +148,8 @@ export interface StateStore {
    * Also throws if the disk fails; the member must then stop.
    */
   transact(work: (tables: Tables) => void): void;
+  /** True while the disk is slower than the writes, so that the host delays each transaction. */
+  isSlow(): boolean;
   /**
    * True if a checkpoint should begin, because enough time has passed or enough data was written since the last one. False while
    * one is in progress.

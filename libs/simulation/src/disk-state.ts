@@ -77,6 +77,10 @@ export class OpenState implements StateStore {
     this.#host.crashPoint('state written');
   }
 
+  isSlow(): boolean {
+    return false;
+  }
+
   checkpointDue(nowMs: number): boolean {
     return this.#dirty && !this.#checkpointing && nowMs - this.#checkpointedMs >= this.#checkpointMs;
   }

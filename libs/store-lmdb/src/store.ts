@@ -224,6 +224,10 @@ export class Store implements StateStore {
     return Math.round(slowdownMsMax * Math.min(1, Math.max(0, 2 * share - 1)));
   }
 
+  isSlow(): boolean {
+    return this.slowdownMs > 0;
+  }
+
   /**
    * Makes all transactions up to now durable, while new ones continue. Resolves to the position up to which the log can be
    * compacted. Rejects with {@link StoreFailed} if the disk fails. After that, the store cannot be used.

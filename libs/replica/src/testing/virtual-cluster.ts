@@ -70,6 +70,7 @@ export class VirtualMember {
       {
         store: {
           transact: (work) => work(tables),
+          isSlow: () => false,
           checkpointDue: () => true,
           checkpoint: (_nowMs, done) => done(this.#apply.appliedIndex),
         },

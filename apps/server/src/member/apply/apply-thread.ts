@@ -88,6 +88,7 @@ export class ApplyThread implements ThreadService<StateReport> {
             this.#transactions++;
             this.#transactSeconds += (processMs() - beganMs) / 1000;
           },
+          isSlow: () => this.#store.isSlow(),
           checkpointDue: (nowMs) => this.#store.checkpointDue(nowMs),
           checkpoint: (nowMs, done) => this.#store.checkpoint(nowMs, done),
         },
