@@ -10,7 +10,7 @@ import { randomValues, variableBytes } from './payload.ts';
 import { loadBySdk } from './sdk-load.ts';
 import type { SlowConsulStats } from './slow-consul-child.ts';
 import { figure } from './text-table.ts';
-import { ourRuns, type Times } from './workloads.ts';
+import { ourRuns, type Times, timesOf } from './workloads.ts';
 
 const responseMs = 50;
 const seedInFlight = 512;
@@ -59,7 +59,8 @@ export async function measureMirrorBurst(
     // The members add all environments to the outbox before the measurement.
     await client.mirrors.pause('burst');
     await allPending(client, environments);
-    const alone = await loadBySdk(ours, run, times);
+    // The second load needs no long warm-up, because the members have just run the first one.
+    const alone = await loadBySdk(ours, run, timesOf(run, times));
     const leader = ours.cluster.member(ours.leaderId).process!.pid!;
     const memoryBefore = peakMemoryMib(leader);
     const beganMs = performance.now();
