@@ -82,7 +82,7 @@ async function run({ values }: Options): Promise<void> {
   } catch (error) {
     return exitWith(log, error instanceof StartRefused ? error.reason : 'failed', messageOf(error));
   }
-  tuneEngine();
+  tuneEngine(() => server.revision);
   // A parent process can wait for this message.
   void server.ready.then(() => process.connected && process.send?.({ kind: 'ready' }));
   try {

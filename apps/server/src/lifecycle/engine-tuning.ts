@@ -13,10 +13,16 @@ const flags = [
   '--external-memory-accounted-in-global-limit',
   // Most members get few calls per second, and would run unoptimized code for minutes.
   '--invocation-count-for-maglev=100',
-  '--invocation-count-for-turbofan=600',
 ] as const;
 
-/** A member is busy if it used this many cores in the last interval. */
+/**
+ * The number of calls after which V8 optimizes a function fully equals the writes of a second, within these limits. With many writes,
+ * most functions run once for each batch. Their compilation would take a tenth of the processor time, and save much less.
+ */
+const optimizeCallsMin = 600;
+const optimizeCallsMax = 12_000;
+
+/** A member is busy if it uses this many cores. */
 const busyCoresMin = 0.25;
 const intervalMs = 1000;
 
@@ -28,23 +34,43 @@ const busyGrowthPercent = 300;
 /** A member with a lower heap limit, as in a small container, always uses the default. */
 const heapLimitBytesMin = 2 * 2 ** 30;
 
-/** Adapts V8 to the load of a member. Call it after the start, because V8 discards the compiled code of Node.js for other flags. */
-export function tuneEngine(): void {
-  if (!process.versions.v8.startsWith(testedVersion)) return;
-  for (const flag of flags) setFlagsFromString(flag);
-  if (getHeapStatistics().heap_size_limit >= heapLimitBytesMin) growHeapsWhileBusy();
+/** The load of a member in the last interval. */
+export interface Load {
+  readonly cores: number;
+  readonly writesPerSecond: number;
 }
 
-function growHeapsWhileBusy(): void {
-  let usedUs = processorUs();
-  let wasBusy = false;
-  setInterval(() => {
-    const beforeUs = usedUs;
-    usedUs = processorUs();
-    const isBusy = usedUs - beforeUs >= busyCoresMin * intervalMs * 1000;
-    if (isBusy !== wasBusy) setFlagsFromString(`--heap-growing-percent=${isBusy ? busyGrowthPercent : 0}`);
-    wasBusy = isBusy;
-  }, intervalMs).unref();
+/** The flags of V8 that depend on the load. */
+export function flagsOfLoad({ cores, writesPerSecond }: Load, heapLimitBytes: number): readonly string[] {
+  const calls = Math.min(optimizeCallsMax, Math.max(optimizeCallsMin, Math.round(writesPerSecond)));
+  const growthPercent = cores >= busyCoresMin && heapLimitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
+  return [`--invocation-count-for-turbofan=${calls}`, `--heap-growing-percent=${growthPercent}`];
+}
+
+/**
+ * Adapts V8 to the load of a member. Call it after the start, because V8 discards the compiled code of Node.js for other flags.
+ * `revision` returns the newest applied revision.
+ */
+export function tuneEngine(revision: () => number): void {
+  if (!process.versions.v8.startsWith(testedVersion)) return;
+  for (const flag of flags) setFlagsFromString(flag);
+  const heapLimitBytes = getHeapStatistics().heap_size_limit;
+  const sample = () => ({ usedUs: processorUs(), revision: revision() });
+  let last = sample();
+  let current: readonly string[] = [];
+  const adapt = (): void => {
+    const before = last;
+    last = sample();
+    const cores = (last.usedUs - before.usedUs) / (intervalMs * 1000);
+    const wanted = flagsOfLoad(
+      { cores, writesPerSecond: ((last.revision - before.revision) * 1000) / intervalMs },
+      heapLimitBytes,
+    );
+    for (const flag of wanted) if (!current.includes(flag)) setFlagsFromString(flag);
+    current = wanted;
+  };
+  adapt();
+  setInterval(adapt, intervalMs).unref();
 }
 
 function processorUs(): number {
