@@ -92,7 +92,7 @@ export class VariableCursor {
     this.#flags = this.#bytes[this.#at++] ?? 0;
     this.#changed = this.#varint();
     this.#hashStart = this.#at;
-    if (this.#isHashed) this.#at += secretHashBytes;
+    if (isHashed(this.#flags)) this.#at += secretHashBytes;
     const commentLength = (this.#flags & commentFlag) === 0 ? 0 : this.#varint();
     this.#commentStart = this.#at;
     this.#commentEnd = this.#at += commentLength;
@@ -171,10 +171,6 @@ export class VariableCursor {
     return (this.#flags & sealedFlag) !== 0;
   }
 
-  get #isHashed(): boolean {
-    return (this.#flags & (secretFlag | sealedFlag)) !== 0;
-  }
-
   get type(): VariableType | null {
     const code = this.#flags >> typeShift;
     return code === 0 ? null : (variableTypes[code - 1] ?? null);
@@ -186,7 +182,7 @@ export class VariableCursor {
 
   /** The keyed hash of a secret or sealed value; null for a plain variable. */
   get hash(): Uint8Array | null {
-    return this.#isHashed ? this.#bytes.subarray(this.#hashStart, this.#hashStart + secretHashBytes) : null;
+    return isHashed(this.#flags) ? this.#bytes.subarray(this.#hashStart, this.#hashStart + secretHashBytes) : null;
   }
 
   get comment(): Uint8Array {
@@ -257,7 +253,7 @@ export class VariableCursor {
     // Sealing a value twice gives different bytes, so compare the hashes.
     if ((this.#flags & ~sealedFlag) !== (other.#flags & ~sealedFlag)) return false;
     if (!this.#isEqualRange(this.#commentStart, this.#commentEnd, other, other.#commentStart, other.#commentEnd)) return false;
-    if (this.#isHashed && other.#isHashed) {
+    if (isHashed(this.#flags) && isHashed(other.#flags)) {
       const [start, otherStart] = [this.#hashStart, other.#hashStart];
       return this.#isEqualRange(start, start + secretHashBytes, other, otherStart, otherStart + secretHashBytes);
     }
@@ -276,6 +272,10 @@ export class VariableCursor {
 }
 
 const none = new Uint8Array(0);
+
+function isHashed(flags: number): boolean {
+  return (flags & (secretFlag | sealedFlag)) !== 0;
+}
 
 /** Compares a sealed and a plain value of variables that are not secret. */
 export type IsSameValue = (one: VariableCursor, other: VariableCursor) => boolean;

@@ -94,14 +94,25 @@ function setVariables(
   context: OperationContext,
   previousVariables?: readonly (VariableCursor | null)[],
 ): Refusal | null {
-  for (let index = 0; index < variables.length; index++) {
+  let refusal: Refusal | null = null;
+  let refusedIndex = variables.length;
+  // In the order of the names, the draft needs no index and no map. The refusal is still for the first variable of the request.
+  for (const index of orderOfNames(variables)) {
     const input = variables[index]!;
     const before = previousVariables === undefined ? draft.variable(input.name) : previousVariables[index]!;
     const problem = problemOfInput(input, before, context.seals);
-    if (problem !== null) return refusalOfInput(problem, context, index, input, before);
-    draft.setVariable(variableAfter(input, before, draft.revision));
+    if (problem === null) draft.setVariable(variableAfter(input, before, draft.revision));
+    else if (index < refusedIndex) {
+      refusal = refusalOfInput(problem, context, index, input, before);
+      refusedIndex = index;
+    }
   }
-  return null;
+  return refusal;
+}
+
+/** The indexes of variables, sorted by their names. No name occurs twice. */
+function orderOfNames(variables: readonly VariableInput[]): readonly number[] {
+  return variables.map((_, index) => index).toSorted((a, b) => (variables[a]!.name < variables[b]!.name ? -1 : 1));
 }
 
 function refusalOfInput(

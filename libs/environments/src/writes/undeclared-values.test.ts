@@ -100,6 +100,14 @@ describe('a value that the request does not declare as secret or plain', () => {
     });
   });
 
+  test('of several values with a wrong type, the first one of the request is refused, and no variable changes', () => {
+    const member = sealingMember();
+    set(member, ...['A', 'B', 'C', 'D'].map((name) => undeclared(name, '80', { type: 'number' })));
+    const inputs = [undeclared('A', '81'), undeclared('C', 'eighty'), undeclared('D', 'eighty'), undeclared('B', 'eighty')];
+    expect(set(member, ...inputs)).toMatchObject({ refusal: { code: 'invalid', field: 'operations[0].variables[1].value' } });
+    expect(variable(member, 'A').hash).toEqual(hashOf('80'));
+  });
+
   test('an undeclared value changes nothing if the variable already has this value, encrypted or not', () => {
     const member = sealingMember();
     set(member, undeclared('A', 'x'));
