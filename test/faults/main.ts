@@ -177,10 +177,12 @@ async function main(): Promise<void> {
 
 /** Stops the run immediately, and removes all members and network namespaces. */
 async function abortRun(): Promise<never> {
-  if (running === null) killOwnChildren();
+  // The trial ends when its members have stopped, and then clears `running`.
+  const trial = running;
+  if (trial === null) killOwnChildren();
   else {
-    await running.cluster.close();
-    await running.network.close();
+    await trial.cluster.close();
+    await trial.network.close();
   }
   process.exit(130);
 }
