@@ -16,8 +16,8 @@ const flags = [
 ] as const;
 
 /**
- * The number of calls after which V8 optimizes a function fully equals the writes of a second, within these limits. With many writes,
- * most functions run once for each batch. Their compilation would take a tenth of the processor time, and save much less.
+ * Limits for the number of calls after which V8 optimizes a function. Between them, the number equals the writes per second.
+ * With many writes, most functions run once for each batch. Their early compilation takes up to a tenth of the processor time.
  */
 const optimizeCallsMin = 600;
 const optimizeCallsMax = 12_000;

@@ -45,7 +45,7 @@ test('a client that stops reading costs less than 16 MiB', async () => {
 const clientsCount = 100;
 const clientWrites = 5_000;
 /** These writes exceed the buffers of a connection. They stay below the backlog of a stream, so that no watch becomes late. */
-const fillingWrites = 1_000;
+const fillingWrites = 500;
 
 /** Starts watches on a stream of the client, and waits until the member has accepted them. */
 async function startWatches(client: TestClient, scopes: readonly WatchStart['scope'][]) {
@@ -57,6 +57,7 @@ async function startWatches(client: TestClient, scopes: readonly WatchStart['sco
 
 /** Resolves when each client has received what the member sent before, and the member has received the reply to it. */
 async function exchangeMessages(clients: readonly TestClient[]): Promise<void> {
+  // The fake member serves only watches, so it refuses this call without any other work.
   for (let trip = 0; trip < 2; trip++)
     await Promise.all(clients.map((client) => expect(client.call(Environments, 'get', {})).rejects.toThrow('UNIMPLEMENTED')));
 }
@@ -87,7 +88,12 @@ test('100 clients with 10,000 watches that never read need bounded memory, and a
     const streams = await Promise.all(stopped.map((client) => startWatches(client, scopes)));
     for (const stream of streams) stream.call.pause();
     // A paused client still reads until its buffers are full. If its watches are late by then, they read the change log for it.
-    let filled = await write(fillingWrites);
+    // Each step has one change for each watch, so that the size of the unsent messages does not depend on the speed of the client.
+    for (let written = 0; written < fillingWrites; written += scopes.length) {
+      await write(scopes.length);
+      await exchangeMessages(stopped);
+    }
+    let filled = await write(0);
     for (let before = -1; before !== filled.messages; filled = await write(0)) {
       before = filled.messages;
       await exchangeMessages(stopped);
@@ -99,8 +105,7 @@ test('100 clients with 10,000 watches that never read need bounded memory, and a
     expect(second.watches).toBe(clientsCount * scopes.length + 1);
     // The fake member keeps its history in memory.
     const historyBytes = control.bytes - empty.bytes;
-    // The watches of a client need 256 KiB. Its unsent messages need up to 256 KiB, and grpc-js copies them.
-    expect(first.bytes - control.bytes - historyBytes).toBeLessThan(clientsCount * 1024 * 1024);
+    expect(first.bytes - control.bytes - historyBytes).toBeLessThan(clientsCount * 512 * 1024);
     expect(second.bytes - first.bytes - historyBytes).toBeLessThan(clientsCount * 32 * 1024);
 
     // A client that reads again has lost nothing.
