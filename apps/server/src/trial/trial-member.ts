@@ -13,10 +13,18 @@ export const restartsMax = 5;
 const restartWindowMs = 60_000;
 
 /**
- * Half of the default size for new objects in each of the three threads. A trial cluster has three members on one machine.
- * docs/operating.md states what this and fewer arenas of the allocator of glibc save.
+ * Options of Node.js for three members on one machine. docs/operating.md states what they and fewer arenas of glibc save.
+ * An option that `nodeOptions` contains keeps its value.
  */
-const memoryFlags = ['--max-semi-space-size=8'] as const;
+export function memoryFlags(nodeOptions = ''): readonly string[] {
+  const flags = [
+    // Half of the default size for new objects in each of the three threads.
+    { name: '--max-semi-space-size', mib: 8 },
+    // With a higher limit, a busy member keeps more unused buffers, and glibc does not return their memory.
+    { name: '--max-old-space-size', mib: 1024 },
+  ];
+  return flags.filter(({ name }) => !nodeOptions.replaceAll('_', '-').includes(name)).map(({ name, mib }) => `${name}=${mib}`);
+}
 
 /** How a process ended. */
 export interface End {
@@ -62,7 +70,7 @@ export class TrialMember {
     // themselves when this process ends.
     const child = spawn(
       this.#options.node,
-      [...memoryFlags, '--disable-warning=ExperimentalWarning', program, ...this.#options.flags],
+      [...memoryFlags(process.env['NODE_OPTIONS']), '--disable-warning=ExperimentalWarning', program, ...this.#options.flags],
       {
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
         env: { MALLOC_ARENA_MAX: '2', ...process.env },
