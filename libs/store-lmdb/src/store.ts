@@ -10,6 +10,7 @@ import { dataFileName, type LmdbEnvironment, mapBytesDefault } from './lmdb-envi
 import { isDiskError, isLmdbError, StoreFailed } from './store-failed.ts';
 import { CurrentTables, WriteTables } from './lmdb-tables.ts';
 import { parseMetaPages } from './meta-pages.ts';
+import { OpenTransaction } from './open-transaction.ts';
 import { Pin } from './pin.ts';
 import { DataDirectoryRefused, repairBySnapshot } from './data-directory-refused.ts';
 import { closeParts, openParts, type StoreParts } from './store-parts.ts';
@@ -81,6 +82,8 @@ export class Store implements StateStore {
   #failure: StoreFailed | null = null;
   #closed = false;
   #inTransaction = false;
+  /** Contains the staged work. */
+  #open: OpenTransaction | null = null;
 
   private constructor(path: string, options: StoreOptions, parts: StoreParts) {
     this.path = path;
@@ -129,34 +132,53 @@ export class Store implements StateStore {
    * more.
    */
   transact<T>(work: (tables: Tables) => T): T {
+    this.publish();
+    const result = this.stage(work);
+    this.publish();
+    return result;
+  }
+
+  /**
+   * Like {@link transact}, but other threads see the result only after {@link publish}. Until then, further work joins the same
+   * transaction. If `work` throws, earlier staged work is lost too, and the store then cannot be used any more.
+   */
+  stage<T>(work: (tables: Tables) => T): T {
     this.#assertUsable();
     assert(!this.#inTransaction && !this.#read.live, 'transactions and snapshots are never nested');
-    const outcome: { value?: T; thrown?: { readonly error: unknown } } = {};
+    const hasStagedWork = this.#open !== null;
     this.#inTransaction = true;
     this.#write.live = true;
     try {
-      // Return nothing: lmdb-js would delay the commit for a returned promise.
-      this.#environment.root.transactionSync(() => {
-        try {
-          outcome.value = this.#bufferedWrites.transact((tables) => {
-            const value = work(tables);
-            assert(!isThenable(value), 'a transaction is synchronous');
-            return value;
-          });
-        } catch (error) {
-          outcome.thrown = { error };
-          throw error;
-        }
+      this.#open ??= new OpenTransaction(this.#environment.root);
+      return this.#bufferedWrites.transact((tables) => {
+        const result = work(tables);
+        assert(!isThenable(result), 'a transaction is synchronous');
+        return result;
       });
     } catch (error) {
-      if (outcome.thrown === undefined || isLmdbError(outcome.thrown.error))
-        throw this.#fail('A transaction', join(this.path, dataFileName), error);
+      const hasFailed = this.#open === null || isLmdbError(error);
+      this.#discardStaged();
+      if (hasFailed) throw this.#failTransaction(error);
+      // `onFailure` is not called, because the caller reports its own error.
+      if (hasStagedWork) this.#failure = new StoreFailed('A transaction', join(this.path, dataFileName), error);
       throw error;
     } finally {
       this.#write.live = false;
       this.#inTransaction = false;
     }
-    return outcome.value as T;
+  }
+
+  /** Commits the staged work. Snapshots, pins and checkpoints do this first. Throws {@link StoreFailed} like {@link transact}. */
+  publish(): void {
+    this.#assertUsable();
+    assert(!this.#inTransaction && !this.#read.live, 'transactions and snapshots are never nested');
+    const open = this.#open;
+    this.#open = null;
+    try {
+      open?.commit();
+    } catch (error) {
+      throw this.#failTransaction(error);
+    }
   }
 
   /** The size of the write buffer in bytes. */
@@ -175,8 +197,7 @@ export class Store implements StateStore {
 
   /** Reads the newest transaction on this thread. */
   snapshot<T>(work: (tables: ReadTables) => T): T {
-    this.#assertUsable();
-    assert(!this.#inTransaction && !this.#read.live, 'transactions and snapshots are never nested');
+    this.publish();
     const { root } = this.#environment;
     root.resetReadTxn();
     this.#read.live = true;
@@ -192,8 +213,7 @@ export class Store implements StateStore {
    * Pins the newest transaction for a long read. The file grows until the pin is released, so the caller must limit the duration.
    */
   pin(): Pin {
-    this.#assertUsable();
-    assert(!this.#inTransaction, 'a pin is taken between two transactions');
+    this.publish();
     return new Pin(this.#pins);
   }
 
@@ -211,7 +231,7 @@ export class Store implements StateStore {
     this.#dueFromMs ??= nowMs;
     if (this.#writtenBytes() >= (this.#options.checkpointBytes ?? checkpointBytesDefault)) return true;
     if (nowMs - this.#dueFromMs < (this.#options.checkpointMs ?? checkpointMsDefault)) return false;
-    return this.#countPages() > this.#pagesAtCheckpoint;
+    return this.#open !== null || this.#countPages() > this.#pagesAtCheckpoint;
   }
 
   /**
@@ -233,8 +253,7 @@ export class Store implements StateStore {
    * compacted. Rejects with {@link StoreFailed} if the disk fails. After that, the store cannot be used.
    */
   checkpointNow(): Promise<StorePosition> {
-    this.#assertUsable();
-    assert(!this.#inTransaction, 'a checkpoint begins between two transactions');
+    this.publish();
     assert(this.#checkpointing === null, 'checkpoints do not overlap');
     this.#checkpointing = this.#makeCheckpoint().finally(() => {
       this.#checkpointing = null;
@@ -265,6 +284,7 @@ export class Store implements StateStore {
   async abandon(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
+    this.#discardStaged();
     // Wait for a sync in progress, which uses the file.
     await this.#checkpointing?.catch(() => undefined);
     await closeParts({ pin: this.#pin, environment: this.#environment, pins: this.#pins, file: this.#file });
@@ -333,6 +353,15 @@ export class Store implements StateStore {
   #assertUsable(): void {
     if (this.#failure !== null) throw this.#failure;
     assert(!this.#closed, 'a closed store is not used');
+  }
+
+  #discardStaged(): void {
+    this.#open?.abort();
+    this.#open = null;
+  }
+
+  #failTransaction(cause: unknown): unknown {
+    return this.#fail('A transaction', join(this.path, dataFileName), cause);
   }
 
   /** Makes the store unusable after any error. Errors that are not disk errors are thrown unchanged. */

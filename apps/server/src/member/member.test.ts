@@ -327,8 +327,10 @@ describe('a cluster of one member', () => {
     const end = member.onApplied((revision) => revisions.push(revision));
     await member.propose(setProposal('a', 'V', '1'), testDeadline());
     await member.propose(setProposal('a', 'V', '2'), testDeadline());
+    await waitFor(() => revisions.find((revision) => revision === 2) ?? null);
     end();
     await member.propose(setProposal('a', 'V', '3'), testDeadline());
+    expect(await revisionAt(member)).toBe(3);
     expect(revisions.at(-1)).toBe(2);
     await members.stop(1);
     expect(terms).toEqual([expect.any(Number), null]);

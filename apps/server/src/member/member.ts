@@ -23,7 +23,7 @@ export interface ReadNeed {
   /**
    * - `strong`: the state contains everything that was committed before the call. A quorum confirms the read index.
    * - `fresh-within`: the state is at most `maxLagMs` behind the leader, measured on the clock of this member.
-   * - `any`: the state as it is on this member.
+   * - `any`: the state as it is on this member. It contains all proposals whose results this member has returned.
    *
    * In all three cases the read also waits for `appliedIndex`.
    */
@@ -130,12 +130,12 @@ export interface Member {
    */
   request(request: MemberRequest, deadline: MonotonicMs): Promise<MemberReply>;
 
-  /** Calls `listener` with the newest revision after each applied batch. Returns a function that removes the listener. */
+  /** Calls `listener` with the newest revision when further entries can be read. Returns a function that removes the listener. */
   onApplied(listener: (revision: number) => void): () => void;
 
   /**
-   * Asks this member to apply each committed entry at once. Otherwise, a follower delays entries that no pending call needs by up to
-   * 20 ms. Returns a function that ends the request.
+   * Asks this member to apply each committed entry at once. Otherwise, it delays entries that no pending call needs, and
+   * `onApplied` is called later. Returns a function that ends the request.
    */
   applyPromptly(): () => void;
 

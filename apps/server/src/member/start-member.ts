@@ -15,6 +15,7 @@ import type { TlsPaths } from '../security/tls-files.ts';
 import { readRestoredMark } from './bootstrap/restored-mark.ts';
 import { ThreadedMember } from './threaded-member.ts';
 import type { ApplyStart, ConsensusStart, StateReport, ThreadLog } from './threads/thread-messages.ts';
+import { ReadSignal } from './threads/read-signal.ts';
 import { WorkerHandle } from './threads/worker-handle.ts';
 
 export interface MemberOptions {
@@ -210,10 +211,12 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
     failure.reject(error);
   };
 
+  const readSignal = new ReadSignal();
   const applyStart: ApplyStart = {
     ...common,
     consensus: between.port1,
     api: toApply.port1,
+    readSignal: readSignal.memory,
     mapBytes: options.mapBytes ?? null,
     scrubIntervalMs: options.scrubIntervalMs ?? scrubIntervalMsDefault,
     writeBufferThresholdBytes: options.writeBufferThresholdBytes ?? writeBufferThresholdBytesDefault,
@@ -280,6 +283,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
     apply,
     consensus,
     applyPort: toApply.port2,
+    readSignal,
     consensusPort: toConsensus.port2,
     mapBytes: options.mapBytes ?? null,
     leaderWaitMs: tickMs * electionTicks,

@@ -6,7 +6,7 @@ import { type DataDirectory, type BootstrappedIdentity, StoreReader } from '@env
 import { type BackupResult, BackupCopy } from '../backup/backup-copy.ts';
 import { BatchBuilder } from './proposals/batch-builder.ts';
 import type { ConsensusReport } from './consensus/consensus-thread.ts';
-import { forEachResult } from './threads/flat-messages.ts';
+import { appliedHeadOf, type FlatApplied, forEachResult } from './threads/flat-messages.ts';
 import { Listeners } from './listeners.ts';
 import { LoopDelay } from './threads/loop-delay.ts';
 import {
@@ -18,18 +18,23 @@ import {
   type Proposal,
   type ReadNeed,
 } from './member.ts';
-import {
-  type NumberedMemberRequest,
-  type MemberRequest,
-  type MemberReply,
-  memberRequestsMax,
-} from './membership/member-requests.ts';
+import type { MemberRequest, MemberReply } from './membership/member-requests.ts';
+import { PendingMemberRequests } from './membership/pending-member-requests.ts';
 import { MirrorCount } from './proposals/mirror-count.ts';
 import { type FailedCode, PendingProposals } from './proposals/pending-proposals.ts';
 import { processMs, processMsOffset } from './threads/process-clock.ts';
 import { PendingReads } from './reads/pending-reads.ts';
+import type { ReadSignal } from './threads/read-signal.ts';
+import { StagedEntries } from './reads/staged-entries.ts';
 import type { ScrubResult } from '../integrity/scrubber.ts';
-import type { ApiToConsensus, ApplyToApi, ConsensusToApi, StateReport, ThreadLog } from './threads/thread-messages.ts';
+import type {
+  ApiToApply,
+  ApiToConsensus,
+  ApplyToApi,
+  ConsensusToApi,
+  StateReport,
+  ThreadLog,
+} from './threads/thread-messages.ts';
 import { TurnScheduler } from './threads/turn-scheduler.ts';
 import type { WorkerHandle } from './threads/worker-handle.ts';
 import { softwareVersion } from '../version.ts';
@@ -45,6 +50,7 @@ export interface ThreadedMemberParts {
   readonly consensus: WorkerHandle<ConsensusReport>;
   readonly applyPort: MessagePort;
   readonly consensusPort: MessagePort;
+  readonly readSignal: ReadSignal;
   readonly mapBytes: number | null;
   readonly leaderWaitMs: number;
   /** Rejects when a thread fails. */
@@ -66,9 +72,11 @@ export class ThreadedMember implements Member {
   readonly stopped: Promise<void>;
   readonly #parts: ThreadedMemberParts;
   readonly #pendingProposals = new PendingProposals();
+  readonly #memberRequests = new PendingMemberRequests();
   readonly #batch = new BatchBuilder();
   readonly #mirrors = new MirrorCount();
   readonly #pendingReads: PendingReads;
+  readonly #staged: StagedEntries;
   readonly #scheduler = new TurnScheduler(() => this.#send());
   /** Runs only while proposals or reads are pending, so that an idle member does not wake up. */
   #sweeper: NodeJS.Timeout | null = null;
@@ -90,9 +98,6 @@ export class ThreadedMember implements Member {
   readonly #copies = new Set<BackupCopy>();
   #reader: StoreReader;
   #readIndexRequests: { id: number; deadlineMs: number }[] = [];
-  #unsentMemberRequests: NumberedMemberRequest[] = [];
-  readonly #pendingMemberRequests = new Map<number, (reply: MemberReply) => void>();
-  #lastMemberRequestId = 0;
   #view: MemberView;
   #leadingTerm: number | null = null;
   #lastCounter = 0;
@@ -105,6 +110,9 @@ export class ThreadedMember implements Member {
     this.#view = view;
     this.identity = { clusterId: parts.identity.clusterId, memberId: parts.identity.memberId, epoch };
     this.#reader = openReader(parts, parts.state.path);
+    this.#staged = new StagedEntries(parts.readSignal, () =>
+      parts.applyPort.postMessage({ kind: 'publish' } satisfies ApiToApply),
+    );
     this.#pendingReads = new PendingReads(this.#reader, {
       appliedIndexOf,
       requestReadIndex: (id, deadlineMs) => {
@@ -178,31 +186,19 @@ export class ThreadedMember implements Member {
     // Periodic checks of the member read any state. They must not cause a commit notice for each write.
     if (need.freshness.kind !== 'any' || need.appliedIndex > this.#view.appliedIndex) this.#setWaitingCalls(true);
     this.#startSweeper();
-    return this.#pendingReads.read(need, need.deadline + processMsOffset, work);
+    this.#staged.need();
+    const appliedIndex = Math.max(need.appliedIndex, this.#staged.appliedIndex);
+    return this.#pendingReads.read(
+      { freshness: need.freshness, appliedIndex, deadline: need.deadline },
+      need.deadline + processMsOffset,
+      work,
+    );
   }
 
   request(request: MemberRequest, deadline: MonotonicMs): Promise<MemberReply> {
     if (this.#state !== 'running') return Promise.reject(stopping());
-    if (this.#pendingMemberRequests.size >= memberRequestsMax) {
-      return Promise.reject(new MemberUnavailable('too-busy', `${memberRequestsMax} member requests are pending. Retry later.`));
-    }
-    const id = ++this.#lastMemberRequestId;
-    this.#unsentMemberRequests.push({ id, request });
     this.#scheduler.schedule();
-    return new Promise((resolve, reject) => {
-      const unknown = new MemberUnavailable('outcome-unknown', 'the outcome is unknown. List the members to check it.');
-      const timer = setTimeout(
-        () => {
-          this.#pendingMemberRequests.delete(id);
-          reject(unknown);
-        },
-        Math.max(0, deadline - performance.now()),
-      );
-      this.#pendingMemberRequests.set(id, (reply) => {
-        clearTimeout(timer);
-        resolve(reply);
-      });
-    });
+    return this.#memberRequests.add(request, deadline);
   }
 
   onApplied(listener: (revision: number) => void): () => void {
@@ -243,7 +239,10 @@ export class ThreadedMember implements Member {
   }
 
   async backUp(path: string, options: { readonly checked: boolean; readonly signal?: AbortSignal }): Promise<BackupResult> {
+    // The copy opens the state itself, so all applied entries must be published first.
+    await this.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline: Infinity }, () => undefined);
     if (this.#state !== 'running') throw stopping();
+    options.signal?.throwIfAborted();
     const { mapBytes } = this.#parts;
     const mark = { takenAtMs: Date.now(), memberId: this.identity.memberId, version: softwareVersion };
     const copy = new BackupCopy({ statePath: this.#reader.path, path, mapBytes, mark, checked: options.checked });
@@ -311,39 +310,42 @@ export class ThreadedMember implements Member {
     if (this.#state === 'ended') return;
     const batches = this.#batch.take();
     const reads = this.#readIndexRequests;
-    const memberRequests = this.#unsentMemberRequests;
+    const memberRequests = this.#memberRequests.takeUnsent();
     const isStateAwaited = this.#hasWaitingCalls || this.#promptRequests > 0;
-    const isEmpty = batches.length === 0 && reads.length === 0 && memberRequests.length === 0;
-    if (isEmpty && isStateAwaited === this.#wasStateAwaited) return;
+    const port = this.#parts.consensusPort;
+    if (reads.length === 0 && memberRequests.length === 0 && isStateAwaited === this.#wasStateAwaited && batches.length <= 1) {
+      if (batches.length === 1) port.postMessage(batches[0]! satisfies ApiToConsensus, batches);
+      return;
+    }
     this.#wasStateAwaited = isStateAwaited;
     this.#readIndexRequests = [];
-    this.#unsentMemberRequests = [];
-    const message: ApiToConsensus = { batches, reads, memberRequests, isStateAwaited };
-    this.#parts.consensusPort.postMessage(message, batches);
+    port.postMessage({ batches, reads, memberRequests, isStateAwaited } satisfies ApiToConsensus, batches);
   }
 
   #fromApply(message: ApplyToApi): void {
-    if (message.kind === 'state-replaced') {
-      this.#replace(message.state);
-      if (this.#pendingProposals.size === 0) this.#drained?.();
-      return;
-    }
-    if (message.kind === 'access-changed') {
-      this.#accessListeners.notify();
-      return;
-    }
-    if (message.kind === 'scrubbed') {
-      this.#scrubbedListeners.notify(message);
-      return;
-    }
-    const { results, index, term, revision, hashes } = message;
-    if (hashes !== null) this.#hashesListeners.notify(hashes);
-    forEachResult(results, (counter, at, result) => this.#pendingProposals.applied(counter, at, result));
-    this.#pendingProposals.termApplied(term);
-    this.#view = { ...this.#view, appliedIndex: Math.max(index, this.#view.appliedIndex) };
+    if (Array.isArray(message)) this.#applied(message);
+    else if (message.kind === 'published') this.#published(message);
+    else if (message.kind === 'hashes') this.#hashesListeners.notify(message.hashes);
+    else if (message.kind === 'access-changed') this.#accessListeners.notify();
+    else if (message.kind === 'scrubbed') this.#scrubbedListeners.notify(message);
+    else this.#replace(message.state);
+    if (this.#pendingProposals.size === 0) this.#drained?.();
+  }
+
+  #applied(flat: FlatApplied): void {
+    const head = appliedHeadOf(flat);
+    this.#staged.applied(head.index);
+    forEachResult(flat, (counter, index, result) => this.#pendingProposals.applied(counter, index, result));
+    this.#pendingProposals.termApplied(head.term);
+    this.#view = { ...this.#view, appliedIndex: Math.max(head.index, this.#view.appliedIndex) };
+    if (head.isPublished) this.#published(head);
+    if (this.#pendingReads.size > 0 || this.#promptRequests > 0) this.#staged.need();
+  }
+
+  #published({ index, revision }: { readonly index: number; readonly revision: number }): void {
+    this.#staged.published(index);
     this.#pendingReads.applied();
     this.#appliedListeners.notify(revision);
-    if (this.#pendingProposals.size === 0) this.#drained?.();
   }
 
   #fromConsensus({ refused, forwarded, readsReady, readsRefused, memberReplies, view }: ConsensusToApi): void {
@@ -354,10 +356,7 @@ export class ThreadedMember implements Member {
     for (const { id, code } of readsRefused) this.#pendingReads.refused(id, code);
     if (view !== null) this.#updateView(view);
     // Process these after the view: a caller that transferred leadership reads it.
-    for (const { id, reply } of memberReplies) {
-      this.#pendingMemberRequests.get(id)?.(reply);
-      this.#pendingMemberRequests.delete(id);
-    }
+    for (const { id, reply } of memberReplies) this.#memberRequests.replied(id, reply);
     if (this.#pendingProposals.size === 0) this.#drained?.();
   }
 
@@ -444,8 +443,7 @@ export class ThreadedMember implements Member {
     this.#loopDelay.close();
     this.#pendingProposals.refuseAll('outcome-unknown');
     this.#pendingReads.rejectAll(stopping());
-    for (const reply of this.#pendingMemberRequests.values()) reply({ kind: 'unknown' });
-    this.#pendingMemberRequests.clear();
+    this.#memberRequests.abandon();
     if (this.#leadingTerm !== null) this.#leadershipListeners.notify(null);
     this.#leadingTerm = null;
   }

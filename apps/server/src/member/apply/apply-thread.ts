@@ -14,13 +14,22 @@ import {
 
 import { spaceMarginBytes } from '../../backup/disk-space.ts';
 import { EnvironmentCounter } from './environment-counter.ts';
-import { unflattenEntries, flattenResults } from '../threads/flat-messages.ts';
+import { Publisher } from './publisher.ts';
+import { ReadSignal } from '../threads/read-signal.ts';
+import { unflattenEntries, flattenApplied } from '../threads/flat-messages.ts';
 import { LoopDelay } from '../threads/loop-delay.ts';
 import type { ClusterMembership } from '../peers/peer-registry.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import { processMs } from '../threads/process-clock.ts';
 import { Scrubber } from '../../integrity/scrubber.ts';
-import type { ApplyStart, ApplyToApi, ApplyToConsensus, ConsensusToApply, StateReport } from '../threads/thread-messages.ts';
+import type {
+  ApiToApply,
+  ApplyStart,
+  ApplyToApi,
+  ApplyToConsensus,
+  ConsensusToApply,
+  StateReport,
+} from '../threads/thread-messages.ts';
 import { TurnScheduler } from '../threads/turn-scheduler.ts';
 import type { ThreadHost, ThreadService } from '../threads/worker-main.ts';
 import { EntryTimes, steps } from '../../tracing/entry-times.ts';
@@ -45,6 +54,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   readonly #loop: ApplyLoop;
   readonly #storeOptions: StoreOptions;
   readonly #scrubber: Scrubber;
+  readonly #publisher: Publisher;
   #store: Store;
   #machine = new StateMachine();
   #environments = this.#newCounter();
@@ -57,6 +67,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   #isOpen = true;
   #halted = false;
   #appliedIndex = 0;
+  #revision = 0;
   /** Set when members or the feature level changed and the consensus thread was not notified yet. */
   #clusterChanged = false;
   /** Set when the access rules changed and the API thread was not notified yet. */
@@ -71,6 +82,7 @@ export class ApplyThread implements ThreadService<StateReport> {
     this.#host = host;
     this.#storeOptions = storeOptions;
     this.#store = store;
+    this.#publisher = new Publisher(new ReadSignal(start.readSignal), () => this.#runOrFail(() => this.#publishStaged()));
     const times = start.entryTimes === null ? null : new EntryTimes(start.entryTimes);
     let firstIndex = 0;
     let applyingMs = 0;
@@ -84,8 +96,7 @@ export class ApplyThread implements ThreadService<StateReport> {
               firstIndex = this.#loop.appliedIndex + 1;
               applyingMs = performance.now();
             }
-            this.#store.transact((tables) => work(this.#scrubber.tracked(tables)));
-            this.#transactions++;
+            this.#store.stage((tables) => work(this.#scrubber.tracked(tables)));
             this.#transactSeconds += (processMs() - beganMs) / 1000;
           },
           isSlow: () => this.#store.isSlow(),
@@ -95,9 +106,10 @@ export class ApplyThread implements ThreadService<StateReport> {
         machine: { begin: (tables) => this.#beginTransaction(tables) },
         observer: {
           applied: (batch) => {
+            const isPublished = this.#publishIfDue();
             times?.mark(steps.applying, firstIndex, batch.index, applyingMs);
             times?.mark(steps.applied, firstIndex, batch.index);
-            this.#applied(batch);
+            this.#applied(batch, isPublished);
           },
           checkpointed: (index) => {
             this.#scheduler.schedule();
@@ -120,6 +132,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       scrubbed: (scrubbed) => this.#toApi({ kind: 'scrubbed', scrubbed, index: this.#loop.appliedIndex }),
     });
     start.consensus.on('message', (message: ConsensusToApply) => this.#onConsensusMessage(message));
+    start.api.on('message', (_request: ApiToApply) => this.#publisher.flush());
     this.#timer = setInterval(() => this.#check(), checkMs);
   }
 
@@ -164,9 +177,8 @@ export class ApplyThread implements ThreadService<StateReport> {
   }
 
   #onConsensusMessage(message: ConsensusToApply): void {
+    if (message instanceof Uint8Array) return this.#loop.apply(unflattenEntries(message));
     switch (message.kind) {
-      case 'entries':
-        return this.#loop.apply(unflattenEntries(message.entries));
       case 'spool':
         void this.#spool();
         return;
@@ -233,13 +245,35 @@ export class ApplyThread implements ThreadService<StateReport> {
     }
   }
 
-  #applied({ index, term, revision, results, hashes }: AppliedBatch): void {
+  /** Returns whether the batch that was just staged is published. */
+  #publishIfDue(): boolean {
+    // The delay for a slow disk depends on the pages that were written, and only a commit writes pages.
+    const isDue = this.#publisher.staged(this.#accessChanged || this.#clusterChanged || this.#store.isSlow());
+    if (isDue) this.#publish();
+    return isDue;
+  }
+
+  #publishStaged(): void {
+    this.#publish();
+    this.#toApi({ kind: 'published', index: this.#appliedIndex, revision: this.#revision });
+  }
+
+  #publish(): void {
+    const beganMs = processMs();
+    this.#store.publish();
+    this.#transactions++;
+    this.#transactSeconds += (processMs() - beganMs) / 1000;
+  }
+
+  #applied({ index, term, revision, results, hashes }: AppliedBatch, isPublished: boolean): void {
     // The API thread checks the next requests by the new rules before it reports the change to its caller.
     if (this.#accessChanged) this.#toApi({ kind: 'access-changed' });
     this.#accessChanged = false;
+    if (hashes !== null) this.#toApi({ kind: 'hashes', hashes });
     // Notify the API thread first, because clients wait there.
-    this.#toApi({ kind: 'applied', index, term, revision, results: flattenResults(results), hashes });
+    this.#toApi(flattenApplied({ index, term, revision, isPublished }, results));
     this.#appliedIndex = index;
+    this.#revision = revision;
     this.#appliedReportTimer ??= setTimeout(() => this.#reportApplied(), appliedReportDelayMs);
   }
 
@@ -269,6 +303,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   }
 
   async #install(path: string): Promise<void> {
+    this.#publisher.flush();
     try {
       await installSnapshot(this.#start.dataDir, path, this.#storeOptions);
     } catch (error) {
@@ -284,6 +319,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   /** Switches to the installed state. Never rejects. */
   async #switch(): Promise<void> {
     try {
+      this.#publisher.close();
       this.#scrubber.restart();
       this.#environments.close();
       this.#isOpen = false;
@@ -306,6 +342,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   #halt(): void {
     this.#halted = true;
     clearInterval(this.#timer);
+    this.#publisher.close();
     this.#scrubber.close();
     this.#environments.close();
     if (this.#appliedReportTimer !== null) clearTimeout(this.#appliedReportTimer);

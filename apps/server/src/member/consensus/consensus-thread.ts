@@ -25,7 +25,14 @@ import { TlsIdentity } from '../../security/tls-identity.ts';
 import { PeerDiskHistoryFile } from '../peers/peer-disk-history-file.ts';
 import { SnapshotTransfers } from '../snapshots/snapshot-transfers.ts';
 import { LogSyncMetrics } from './log-sync-metrics.ts';
-import type { ApiToConsensus, ApplyToConsensus, ConsensusStart, ConsensusToApply } from '../threads/thread-messages.ts';
+import type {
+  ApiToConsensus,
+  ApiTurn,
+  ApplyToConsensus,
+  ConsensusStart,
+  ConsensusToApply,
+  SnapshotRequest,
+} from '../threads/thread-messages.ts';
 import { TurnScheduler } from '../threads/turn-scheduler.ts';
 import type { ThreadHost, ThreadService } from '../threads/worker-main.ts';
 import { EntryTimes, steps } from '../../tracing/entry-times.ts';
@@ -268,14 +275,19 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
     this.#host.log('info', this.#membersSummary);
   }
 
-  #fromApi({ batches, reads, memberRequests, isStateAwaited }: ApiToConsensus): void {
+  #fromApi(message: ApiToConsensus): void {
+    if (message instanceof ArrayBuffer) this.#replica.propose(unflattenBatch(message));
+    else this.#takeTurnOfApi(message);
+    // A refusal needs no turn of the replica, but it must reach the API thread.
+    this.#scheduler.schedule();
+  }
+
+  #takeTurnOfApi({ batches, reads, memberRequests, isStateAwaited }: ApiTurn): void {
     this.#isStateAwaited = isStateAwaited;
     for (const { id, request } of memberRequests)
       this.#memberRequests.handle(request, (reply) => this.#replyToMemberRequest(id, reply));
     for (const batch of batches) this.#replica.propose(unflattenBatch(batch));
     for (const { id, deadlineMs } of reads) this.#replica.read(id, deadlineMs);
-    // A refusal needs no turn of the replica, but it must reach the API thread.
-    this.#scheduler.schedule();
   }
 
   #fromApply(message: ApplyToConsensus): void {
@@ -308,7 +320,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
     this.#connectionsChanged();
   }
 
-  #sendToApply(message: Exclude<ConsensusToApply, { readonly kind: 'entries' }>): void {
+  #sendToApply(message: SnapshotRequest): void {
     // The apply thread must have all committed entries before it copies or replaces the state.
     this.#committed.flush(true);
     this.#start.apply.postMessage(message);
@@ -316,7 +328,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
 
   #sendEntries(committed: readonly Entry[]): void {
     const entries = flattenEntries(committed);
-    this.#start.apply.postMessage({ kind: 'entries', entries } satisfies ConsensusToApply, [entries.buffer]);
+    this.#start.apply.postMessage(entries satisfies ConsensusToApply, [entries.buffer]);
   }
 
   #describe(view: ReplicaView): MemberView {

@@ -4,9 +4,10 @@ import type { Entry, Index, Term } from '@env-cli/raft';
 import type { AppliedResult } from '@env-cli/replica';
 
 import {
+  appliedHeadOf,
+  flattenApplied,
   flattenBatch,
   flattenEntries,
-  flattenResults,
   forEachResult,
   unflattenBatch,
   unflattenEntries,
@@ -39,6 +40,10 @@ test('results keep their order and kinds in the form for another thread', () => 
     { counter: 3, index: 8 as Index, result: { kind: 'unchanged', revision: toRevision(5) } },
   ];
   const received: AppliedResult[] = [];
-  forEachResult(flattenResults(results), (counter, index, result) => received.push({ counter, index: index as Index, result }));
+  const head = { index: 9, term: 2, revision: 6, isPublished: true };
+  const flat = flattenApplied(head, results);
+  expect(appliedHeadOf(flat)).toEqual(head);
+  expect(appliedHeadOf(flattenApplied({ ...head, isPublished: false }, [])).isPublished).toBe(false);
+  forEachResult(flat, (counter, index, result) => received.push({ counter, index: index as Index, result }));
   expect(received).toEqual(results);
 });

@@ -5,6 +5,7 @@ import type { AppliedResult, ProposalBatch } from '@env-cli/replica';
 import { ByteReader, ByteWriter } from '@env-cli/support';
 
 // Each object and each buffer in a message costs both threads an allocation. These forms have at most one buffer for any number of items.
+// The most frequent messages consist of such a form alone, because the names of an object's fields cost more than a small buffer.
 
 /** Entries for the apply thread: index, term, kind and data of each. */
 export type FlatEntries = Uint8Array<ArrayBuffer>;
@@ -66,19 +67,37 @@ function endOf({ byteOffset, byteLength }: ArrayBufferView): number {
   return byteOffset + byteLength;
 }
 
-/** Three items for each result: counter, index and result. The most frequent result, `applied`, is only its revision. */
-export type FlatResults = readonly (number | CommandResult)[];
+/** A batch that the apply thread has applied. */
+export interface AppliedHead {
+  readonly index: number;
+  readonly term: number;
+  readonly revision: number;
+  /** Whether other threads can read the batch. If not, the message `published` follows, or a batch that is published. */
+  readonly isPublished: boolean;
+}
 
-export function flattenResults(results: readonly AppliedResult[]): FlatResults {
-  const flat: (number | CommandResult)[] = [];
+/**
+ * The fields of {@link AppliedHead}, and then three items for each command of this member: counter, index and result. The most
+ * frequent result, `applied`, is only its revision.
+ */
+export type FlatApplied = [index: number, term: number, revision: number, isPublished: 0 | 1, ...(number | CommandResult)[]];
+
+const appliedHeadItems = 4;
+
+export function flattenApplied(head: AppliedHead, results: readonly AppliedResult[]): FlatApplied {
+  const flat: FlatApplied = [head.index, head.term, head.revision, head.isPublished ? 1 : 0];
   for (const { counter, index, result } of results)
     flat.push(counter, index, result.kind === 'applied' ? result.revision : result);
   return flat;
 }
 
+export function appliedHeadOf(flat: FlatApplied): AppliedHead {
+  return { index: flat[0], term: flat[1], revision: flat[2], isPublished: flat[3] === 1 };
+}
+
 /** Calls `each` for every result, in order. */
-export function forEachResult(flat: FlatResults, each: (counter: number, index: number, result: CommandResult) => void): void {
-  for (let at = 0; at < flat.length; at += 3) {
+export function forEachResult(flat: FlatApplied, each: (counter: number, index: number, result: CommandResult) => void): void {
+  for (let at = appliedHeadItems; at < flat.length; at += 3) {
     const result = flat[at + 2]!;
     each(
       flat[at] as number,

@@ -1,9 +1,10 @@
+import type { StateHashes } from '@env-cli/environments';
 import type { MemberIdentity } from '@env-cli/keyspace';
 import type { ProposalRefusedCode, ReadRefusedCode } from '@env-cli/replica';
 import type { MessagePort } from 'node:worker_threads';
 
 import type { TlsPaths } from '../../security/tls-files.ts';
-import type { FlatBatch, FlatEntries, FlatResults } from './flat-messages.ts';
+import type { FlatApplied, FlatBatch, FlatEntries } from './flat-messages.ts';
 import type { MemberView } from '../member.ts';
 import type { NumberedMemberRequest, MemberReply } from '../membership/member-requests.ts';
 import type { ClusterMembership } from '../peers/peer-registry.ts';
@@ -25,6 +26,8 @@ interface WorkerStart {
 export interface ApplyStart extends WorkerStart {
   readonly consensus: MessagePort;
   readonly api: MessagePort;
+  /** The memory of `ReadSignal`. */
+  readonly readSignal: SharedArrayBuffer;
   readonly mapBytes: number | null;
   readonly scrubIntervalMs: number;
   readonly writeBufferThresholdBytes: number;
@@ -73,8 +76,11 @@ export interface StateReport {
   readonly replacements: ReadonlyMap<number, number>;
 }
 
+/** A batch alone stands for a turn with nothing else to report. */
+export type ApiToConsensus = FlatBatch | ApiTurn;
+
 /** The messages of one turn from the API thread to the consensus thread. */
-export interface ApiToConsensus {
+export interface ApiTurn {
   readonly batches: readonly FlatBatch[];
   /** Requests for a read index, with their deadlines on the monotonic clock of the process. */
   readonly reads: readonly { readonly id: number; readonly deadlineMs: number }[];
@@ -93,7 +99,7 @@ export interface ConsensusToApi {
   readonly view: MemberView | null;
 }
 
-export type ConsensusToApply = { readonly kind: 'entries'; readonly entries: FlatEntries } | SnapshotRequest;
+export type ConsensusToApply = FlatEntries | SnapshotRequest;
 
 /** Requests from the consensus thread to the apply thread about snapshots. */
 export type SnapshotRequest =
@@ -113,17 +119,15 @@ export type ApplyToConsensus =
   | { readonly kind: 'installed'; readonly state: StateReport }
   | { readonly kind: 'install-refused'; readonly problem: string };
 
+/** Asks the apply thread to publish its staged batches now. */
+export type ApiToApply = { readonly kind: 'publish' };
+
 export type ApplyToApi =
-  | {
-      readonly kind: 'applied';
-      readonly index: number;
-      readonly term: number;
-      readonly revision: number;
-      /** The results of the commands that came from this member. */
-      readonly results: FlatResults;
-      /** The state hashes after an entry that requested them. */
-      readonly hashes: { readonly index: number; readonly bytes: Uint8Array } | null;
-    }
+  | FlatApplied
+  /** The state hashes after an entry that requested them. */
+  | { readonly kind: 'hashes'; readonly hashes: StateHashes }
+  /** Other threads can now read all batches up to `index`. */
+  | { readonly kind: 'published'; readonly index: number; readonly revision: number }
   /** The access rules changed. Sent before the results of the same transaction. */
   | { readonly kind: 'access-changed' }
   /** Sent after a scrub. `index` is the last applied entry. */

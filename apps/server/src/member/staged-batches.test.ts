@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { positionOf } from '@env-cli/environments';
+
+import { batchesAfterRead } from './apply/publisher.ts';
+import type { Member } from './member.ts';
+import { readNeed, setProposal, testDeadline, TestMembers } from './testing/test-members.ts';
+
+/** The last write of a series is not always staged, so each test uses several series. */
+const seriesCount = 12;
+const largeValueBytes = 100 * 1024;
+
+let members: TestMembers;
+let member: Member;
+let revision = 0;
+
+beforeAll(async () => {
+  members = await TestMembers.create(1);
+  await members.startAll();
+  member = await members.leader();
+});
+
+afterAll(() => members.close());
+
+/** Writes without a read until the member stages its batches. */
+async function writeSeries(): Promise<void> {
+  for (let count = 0; count < 2 * batchesAfterRead; count++) {
+    const { result } = await member.propose(setProposal('a', 'V', String(++revision)), testDeadline());
+    expect(result).toEqual({ kind: 'applied', revision });
+  }
+}
+
+test('a read of any state contains the last write that the same member has acknowledged', async () => {
+  for (let series = 0; series < seriesCount; series++) {
+    await writeSeries();
+    // Large values delay the commit, so that a read that does not wait for it is stale.
+    const value = String(series).padEnd(largeValueBytes, '.');
+    const writes = ['b', 'c', 'd', 'e'].map((name) => member.propose(setProposal(name, 'V', value), testDeadline()));
+    await Promise.all(writes);
+    revision += writes.length;
+    expect(await member.read(readNeed('any'), (tables) => positionOf(tables).revision)).toBe(revision);
+  }
+});
+
+test('listeners learn the last revision of a series of writes, although no call reads the state', async () => {
+  for (let series = 0; series < seriesCount; series++) {
+    const last = revision + 2 * batchesAfterRead;
+    const reported = Promise.withResolvers<number>();
+    const end = member.onApplied((newest) => {
+      if (newest >= last) reported.resolve(newest);
+    });
+    await writeSeries();
+    expect(await reported.promise).toBe(revision);
+    end();
+  }
+});
+
+test('a backup contains the last write that the same member has acknowledged', async () => {
+  await writeSeries();
+  expect(await member.backUp(join(members.directory, 'backup'), { checked: true })).toMatchObject({ revision });
+});
