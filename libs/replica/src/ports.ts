@@ -142,10 +142,9 @@ export interface InstalledSnapshot {
 /** The state on disk, as the apply loop uses it. */
 export interface StateStore {
   /**
-   * Runs `work` in one transaction. Readers see the result when the call returns. If `work` throws, the transaction has no
-   * effect.
+   * Runs `work` atomically. Later work sees the result; the host decides when readers do.
    *
-   * Also throws if the disk fails; the member must then stop.
+   * Throws if `work` throws or the disk fails. The member must then stop.
    */
   transact(work: (tables: Tables) => void): void;
   /** True while the disk is slower than the writes, so that the host delays each transaction. */

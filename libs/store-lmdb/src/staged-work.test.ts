@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
-import { StoreFailed } from './store-failed.ts';
+import type { StoreFailed } from './store-failed.ts';
 import { StoreReader } from './store-reader.ts';
 import type { Store } from './store.ts';
 import { alwaysBuffered, applyEntry, differenceAfter, openTestState, readPosition } from './testing/fixture.ts';
@@ -85,7 +85,7 @@ test('work that throws after other staged work publishes neither, and makes the 
     }),
   ).toThrow('a broken invariant');
   expect(failures).toEqual([]);
-  expect(() => store.publish()).toThrow(StoreFailed);
-  expect(() => stage(3, 3)).toThrow(StoreFailed);
+  expect(() => store.publish()).toThrow('the staged work of the store was lost');
+  expect(() => stage(3, 3)).toThrow('the staged work of the store was lost');
   expect(publishedIndex()).toBe(0);
 });

@@ -19,7 +19,9 @@ export class StoreFailed extends Error {
 
   constructor(doing: string, path: string, cause: unknown) {
     const { code, reason } = describe(path, cause);
-    super(`${doing} failed at ${path}: ${reason}. The member stops, and the operation had no effect. ${advice[code]}`, { cause });
+    super(`${doing} failed at ${path}: ${reason}. The member stops, and no acknowledged write is lost. ${advice[code]}`, {
+      cause,
+    });
     this.code = code;
     this.path = path;
   }

@@ -19,7 +19,7 @@ export class StoreReader {
   #closed = false;
 
   /**
-   * `path` is that of the store. Blocks while the store runs a transaction, because opening the tables briefly takes LMDB's lock.
+   * `path` is that of the store. Blocks until the store has published its staged work, because opening a table takes the write lock.
    */
   constructor(path: string, options: { readonly mapBytes?: number } = {}) {
     // LMDB would create an empty state at a wrong path.
@@ -32,9 +32,9 @@ export class StoreReader {
   }
 
   /**
-   * Runs `work` on the newest transaction, which includes all writes that were acknowledged to this thread.
+   * Runs `work` on the newest transaction, which includes all work that the store has published.
    *
-   * lmdb-js keeps a read transaction for a turn of the event loop and would miss a write that another thread acknowledged in this
+   * lmdb-js keeps a read transaction for a turn of the event loop and would miss a write that another thread published in this
    * turn (measured: 2,300 of 3,000). The old transaction is therefore ended before the call. It is also ended afterwards, because
    * LMDB cannot reuse the pages that it sees. `work` is synchronous, so all its reads see the same transaction.
    */

@@ -79,7 +79,8 @@ export class Store implements StateStore {
   #rowsAtPageCount = 0;
   #bytesAtPageCount = 0;
   #countedPages: number;
-  #failure: StoreFailed | null = null;
+  /** Why the store cannot be used any more. */
+  #failure: Error | null = null;
   #closed = false;
   #inTransaction = false;
   /** Contains the staged work. */
@@ -145,7 +146,7 @@ export class Store implements StateStore {
   stage<T>(work: (tables: Tables) => T): T {
     this.#assertUsable();
     assert(!this.#inTransaction && !this.#read.live, 'transactions and snapshots are never nested');
-    const hasStagedWork = this.#open !== null;
+    const { hasStagedWork } = this;
     this.#inTransaction = true;
     this.#write.live = true;
     try {
@@ -157,10 +158,10 @@ export class Store implements StateStore {
       });
     } catch (error) {
       const hasFailed = this.#open === null || isLmdbError(error);
-      this.#discardStaged();
+      this.discardStaged();
       if (hasFailed) throw this.#failTransaction(error);
       // `onFailure` is not called, because the caller reports its own error.
-      if (hasStagedWork) this.#failure = new StoreFailed('A transaction', join(this.path, dataFileName), error);
+      if (hasStagedWork) this.#failure = new Error('the staged work of the store was lost', { cause: error });
       throw error;
     } finally {
       this.#write.live = false;
@@ -179,6 +180,16 @@ export class Store implements StateStore {
     } catch (error) {
       throw this.#failTransaction(error);
     }
+  }
+
+  get hasStagedWork(): boolean {
+    return this.#open !== null;
+  }
+
+  /** Releases the write lock of LMDB before the thread ends. The store must not be used afterwards. */
+  discardStaged(): void {
+    this.#open?.abort();
+    this.#open = null;
   }
 
   /** The size of the write buffer in bytes. */
@@ -231,7 +242,7 @@ export class Store implements StateStore {
     this.#dueFromMs ??= nowMs;
     if (this.#writtenBytes() >= (this.#options.checkpointBytes ?? checkpointBytesDefault)) return true;
     if (nowMs - this.#dueFromMs < (this.#options.checkpointMs ?? checkpointMsDefault)) return false;
-    return this.#open !== null || this.#countPages() > this.#pagesAtCheckpoint;
+    return this.hasStagedWork || this.#countPages() > this.#pagesAtCheckpoint;
   }
 
   /**
@@ -284,7 +295,7 @@ export class Store implements StateStore {
   async abandon(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#discardStaged();
+    this.discardStaged();
     // Wait for a sync in progress, which uses the file.
     await this.#checkpointing?.catch(() => undefined);
     await closeParts({ pin: this.#pin, environment: this.#environment, pins: this.#pins, file: this.#file });
@@ -355,11 +366,6 @@ export class Store implements StateStore {
     assert(!this.#closed, 'a closed store is not used');
   }
 
-  #discardStaged(): void {
-    this.#open?.abort();
-    this.#open = null;
-  }
-
   #failTransaction(cause: unknown): unknown {
     return this.#fail('A transaction', join(this.path, dataFileName), cause);
   }
@@ -367,8 +373,9 @@ export class Store implements StateStore {
   /** Makes the store unusable after any error. Errors that are not disk errors are thrown unchanged. */
   #fail(doing: string, path: string, cause: unknown): unknown {
     if (this.#failure === null) {
-      this.#failure = new StoreFailed(doing, path, cause);
-      this.#options.onFailure?.(this.#failure);
+      const failure = new StoreFailed(doing, path, cause);
+      this.#failure = failure;
+      this.#options.onFailure?.(failure);
     }
     return isDiskError(cause) ? this.#failure : cause;
   }

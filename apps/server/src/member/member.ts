@@ -130,7 +130,7 @@ export interface Member {
    */
   request(request: MemberRequest, deadline: MonotonicMs): Promise<MemberReply>;
 
-  /** Calls `listener` with the newest revision when further entries can be read. Returns a function that removes the listener. */
+  /** Calls `listener` with the newest revision each time the readable state has advanced. Returns a function that removes the listener. */
   onApplied(listener: (revision: number) => void): () => void;
 
   /**

@@ -25,7 +25,7 @@ import { type FailedCode, PendingProposals } from './proposals/pending-proposals
 import { processMs, processMsOffset } from './threads/process-clock.ts';
 import { PendingReads } from './reads/pending-reads.ts';
 import type { ReadSignal } from './threads/read-signal.ts';
-import { StagedEntries } from './reads/staged-entries.ts';
+import { StagedBatches } from './reads/staged-batches.ts';
 import type { ScrubResult } from '../integrity/scrubber.ts';
 import type {
   ApiToApply,
@@ -76,7 +76,7 @@ export class ThreadedMember implements Member {
   readonly #batch = new BatchBuilder();
   readonly #mirrors = new MirrorCount();
   readonly #pendingReads: PendingReads;
-  readonly #staged: StagedEntries;
+  readonly #staged: StagedBatches;
   readonly #scheduler = new TurnScheduler(() => this.#send());
   /** Runs only while proposals or reads are pending, so that an idle member does not wake up. */
   #sweeper: NodeJS.Timeout | null = null;
@@ -110,7 +110,7 @@ export class ThreadedMember implements Member {
     this.#view = view;
     this.identity = { clusterId: parts.identity.clusterId, memberId: parts.identity.memberId, epoch };
     this.#reader = openReader(parts, parts.state.path);
-    this.#staged = new StagedEntries(parts.readSignal, () =>
+    this.#staged = new StagedBatches(parts.readSignal, () =>
       parts.applyPort.postMessage({ kind: 'publish' } satisfies ApiToApply),
     );
     this.#pendingReads = new PendingReads(this.#reader, {
@@ -186,7 +186,7 @@ export class ThreadedMember implements Member {
     // Periodic checks of the member read any state. They must not cause a commit notice for each write.
     if (need.freshness.kind !== 'any' || need.appliedIndex > this.#view.appliedIndex) this.#setWaitingCalls(true);
     this.#startSweeper();
-    this.#staged.need();
+    this.#staged.requestNewest();
     const appliedIndex = Math.max(need.appliedIndex, this.#staged.appliedIndex);
     return this.#pendingReads.read(
       { freshness: need.freshness, appliedIndex, deadline: need.deadline },
@@ -239,12 +239,10 @@ export class ThreadedMember implements Member {
   }
 
   async backUp(path: string, options: { readonly checked: boolean; readonly signal?: AbortSignal }): Promise<BackupResult> {
-    // The copy opens the state itself, so all applied entries must be published first.
-    await this.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline: Infinity }, () => undefined);
     if (this.#state !== 'running') throw stopping();
-    options.signal?.throwIfAborted();
     const { mapBytes } = this.#parts;
     const mark = { takenAtMs: Date.now(), memberId: this.identity.memberId, version: softwareVersion };
+    // The copy contains the staged batches, because its `StoreReader` waits for their transaction.
     const copy = new BackupCopy({ statePath: this.#reader.path, path, mapBytes, mark, checked: options.checked });
     const stop = (): void => void copy.stop();
     this.#copies.add(copy);
@@ -324,12 +322,23 @@ export class ThreadedMember implements Member {
 
   #fromApply(message: ApplyToApi): void {
     if (Array.isArray(message)) this.#applied(message);
-    else if (message.kind === 'published') this.#published(message);
-    else if (message.kind === 'hashes') this.#hashesListeners.notify(message.hashes);
-    else if (message.kind === 'access-changed') this.#accessListeners.notify();
-    else if (message.kind === 'scrubbed') this.#scrubbedListeners.notify(message);
-    else this.#replace(message.state);
+    else this.#notified(message);
     if (this.#pendingProposals.size === 0) this.#drained?.();
+  }
+
+  #notified(message: Exclude<ApplyToApi, FlatApplied>): void {
+    switch (message.kind) {
+      case 'published':
+        return this.#published(message);
+      case 'hashes':
+        return this.#hashesListeners.notify(message.hashes);
+      case 'access-changed':
+        return this.#accessListeners.notify();
+      case 'scrubbed':
+        return this.#scrubbedListeners.notify(message);
+      case 'state-replaced':
+        return this.#replace(message.state);
+    }
   }
 
   #applied(flat: FlatApplied): void {
@@ -339,7 +348,7 @@ export class ThreadedMember implements Member {
     this.#pendingProposals.termApplied(head.term);
     this.#view = { ...this.#view, appliedIndex: Math.max(head.index, this.#view.appliedIndex) };
     if (head.isPublished) this.#published(head);
-    if (this.#pendingReads.size > 0 || this.#promptRequests > 0) this.#staged.need();
+    if (this.#pendingReads.size > 0 || this.#promptRequests > 0) this.#staged.requestNewest();
   }
 
   #published({ index, revision }: { readonly index: number; readonly revision: number }): void {

@@ -20,7 +20,7 @@ export function memoryFlags(nodeOptions = ''): readonly string[] {
   const flags = [
     // Half of the default size for new objects in each of the three threads.
     { name: '--max-semi-space-size', mib: 8 },
-    // With a higher limit, a busy member keeps more unused buffers, and glibc does not return their memory.
+    // Below the limit from which a busy member lets its heaps grow (`flagsOfLoad`). glibc would not return that memory.
     { name: '--max-old-space-size', mib: 1024 },
   ];
   return flags.filter(({ name }) => !nodeOptions.replaceAll('_', '-').includes(name)).map(({ name, mib }) => `${name}=${mib}`);

@@ -96,6 +96,7 @@ export class ApplyThread implements ThreadService<StateReport> {
               firstIndex = this.#loop.appliedIndex + 1;
               applyingMs = performance.now();
             }
+            if (!this.#store.hasStagedWork) this.#transactions++;
             this.#store.stage((tables) => work(this.#scrubber.tracked(tables)));
             this.#transactSeconds += (processMs() - beganMs) / 1000;
           },
@@ -169,11 +170,19 @@ export class ApplyThread implements ThreadService<StateReport> {
 
   async close(): Promise<void> {
     await this.#switching;
-    while (!this.#loop.idle) this.#loop.turn();
+    while (!this.#loop.idle) {
+      this.#loop.turn();
+      // The timer of the publisher cannot run during this loop.
+      this.#publish();
+    }
     this.#reportApplied();
     this.#halt();
     await this.#store.stop();
     for (const port of [this.#start.consensus, this.#start.api]) port.close();
+  }
+
+  releaseLocks(): void {
+    this.#store.discardStaged();
   }
 
   #onConsensusMessage(message: ConsensusToApply): void {
@@ -247,8 +256,9 @@ export class ApplyThread implements ThreadService<StateReport> {
 
   /** Returns whether the batch that was just staged is published. */
   #publishIfDue(): boolean {
+    // The reads of new rules and members do not wait for this batch.
     // The delay for a slow disk depends on the pages that were written, and only a commit writes pages.
-    const isDue = this.#publisher.staged(this.#accessChanged || this.#clusterChanged || this.#store.isSlow());
+    const isDue = this.#publisher.mustPublish(this.#accessChanged || this.#clusterChanged || this.#store.isSlow());
     if (isDue) this.#publish();
     return isDue;
   }
@@ -261,7 +271,6 @@ export class ApplyThread implements ThreadService<StateReport> {
   #publish(): void {
     const beganMs = processMs();
     this.#store.publish();
-    this.#transactions++;
     this.#transactSeconds += (processMs() - beganMs) / 1000;
   }
 
@@ -269,9 +278,9 @@ export class ApplyThread implements ThreadService<StateReport> {
     // The API thread checks the next requests by the new rules before it reports the change to its caller.
     if (this.#accessChanged) this.#toApi({ kind: 'access-changed' });
     this.#accessChanged = false;
-    if (hashes !== null) this.#toApi({ kind: 'hashes', hashes });
     // Notify the API thread first, because clients wait there.
     this.#toApi(flattenApplied({ index, term, revision, isPublished }, results));
+    if (hashes !== null) this.#toApi({ kind: 'hashes', hashes });
     this.#appliedIndex = index;
     this.#revision = revision;
     this.#appliedReportTimer ??= setTimeout(() => this.#reportApplied(), appliedReportDelayMs);
@@ -319,7 +328,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   /** Switches to the installed state. Never rejects. */
   async #switch(): Promise<void> {
     try {
-      this.#publisher.close();
+      this.#publisher.reset();
       this.#scrubber.restart();
       this.#environments.close();
       this.#isOpen = false;
@@ -342,7 +351,7 @@ export class ApplyThread implements ThreadService<StateReport> {
   #halt(): void {
     this.#halted = true;
     clearInterval(this.#timer);
-    this.#publisher.close();
+    this.#publisher.reset();
     this.#scrubber.close();
     this.#environments.close();
     if (this.#appliedReportTimer !== null) clearTimeout(this.#appliedReportTimer);

@@ -20,7 +20,7 @@ afterEach(() => {
 
 /** Stages batches, and returns for each whether it must be published at once. */
 function stage(count: number): boolean[] {
-  return Array.from({ length: count }, () => publisher.staged(false));
+  return Array.from({ length: count }, () => publisher.mustPublish(false));
 }
 
 test('the first batch after a pause is published at once, and the following ones together after a short delay', () => {
@@ -39,7 +39,7 @@ test('the first batch after a pause is published at once, and the following ones
 
 test('an urgent batch is published at once, together with the staged ones', () => {
   stage(2);
-  expect(publisher.staged(true)).toBe(true);
+  expect(publisher.mustPublish(true)).toBe(true);
   jest.advanceTimersByTime(stagedMsMax);
   expect(dueCount).toBe(0);
 });
@@ -60,9 +60,9 @@ test('a request publishes the staged batches once', () => {
   expect(dueCount).toBe(1);
 });
 
-test('a closed publisher publishes nothing', () => {
+test('a publisher that was reset publishes nothing', () => {
   stage(2);
-  publisher.close();
+  publisher.reset();
   publisher.flush();
   expect([dueCount, jest.getTimerCount()]).toEqual([0, 0]);
 });

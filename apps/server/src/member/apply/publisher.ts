@@ -6,7 +6,7 @@ import type { ReadSignal } from '../threads/read-signal.ts';
  */
 export const stagedMsMax = 10;
 
-/** Number of batches after a read that are published at once. Further reads are likely, and each would have to request it. */
+/** Number of batches after a read that are published at once. Further reads are likely, and would wait for staged ones. */
 export const batchesAfterRead = 16;
 
 /**
@@ -29,8 +29,8 @@ export class Publisher {
     this.#onDue = onDue;
   }
 
-  /** Called after a batch was staged. Returns true if the caller must publish it now. Otherwise `onDue` is called later. */
-  staged(isUrgent: boolean): boolean {
+  /** Call it once after each staged batch. If it returns false, `onDue` is called later. */
+  mustPublish(isUrgent: boolean): boolean {
     if (this.#reads.take()) this.#promptBatches = batchesAfterRead;
     this.#isStaged = !isUrgent && this.#promptBatches === 0 && this.#timer !== null;
     if (this.#promptBatches > 0) this.#promptBatches--;
@@ -46,7 +46,7 @@ export class Publisher {
   }
 
   /** Forgets the staged batches. */
-  close(): void {
+  reset(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#isStaged = false;

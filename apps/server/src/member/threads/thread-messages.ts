@@ -76,7 +76,7 @@ export interface StateReport {
   readonly replacements: ReadonlyMap<number, number>;
 }
 
-/** A batch alone stands for a turn with nothing else to report. */
+/** Most turns contain only one batch of proposals, which is then the whole message. */
 export type ApiToConsensus = FlatBatch | ApiTurn;
 
 /** The messages of one turn from the API thread to the consensus thread. */
@@ -126,7 +126,7 @@ export type ApplyToApi =
   | FlatApplied
   /** The state hashes after an entry that requested them. */
   | { readonly kind: 'hashes'; readonly hashes: StateHashes }
-  /** Other threads can now read all batches up to `index`. */
+  /** Other threads can now read all entries up to `index`. */
   | { readonly kind: 'published'; readonly index: number; readonly revision: number }
   /** The access rules changed. Sent before the results of the same transaction. */
   | { readonly kind: 'access-changed' }
@@ -153,4 +153,8 @@ export type WorkerEvent<Opened> =
   | { readonly kind: 'closed' };
 
 /** Messages to a worker from the thread that started it. */
-export type WorkerCommand = { readonly kind: 'close' | 'abandon' } | { readonly kind: 'metrics'; readonly id: number };
+export type WorkerCommand =
+  | { readonly kind: 'close' | 'abandon' }
+  | { readonly kind: 'metrics'; readonly id: number }
+  /** Run no further code until the termination. `frozen` is shared memory for the confirmation. */
+  | { readonly kind: 'freeze'; readonly frozen: Int32Array };

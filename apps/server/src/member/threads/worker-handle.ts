@@ -3,6 +3,7 @@ import { type MessagePort, Worker } from 'node:worker_threads';
 import { threadProgramUrl } from './thread-program.ts';
 import { MemberRefused } from '../member-refused.ts';
 import type { ThreadLog, WorkerEvent, WorkerCommand } from './thread-messages.ts';
+import { freeze, freezeAtExit } from './worker-freeze.ts';
 
 export interface WorkerHandleOptions {
   readonly name: 'consensus-worker' | 'apply-worker';
@@ -29,6 +30,7 @@ export class WorkerHandle<Opened> {
   readonly #opened = Promise.withResolvers<Opened>();
   readonly #closed = Promise.withResolvers<void>();
   readonly #metrics = new Map<number, (values: Record<string, number>) => void>();
+  readonly #cancelFreezeAtExit: () => void;
   #lastMetricsId = 0;
   #ended = false;
   #stopMode: StopMode = 'no';
@@ -44,7 +46,9 @@ export class WorkerHandle<Opened> {
     });
     this.#worker.on('message', (event: WorkerEvent<Opened>) => this.#onEvent(event));
     this.#worker.on('error', (error) => this.#fail(new Error(`the thread ${options.name} failed: ${stackOf(error)}`), false));
+    this.#cancelFreezeAtExit = freezeAtExit(this.#worker);
     this.#worker.on('exit', () => {
+      this.#cancelFreezeAtExit();
       this.#fail(new Error(`the thread ${options.name} exited unexpectedly`), false);
       this.#closed.resolve();
     });
@@ -79,11 +83,13 @@ export class WorkerHandle<Opened> {
     this.#stopMode = 'at-once';
     if (!this.#ended) this.#send({ kind: 'abandon' });
     let timer: NodeJS.Timeout | undefined;
-    const tooLong = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, abandonTimeoutMs);
+    const tooLong = new Promise<'too-long'>((resolve) => {
+      timer = setTimeout(resolve, abandonTimeoutMs, 'too-long');
     });
-    await Promise.race([this.#closed.promise, tooLong]);
+    const outcome = await Promise.race([this.#closed.promise, tooLong]);
     clearTimeout(timer);
+    this.#cancelFreezeAtExit();
+    if (outcome === 'too-long') await freeze(this.#worker);
     await this.#worker.terminate();
   }
 

@@ -3,12 +3,15 @@ import { assert } from '@env-cli/support';
 
 import { MemberRefused } from '../member-refused.ts';
 import type { ThreadLog, WorkerEvent, WorkerCommand } from './thread-messages.ts';
+import { confirmFreeze } from './worker-freeze.ts';
 
 /** The service that a worker runs. */
 export interface ThreadService<Opened> {
   readonly report: Opened;
   metrics(): Record<string, number>;
   close(): Promise<void>;
+  /** Releases locks that it holds between turns of the event loop. No code runs afterwards. */
+  releaseLocks?(): void;
 }
 
 /** Functions for the service of a worker. */
@@ -59,11 +62,17 @@ export async function runThread<Opened>(open: (start: never, host: ThreadHost) =
     return send({ kind: 'closed' });
   };
 
+  const freeze = (frozen: Int32Array): void => {
+    service?.releaseLocks?.();
+    confirmFreeze(frozen);
+  };
+
   process.on('uncaughtException', (error) => host.fail(error));
   process.on('unhandledRejection', (error) => host.fail(error));
   port.on('message', (command: WorkerCommand) => {
     if (command.kind === 'metrics') send({ kind: 'metrics', id: command.id, values: service?.metrics() ?? {} });
     else if (command.kind === 'close') close().catch((error: unknown) => host.fail(error));
+    else if (command.kind === 'freeze') freeze(command.frozen);
     else void abandon();
   });
   try {

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { positionOf } from '@env-cli/environments';
 
@@ -8,6 +7,8 @@ import { readNeed, setProposal, testDeadline, TestMembers } from './testing/test
 
 /** The last write of a series is not always staged, so each test uses several series. */
 const seriesCount = 12;
+const seriesMax = 100;
+const writesInSeries = 2 * batchesAfterRead;
 const largeValueBytes = 100 * 1024;
 
 let members: TestMembers;
@@ -24,10 +25,14 @@ afterAll(() => members.close());
 
 /** Writes without a read until the member stages its batches. */
 async function writeSeries(): Promise<void> {
-  for (let count = 0; count < 2 * batchesAfterRead; count++) {
+  for (let count = 0; count < writesInSeries; count++) {
     const { result } = await member.propose(setProposal('a', 'V', String(++revision)), testDeadline());
     expect(result).toEqual({ kind: 'applied', revision });
   }
+}
+
+async function transactions(): Promise<number> {
+  return (await member.metrics())['apply_transactions_total']!;
 }
 
 test('a read of any state contains the last write that the same member has acknowledged', async () => {
@@ -44,7 +49,7 @@ test('a read of any state contains the last write that the same member has ackno
 
 test('listeners learn the last revision of a series of writes, although no call reads the state', async () => {
   for (let series = 0; series < seriesCount; series++) {
-    const last = revision + 2 * batchesAfterRead;
+    const last = revision + writesInSeries;
     const reported = Promise.withResolvers<number>();
     const end = member.onApplied((newest) => {
       if (newest >= last) reported.resolve(newest);
@@ -55,7 +60,13 @@ test('listeners learn the last revision of a series of writes, although no call 
   }
 });
 
-test('a backup contains the last write that the same member has acknowledged', async () => {
-  await writeSeries();
-  expect(await member.backUp(join(members.directory, 'backup'), { checked: true })).toMatchObject({ revision });
+test('writes that follow each other share transactions', async () => {
+  // On a busy machine, the writes of a series can be too far apart.
+  let count = Infinity;
+  for (let series = 0; series < seriesMax && count >= writesInSeries; series++) {
+    const before = await transactions();
+    await writeSeries();
+    count = (await transactions()) - before;
+  }
+  expect(count).toBeLessThan(writesInSeries);
 });

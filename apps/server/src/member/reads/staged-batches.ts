@@ -1,7 +1,7 @@
 import type { ReadSignal } from '../threads/read-signal.ts';
 
-/** The entries that the apply thread has applied, but that other threads cannot read yet. Used on the API thread. */
-export class StagedEntries {
+/** Tracks on the API thread which batches the apply thread has reported, but not published yet. */
+export class StagedBatches {
   readonly #reads: ReadSignal;
   readonly #requestPublish: () => void;
   #appliedIndex = 0;
@@ -27,8 +27,8 @@ export class StagedEntries {
     this.#publishedIndex = index;
   }
 
-  /** Called when a call needs the newest state. The apply thread then publishes the staged entries, and the next ones at once. */
-  need(): void {
+  /** Called when a call needs the newest state. The apply thread then publishes the staged batches, and the next ones at once. */
+  requestNewest(): void {
     this.#reads.set();
     if (this.#appliedIndex <= Math.max(this.#publishedIndex, this.#requestedIndex)) return;
     this.#requestedIndex = this.#appliedIndex;

@@ -1,0 +1,21 @@
+import { type MemberOptions, startMember } from '../start-member.ts';
+import { setProposal, testDeadline, waitFor } from './test-members.ts';
+
+/**
+ * Runs a single member, and exits during its writes without stopping it.
+ *
+ * The arguments are the options as JSON, the number of concurrent writers, and the exit code.
+ */
+const options = JSON.parse(process.argv[2]!) as MemberOptions;
+const [writersCount, exitCode] = process.argv.slice(3).map(Number) as [number, number];
+const writesEach = 50;
+
+const member = await startMember(options, () => undefined);
+await waitFor(() => member.view().leaderId);
+await Promise.all(
+  Array.from({ length: writersCount }, async (_, writer) => {
+    for (let count = 0; count < writesEach; count++)
+      await member.propose(setProposal(`e/${writer}`, 'V', String(count)), testDeadline(60_000));
+    process.exit(exitCode);
+  }),
+);

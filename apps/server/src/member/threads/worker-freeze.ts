@@ -1,0 +1,44 @@
+// If a worker is terminated during a write transaction, lmdb-js waits for ever for its own lock.
+// A frozen worker has no transaction and cannot begin one.
+
+import type { Worker } from 'node:worker_threads';
+
+import type { WorkerCommand } from './thread-messages.ts';
+
+/** Maximum time in milliseconds for a worker to end its turn of the event loop. */
+const timeoutMs = 5_000;
+
+const running = new Set<Worker>();
+
+/** Freezes a worker when the process exits, because the exit terminates all workers. Returns a function that cancels this. */
+export function freezeAtExit(worker: Worker): () => void {
+  if (running.size === 0) process.on('exit', freezeRunning);
+  running.add(worker);
+  return () => {
+    running.delete(worker);
+    if (running.size === 0) process.off('exit', freezeRunning);
+  };
+}
+
+/** Resolves when the worker is frozen, or after the timeout. */
+export async function freeze(worker: Worker): Promise<void> {
+  await Atomics.waitAsync(requestFreeze(worker), 0, 0, timeoutMs).value;
+}
+
+/** Called on the worker when it holds no lock. Blocks until the worker is terminated. */
+export function confirmFreeze(frozen: Int32Array): never {
+  Atomics.store(frozen, 0, 1);
+  Atomics.notify(frozen, 0);
+  for (;;) Atomics.wait(frozen, 0, 1);
+}
+
+function freezeRunning(): void {
+  for (const frozen of [...running].map(requestFreeze))
+    if (Atomics.wait(frozen, 0, 0, timeoutMs) === 'timed-out') process.kill(process.pid, 'SIGKILL');
+}
+
+function requestFreeze(worker: Worker): Int32Array {
+  const frozen = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  worker.postMessage({ kind: 'freeze', frozen } satisfies WorkerCommand);
+  return frozen;
+}
