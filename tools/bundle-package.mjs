@@ -22,6 +22,9 @@ const protoFolders = { 'grpc-health-check': 'proto/health', '@grpc/reflection': 
 /** Packages that name a folder of .proto files next to their code, but do not read it. Clients of Google Cloud have their definitions as JSON. */
 const unreadProtoFolders = ['google-gax'];
 
+/** `fetch-blob` loads this package only if Node.js has no `ReadableStream`, which all supported versions have. */
+const unusedPolyfills = ['web-streams-polyfill/*'];
+
 /** Nest loads these packages in a way that esbuild does not see. */
 const hiddenImports = {
   "createRequire(import.meta.url)('@grpc/grpc-js')": "import * as grpcOfBundle from '@grpc/grpc-js';",
@@ -77,7 +80,7 @@ const { metafile } = await build({
   conditions: ['@env-cli/source'],
   // Its CommonJS variant, the default of esbuild, has no named exports in a bundle.
   alias: { '@peculiar/x509': '@peculiar/x509/build/x509.es.js' },
-  external: [...Object.keys(dependencies), ...absentPackages],
+  external: [...Object.keys(dependencies), ...absentPackages, ...unusedPolyfills],
   plugins: [
     movedPackages,
     cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' }),
