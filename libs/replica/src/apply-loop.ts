@@ -6,7 +6,7 @@ import type { AppliedResult, ApplyObserver, Clock, StateMachine, StateStore } fr
 
 /**
  * The number of commands and the time after which a transaction takes no further entries. It never waits for entries, so only a
- * backlog makes it long. Each transaction rewrites pages and wakes the API thread, which costs as much as dozens of writes.
+ * backlog makes it long. Each transaction wakes the API thread and can rewrite pages, which costs as much as dozens of writes.
  */
 const transactionLimits = { commandsMax: 2048, durationMs: 20 } as const;
 /** The limits while the store is slow. The delay between transactions limits the rate of writes only if they are short. */

@@ -12,7 +12,7 @@ export const batchesAfterRead = 16;
 /**
  * Decides when the apply thread publishes its staged batches (docs/decisions/0080-staged-batches.md).
  *
- * A commit of LMDB costs more than a write. While no call reads the state, the batches of {@link stagedMsMax} therefore share one.
+ * A commit of LMDB is a large part of the cost of a single write. While no call reads the state, batches therefore share one.
  * The first batch after a pause is published at once.
  */
 export class Publisher {
