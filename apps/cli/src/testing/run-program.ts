@@ -19,6 +19,8 @@ export interface RunOptions {
   /** Whether standard error is a terminal. */
   readonly stderrIsTerminal?: boolean;
   readonly interrupted?: AbortSignal;
+  /** Defaults to a fixed time. */
+  readonly now?: () => Date;
   /** Called with the whole standard output after each write. If it throws, the write fails. */
   readonly onOutput?: (stdout: string) => void;
 }
@@ -57,7 +59,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
       else yield* given;
     })(),
     env: options.env ?? {},
-    now: () => new Date('2026-11-23T08:02:00Z'),
+    now: options.now ?? (() => new Date('2026-11-23T08:02:00Z')),
     interrupted: options.interrupted ?? new AbortController().signal,
   };
   const exitCode = await runProgram(args, io);

@@ -19,10 +19,11 @@ afterEach(async () => {
 });
 
 test.each([
-  ['has staged batches', 1],
-  ['applies large batches', 1_000],
-])('a process exits with its code while the apply thread %s', async (_situation, writersCount) => {
+  // situation, concurrent writers, writes of each
+  ['has staged batches', 1, 50],
+  ['applies large batches', 1_000, 10],
+])('a process exits with its code while the apply thread %s', async (_situation, writersCount, writesEach) => {
   const program = new URL('testing/exiting-process.ts', import.meta.url);
-  child = fork(program, [JSON.stringify(members.options(1)), String(writersCount), String(exitCode)]);
+  child = fork(program, [JSON.stringify(members.options(1)), ...[writersCount, writesEach, exitCode].map(String)]);
   expect(await once(child, 'exit')).toEqual([exitCode, null]);
 });

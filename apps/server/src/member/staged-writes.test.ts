@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { positionOf } from '@env-cli/environments';
+import { readProgress } from '@env-cli/keyspace';
 
 import { batchesAfterRead } from './apply/publisher.ts';
 import type { Member } from './member.ts';
 import { readNeed, setProposal, testDeadline, TestMembers } from './testing/test-members.ts';
+import { internalProposal } from '../writes/internal-proposal.ts';
 
 /** The last write of a series is not always staged, so each test uses several series. */
 const seriesCount = 12;
@@ -31,6 +33,18 @@ async function writeSeries(): Promise<void> {
   }
 }
 
+/** Large values delay the commit, so that a read that does not wait for it is stale. */
+async function writeLargeValues(): Promise<void> {
+  const value = String(revision).padEnd(largeValueBytes, '.');
+  const writes = ['b', 'c', 'd', 'e'].map((name) => member.propose(setProposal(name, 'V', value), testDeadline()));
+  await Promise.all(writes);
+  revision += writes.length;
+}
+
+function readVersion(): Promise<number> {
+  return member.read(readNeed('any'), (tables) => readProgress(tables).accessVersion);
+}
+
 async function transactions(): Promise<number> {
   return (await member.metrics())['apply_transactions_total']!;
 }
@@ -38,11 +52,7 @@ async function transactions(): Promise<number> {
 test('a read of any state contains the last write that the same member has acknowledged', async () => {
   for (let series = 0; series < seriesCount; series++) {
     await writeSeries();
-    // Large values delay the commit, so that a read that does not wait for it is stale.
-    const value = String(series).padEnd(largeValueBytes, '.');
-    const writes = ['b', 'c', 'd', 'e'].map((name) => member.propose(setProposal(name, 'V', value), testDeadline()));
-    await Promise.all(writes);
-    revision += writes.length;
+    await writeLargeValues();
     expect(await member.read(readNeed('any'), (tables) => positionOf(tables).revision)).toBe(revision);
   }
 });
@@ -69,4 +79,20 @@ test('writes that follow each other share transactions', async () => {
     count = (await transactions()) - before;
   }
   expect(count).toBeLessThan(writesInSeries);
+});
+
+test('a listener for changes of the access rules reads the new rules', async () => {
+  for (let series = 0; series < seriesCount; series++) {
+    const before = await readVersion();
+    await writeSeries();
+    const seen = Promise.withResolvers<number>();
+    const end = member.onAccessChanged(() => seen.resolve(readVersion()));
+    const edits = [{ kind: 'set-mode', mode: series % 2 === 0 ? 'dry-run' : 'off' }] as const;
+    const change = internalProposal({ kind: 'change-access', version: null, edits }, { principal: 'root' });
+    const [, { result }] = await Promise.all([writeLargeValues(), member.propose(change, testDeadline())]);
+    expect(result.kind).toBe('applied');
+    expect(await seen.promise).toBeGreaterThan(before);
+    end();
+    revision = await member.read(readNeed('any'), (tables) => positionOf(tables).revision);
+  }
 });

@@ -223,3 +223,14 @@ test('import reads what list prints as JSON Lines', async () => {
     },
   ]);
 });
+
+test('an import of JSON Lines draws a progress bar on a terminal, and removes it before the summary', async () => {
+  const file = join(folder, 'progress.jsonl');
+  await writeFile(file, lineOf('a') + lineOf('b'));
+  let seconds = 0;
+  const { exitCode, stderr } = await importLines([file], { stderrIsTerminal: true, now: () => new Date(1_000 * seconds++) });
+  expect(exitCode).toBe(0);
+  const [lastBar, summary] = stderr.split('\r\u001B[2K').slice(-2);
+  expect(lastBar).toContain(`${'█'.repeat(30)} 100 %  2 environments`);
+  expect(summary).toContain('Imported 2 environments');
+});

@@ -4,11 +4,10 @@ import { setProposal, testDeadline, waitFor } from './test-members.ts';
 /**
  * Runs a single member, and exits during its writes without stopping it.
  *
- * The arguments are the options as JSON, the number of concurrent writers, and the exit code.
+ * The arguments are the options as JSON, the number of concurrent writers, the number of writes of each, and the exit code.
  */
 const options = JSON.parse(process.argv[2]!) as MemberOptions;
-const [writersCount, exitCode] = process.argv.slice(3).map(Number) as [number, number];
-const writesEach = 50;
+const [writersCount, writesEach, exitCode] = process.argv.slice(3).map(Number) as [number, number, number];
 
 const member = await startMember(options, () => undefined);
 await waitFor(() => member.view().leaderId);
