@@ -11,7 +11,7 @@ export class OpenTransaction {
    */
   constructor(root: RootDatabase<Uint8Array, Uint8Array>) {
     const ends: ((result: unknown) => void)[] = [];
-    // oxlint-disable-next-line unicorn/no-thenable
+    // oxlint-disable-next-line unicorn/no-thenable -- lmdb-js must take this object for a promise
     root.transactionSync(() => ({ then: (end: (result: unknown) => void) => void ends.push(end) }));
     assert(ends.length === 1, 'lmdb-js waits for the result of a transaction');
     this.#end = ends[0]!;

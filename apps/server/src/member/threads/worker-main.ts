@@ -10,7 +10,7 @@ export interface ThreadService<Opened> {
   readonly report: Opened;
   metrics(): Record<string, number>;
   close(): Promise<void>;
-  /** Releases locks that it holds between turns of the event loop. No code runs afterwards. */
+  /** Releases the locks that the service holds between turns of the event loop. No code runs afterwards. */
   releaseLocks?(): void;
 }
 
