@@ -1,16 +1,22 @@
-import type { ServerDuplexStream } from '@grpc/grpc-js';
+import type { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
+import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 
+import type { DirectAcceptor, DirectOffer } from './direct-acceptor.ts';
+import { fingerprintOf, ticketKey } from './direct-protocol.ts';
 import { FrameReader } from './frames.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
-import { acceptedStreamOf } from './http2-streams.ts';
+import { acceptedStreamOf, socketOf } from './http2-streams.ts';
 
 /** This member's hello, or the reason why the caller was refused. */
 export type HelloDecision = { readonly hello: Hello } | { readonly refusal: HelloRefusal };
 
 export interface AcceptedStreamOptions {
   readonly call: ServerDuplexStream<Uint8Array, Uint8Array>;
+  /** If set, the caller can send its frames on a direct connection. */
+  readonly direct?: DirectAcceptor;
   /** Checks the caller's hello. */
   readonly checkHello: (hello: Hello) => HelloDecision;
   readonly onOpen: (stream: AcceptedStream, hello: Hello) => void;
@@ -33,6 +39,10 @@ export class AcceptedStream {
   readonly #options: AcceptedStreamOptions;
   readonly #timer: NodeJS.Timeout;
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
+  #offer: DirectOffer | null = null;
+  #directSocket: Socket | null = null;
+  /** Whether the caller has announced that its frames continue on the direct connection. */
+  #isDirect = false;
   /** The member id of the caller; 0 before its hello arrived. */
   memberId = 0;
 
@@ -63,6 +73,8 @@ export class AcceptedStream {
     const opened = this.#state === 'open';
     this.#state = 'closed';
     clearTimeout(this.#timer);
+    this.#offer?.withdraw();
+    this.#directSocket?.destroy();
     this.#options.call.end();
     if (opened) this.#options.onClosed(this);
   }
@@ -96,18 +108,41 @@ export class AcceptedStream {
     clearTimeout(this.#timer);
     this.memberId = hello.memberId;
     this.#state = 'open';
+    this.#offerDirect();
     this.write(encodeHelloReply({ welcome: { hello: decision.hello, firstEntry: new Uint8Array() } }));
-    this.#readFrames();
+    this.#readFrames(acceptedStreamOf(this.#options.call).removeAllListeners('data'), (frame) => this.#takeStreamFrame(frame));
     this.#options.onOpen(this, hello);
   }
 
-  #readFrames(): void {
-    const frames = new FrameReader((frame) => {
-      if (this.open) this.#options.onFrame(this, frame);
+  #offerDirect(): void {
+    const { call, direct } = this.#options;
+    const streamSocket = socketOf(acceptedStreamOf(call));
+    if (direct === undefined || streamSocket === null) return;
+    this.#offer = direct.offer(fingerprintOf(streamSocket), (socket) => {
+      this.#directSocket = socket;
+      // A caller that gives up before its announcement continues on the stream.
+      socket.on('close', () => (this.#isDirect ? this.close() : (this.#directSocket = null)));
     });
-    acceptedStreamOf(this.#options.call)
-      .removeAllListeners('data')
-      .on('data', (chunk: Uint8Array) => this.#take(() => frames.add(chunk)))
-      .resume();
+    const metadata = new Metadata();
+    metadata.set(ticketKey, this.#offer.ticket);
+    call.sendMetadata(metadata);
+  }
+
+  #takeStreamFrame(frame: Uint8Array): void {
+    if (this.#isDirect) throw new MalformedBytes('a message on the stream after the change to a direct connection');
+    if (frame.length > 0 || this.#offer === null) this.#options.onFrame(this, frame);
+    else if (this.#directSocket === null) this.close();
+    else {
+      // The direct connection was not read until now, so the frames keep their order.
+      this.#isDirect = true;
+      this.#readFrames(this.#directSocket, (directFrame) => this.#options.onFrame(this, directFrame));
+    }
+  }
+
+  #readFrames(source: Readable, onFrame: (frame: Uint8Array) => void): void {
+    const frames = new FrameReader((frame) => {
+      if (this.open) onFrame(frame);
+    });
+    source.on('data', (chunk: Uint8Array) => this.#take(() => frames.add(chunk))).resume();
   }
 }

@@ -1,11 +1,15 @@
 import type { Http2Stream } from 'node:http2';
-import type { ChannelCredentials, Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import type { Writable } from 'node:stream';
+import type { SecureContext } from 'node:tls';
+import type { ChannelCredentials, Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 
+import { DirectConnection } from './direct-connection.ts';
+import { emptyFrame, ticketBytes, ticketKey } from './direct-protocol.ts';
 import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
-import { dialedStreamOf } from './http2-streams.ts';
+import { dialedStreamOf, socketOf } from './http2-streams.ts';
 import { metadataOf } from './introduction-metadata.ts';
 import { dialClient, type peersService } from './peers-service.ts';
 
@@ -13,6 +17,8 @@ export interface DialedStreamOptions {
   readonly method: (typeof peersService)['Messages'];
   readonly address: string;
   readonly credentials: ChannelCredentials;
+  /** Returns the TLS context of the credentials, or null without TLS. If set, the stream uses a direct connection that is offered. */
+  readonly contextOf?: (dialed: ChannelCredentials) => SecureContext | null;
   readonly hello: Hello;
   /** For receivers that may not know this member yet. Defaults to null. */
   readonly introduction?: Introduction | null;
@@ -37,9 +43,12 @@ export interface StreamClosed {
 /** Milliseconds within which the other member must reply to the hello. */
 const helloMsMax = 3_000;
 
+/** Milliseconds for which {@link DialedStream.end} waits until the other member has read the last frames. */
+const endMsMax = 250;
+
 /**
  * A stream to another member on a separate connection. The first message is this member's hello. All later ones are written directly
- * to the HTTP/2 stream, because the layers of grpc-js need more time for a message than Raft does.
+ * to the HTTP/2 stream or to a direct connection, because the layers of grpc-js need more time for a message than Raft does.
  */
 export class DialedStream {
   readonly #options: DialedStreamOptions;
@@ -47,8 +56,11 @@ export class DialedStream {
   readonly #call: ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly #timer: NodeJS.Timeout;
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
-  /** Null until the stream is open. */
-  #http2: Http2Stream | null = null;
+  /** The HTTP/2 stream or the socket of the direct connection. Null until the stream is open. */
+  #frames: Writable | null = null;
+  #ticket: Uint8Array | null = null;
+  #direct: DirectConnection | null = null;
+  #isDirect = false;
 
   constructor(options: DialedStreamOptions) {
     this.#options = options;
@@ -61,6 +73,7 @@ export class DialedStream {
       metadataOf(options.introduction ?? null),
     );
     this.#timer = setTimeout(() => this.#unreached(`no reply within ${helloMsMax} ms`), helloMsMax);
+    this.#call.on('metadata', (metadata: Metadata) => (this.#ticket = ticketIn(metadata)));
     this.#call.on('data', (bytes: Uint8Array) => this.#take(bytes));
     this.#call.on('error', (error: ServiceError) => this.#unreached(error.details || error.message));
     this.#call.on('end', () => this.#unreached('the other member closed the stream'));
@@ -71,32 +84,49 @@ export class DialedStream {
     return this.#state === 'open';
   }
 
+  /** Whether frames use a direct connection. */
+  get isDirect(): boolean {
+    return this.#isDirect;
+  }
+
   /** Bytes that were written but not yet passed to the transport. */
   get bufferedBytes(): number {
-    return this.#http2?.writableLength ?? 0;
+    return this.#frames?.writableLength ?? 0;
   }
 
   /** The stream must be open. The caller must not change the bytes afterwards. */
   write(bytes: Uint8Array): void {
     // The HTTP/2 stream can end before the call reports it.
-    if (this.#http2?.writable === true) writeFrame(this.#http2, bytes);
+    if (this.#frames?.writable === true) writeFrame(this.#frames, bytes);
   }
 
   close(reason: string, refusal: HelloRefusal | null = null): void {
     this.#close({ reason, refusal, isUnreached: false });
   }
 
+  /** Like `close`, but the other member still receives the last frames. */
+  end(reason: string): void {
+    this.#close({ reason, refusal: null, isUnreached: false }, 'delivered');
+  }
+
   #unreached(reason: string): void {
     this.#close({ reason, refusal: null, isUnreached: true });
   }
 
-  #close(closed: StreamClosed): void {
+  #close(closed: StreamClosed, lastFrames: 'delivered' | 'dropped' = 'dropped'): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     clearTimeout(this.#timer);
+    // The other member stops reading the direct connection when the call ends.
+    if (this.#direct !== null && lastFrames === 'delivered') this.#direct.end(endMsMax, () => this.#release());
+    else this.#release();
+    this.#options.onClosed(closed);
+  }
+
+  #release(): void {
+    this.#direct?.destroy();
     this.#call.cancel();
     this.#client.close();
-    this.#options.onClosed(closed);
   }
 
   #take(bytes: Uint8Array): void {
@@ -123,7 +153,34 @@ export class DialedStream {
     }
     clearTimeout(this.#timer);
     this.#state = 'open';
-    this.#http2 = dialedStreamOf(this.#call);
+    const http2 = dialedStreamOf(this.#call);
+    this.#frames = http2;
+    this.#dialDirect(http2);
     this.#options.onOpen(reply.welcome.hello);
   }
+
+  #dialDirect(http2: Http2Stream): void {
+    const { contextOf, credentials } = this.#options;
+    const streamSocket = socketOf(http2);
+    if (contextOf === undefined || this.#ticket === null || streamSocket === null) return;
+    this.#direct = new DirectConnection({
+      streamSocket,
+      context: contextOf(credentials),
+      ticket: this.#ticket,
+      onOpen: (socket) => {
+        this.write(emptyFrame);
+        this.#frames = socket;
+        this.#isDirect = true;
+      },
+      onClosed: () => {
+        // A proxy can refuse the direct connection. The frames then stay on the stream.
+        if (this.#isDirect) this.#unreached('the other member closed the connection');
+      },
+    });
+  }
+}
+
+function ticketIn(metadata: Metadata): Uint8Array | null {
+  const [ticket] = metadata.get(ticketKey);
+  return ticket instanceof Uint8Array && ticket.length === ticketBytes ? ticket : null;
 }

@@ -13,6 +13,7 @@ import { ByteReader, MalformedBytes } from '@env-cli/support';
 
 import { AcceptedStream, type HelloDecision } from './accepted-stream.ts';
 import { ConsumptionReporter } from './consumption-reporter.ts';
+import { DirectAcceptor } from './direct-acceptor.ts';
 import { decodeForward, decodeForwardReply, encodeForward, encodeForwardReply } from './forward-bytes.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { introductionIn } from './introduction-metadata.ts';
@@ -120,6 +121,7 @@ export class GrpcPeers implements Peers {
   readonly #host: PeersHost;
   readonly #security: PeerSecurity;
   readonly #server = new Server(transportOptions);
+  readonly #direct = new DirectAcceptor(this.#server);
   readonly #links = new Map<number, PeerLinks>();
   readonly #incoming = new Map<number, AcceptedStream>();
   readonly #consumptions = new Map<AcceptedStream, ConsumptionReporter>();
@@ -200,6 +202,7 @@ export class GrpcPeers implements Peers {
     return {
       peers_dropped_messages_total: this.droppedMessages,
       peers_connected: this.connected.length,
+      peers_connected_directly: [...this.#links.values()].filter((links) => links.messages.isDirect).length,
       ...this.#roundTrips.figures(this.#links.keys()),
     };
   }
@@ -298,6 +301,7 @@ export class GrpcPeers implements Peers {
     for (const links of this.#links.values()) closeLinks(links);
     this.#links.clear();
     for (const stream of this.#accepted.flatMap((streams) => [...streams.values()])) stream.close();
+    this.#direct.close();
     this.#server.forceShutdown();
     await Promise.resolve();
   }
@@ -317,6 +321,7 @@ export class GrpcPeers implements Peers {
         ...common,
         memberId,
         introduction: () => host.introduction(memberId),
+        contextOf: (dialed) => this.#security.contextOf(dialed),
         onOpen: (hello) => {
           this.#unreachedSinceMs.delete(memberId);
           host.peerReached(hello);
@@ -345,6 +350,7 @@ export class GrpcPeers implements Peers {
   #acceptMessages(call: ServerDuplexStream<Uint8Array, Uint8Array>): void {
     AcceptedStream.accept({
       call,
+      direct: this.#direct,
       checkHello: (hello) => this.#checkHello(hello, call),
       onOpen: (stream, hello) => {
         this.#replaceStream(this.#incoming, stream);

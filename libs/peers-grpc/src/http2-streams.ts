@@ -1,6 +1,7 @@
 // This is not ideal because grpc-js keeps the HTTP/2 stream of a call in private fields (docs/decisions/0071-direct-calls.md).
 
 import type { Http2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js';
 import { assert } from '@env-cli/support';
@@ -16,6 +17,12 @@ export function dialedStreamOf(call: ClientDuplexStream<Uint8Array, Uint8Array>)
 
 export function acceptedStreamOf(call: ServerDuplexStream<Uint8Array, Uint8Array>): Http2Stream {
   return streamAt(call, acceptedPath);
+}
+
+/** The connection of a stream. Null if it is closed. */
+export function socketOf({ session }: Http2Stream): Socket | null {
+  const socket = session?.destroyed === false ? session.socket : null;
+  return socket?.remoteAddress === undefined ? null : socket;
 }
 
 function streamAt(call: object, path: readonly (string | number)[]): Http2Stream {

@@ -3,7 +3,10 @@ import type { Hello, Introduction } from '@env-cli/replica';
 
 import { DialedStream, type DialedStreamOptions, type StreamClosed } from './dialed-stream.ts';
 
-export interface LinkOptions extends Pick<DialedStreamOptions, 'method' | 'address' | 'refuse' | 'onOpen' | 'onFrame'> {
+export interface LinkOptions extends Pick<
+  DialedStreamOptions,
+  'method' | 'address' | 'contextOf' | 'refuse' | 'onOpen' | 'onFrame'
+> {
   /** Called for each attempt, because the content of the hello changes. */
   readonly hello: () => Hello;
   readonly introduction?: () => Introduction | null;
@@ -43,6 +46,10 @@ export class Link {
     return this.#stream?.open === true;
   }
 
+  get isDirect(): boolean {
+    return this.#stream?.isDirect === true;
+  }
+
   /** Bytes that wait in this process; null while the stream is not open. */
   get bufferedBytes(): number | null {
     return this.#stream?.open === true ? this.#stream.bufferedBytes : null;
@@ -76,13 +83,14 @@ export class Link {
   close(): void {
     this.#closed = true;
     if (this.#retry !== null) clearTimeout(this.#retry);
-    this.#stream?.close('this member closed the connection');
+    this.#stream?.end('this member closed the connection');
   }
 
   #dial(): void {
     this.#retry = null;
     let opened = false;
-    const { method, address, hello, introduction, credentials, refuse, onOpen, onFrame, onBroken, onFailed } = this.#options;
+    const { method, address, hello, introduction, credentials, contextOf, refuse, onOpen, onFrame, onBroken, onFailed } =
+      this.#options;
     this.#credentials = credentials();
     this.#stream = new DialedStream({
       method,
@@ -90,6 +98,7 @@ export class Link {
       hello: hello(),
       introduction: introduction?.() ?? null,
       credentials: this.#credentials,
+      ...(contextOf && { contextOf }),
       refuse,
       onOpen: (peerHello) => {
         opened = true;

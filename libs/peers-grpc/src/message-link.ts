@@ -80,6 +80,10 @@ export class MessageLink {
     return this.#link.open;
   }
 
+  get isDirect(): boolean {
+    return this.#link.isDirect;
+  }
+
   /** See {@link Link.redial}. */
   redial(): void {
     this.#link.redial();

@@ -1,6 +1,7 @@
-import type { Http2Server } from 'node:http2';
+import type { ServerHttp2Session } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
-import { assert } from '@env-cli/support';
+
+import { prepareHttp2Servers } from './http2-servers.ts';
 
 /**
  * Bytes that a sender may have in transit before the receiver acknowledges them, per stream and per connection.
@@ -13,18 +14,13 @@ export const receiveWindowBytes = 4 * 1024 * 1024;
 /**
  * Gives each connection to a server a receive window of {@link receiveWindowBytes}. Call it before the server listens.
  *
- * This is not ideal because it wraps a private method: grpc-js reads `grpc-node.flow_control_window` only in clients
- * (grpc/grpc-node#3058).
+ * grpc-js reads `grpc-node.flow_control_window` only in clients (grpc/grpc-node#3058).
  */
 export function widenReceiveWindow(server: Server): void {
-  const create: unknown = server['createHttp2Server'];
-  assert(typeof create === 'function', 'grpc-js creates its HTTP/2 servers in Server.createHttp2Server');
-  server['createHttp2Server'] = (...args: readonly unknown[]): Http2Server => {
-    const http2Server = create.apply(server, args) as Http2Server;
-    http2Server.on('session', (session) => {
+  prepareHttp2Servers(server, (http2Server) =>
+    http2Server.on('session', (session: ServerHttp2Session) => {
       session.settings({ initialWindowSize: receiveWindowBytes });
       session.setLocalWindowSize(receiveWindowBytes);
-    });
-    return http2Server;
-  };
+    }),
+  );
 }

@@ -66,6 +66,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   raft_handovers_total: counter('Leadership transfers that this member started because it was paused or slow.'),
 
   peers_connected: gauge('Connected peers.'),
+  peers_connected_directly: gauge('Peers that receive the messages of this member on a direct connection, without HTTP/2.'),
   peers_dropped_messages_total: counter('Messages to peers that were dropped.', {
     details: 'The member drops a message if it has no connection to the peer, or if the queue is full.',
   }),

@@ -3,6 +3,7 @@ import type { ServerHttp2Session } from 'node:http2';
 import type { PeerCertificate, SecureContext } from 'node:tls';
 import { createSecureContext } from 'node:tls';
 import type { PeerSecurity, SecuredCall } from '@env-cli/peers-grpc';
+import { assert } from '@env-cli/support';
 import { type ChannelCredentials, credentials, type Server, ServerCredentials } from '@grpc/grpc-js';
 
 import { certificatesIn, trustedUntilMs, chainOf } from './certificate-chain.ts';
@@ -165,6 +166,12 @@ export class TlsIdentity implements PeerSecurity {
   /** Credentials for a new connection to the API of any member. */
   dialAny(): ChannelCredentials {
     return this.#channel((found) => found !== null, 'a member');
+  }
+
+  contextOf(dialed: ChannelCredentials): SecureContext {
+    const channel = this.#dialed.get(dialed);
+    assert(channel !== undefined, 'credentials come from the same identity');
+    return channel.context;
   }
 
   callerOf(call: SecuredCall): number | null {
