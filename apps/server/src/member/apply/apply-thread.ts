@@ -120,7 +120,7 @@ export class ApplyThread implements ThreadService<StateReport> {
           backgroundDue: () => this.#toConsensus({ kind: 'background-due' }),
         },
         clock: { monotonicMs: processMs, wallMs: () => Date.now() },
-        wake: this.#scheduler.schedule,
+        wake: this.#scheduler.schedulePromptly,
       },
     );
     this.#scrubber = new Scrubber(start.scrubIntervalMs, {

@@ -119,7 +119,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
         snapshots: this.#snapshots,
         origin: this.#apiMessages,
         clock: { monotonicMs: processMs, wallMs: () => Date.now() },
-        wake: this.#scheduler.schedule,
+        wake: this.#scheduler.schedulePromptly,
         report: (message) => host.log('warn', message),
       },
     );
