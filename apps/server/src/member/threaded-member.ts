@@ -3,7 +3,8 @@ import { commandRows, encodeCommandView, positionOf, type StateHashes } from '@e
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { type DataDirectory, type BootstrappedIdentity, StoreReader } from '@env-cli/store-lmdb';
 
-import { type BackupResult, BackupCopy } from '../backup/backup-copy.ts';
+import type { BackupResult } from '../backup/backup-copy.ts';
+import { RunningCopies } from '../backup/running-copies.ts';
 import { BatchBuilder } from './proposals/batch-builder.ts';
 import type { ConsensusReport } from './consensus/consensus-thread.ts';
 import { appliedHeadOf, type FlatApplied, forEachResult } from './threads/flat-messages.ts';
@@ -94,8 +95,7 @@ export class ThreadedMember implements Member {
   readonly #scrubbedListeners = new Listeners<{ readonly scrubbed: ScrubResult; readonly index: number }>();
   readonly #leadershipListeners = new Listeners<{ readonly term: number } | null>();
   readonly #ended = Promise.withResolvers<void>();
-  /** Backups that are being written. */
-  readonly #copies = new Set<BackupCopy>();
+  readonly #copies = new RunningCopies();
   #reader: StoreReader;
   #readIndexRequests: { id: number; deadlineMs: number }[] = [];
   #view: MemberView;
@@ -243,16 +243,10 @@ export class ThreadedMember implements Member {
     const { mapBytes } = this.#parts;
     const mark = { takenAtMs: Date.now(), memberId: this.identity.memberId, version: softwareVersion };
     // The copy contains the staged batches, because its `StoreReader` waits for their transaction.
-    const copy = new BackupCopy({ statePath: this.#reader.path, path, mapBytes, mark, checked: options.checked });
-    const stop = (): void => void copy.stop();
-    this.#copies.add(copy);
-    options.signal?.addEventListener('abort', stop);
-    try {
-      return await copy.copied();
-    } finally {
-      options.signal?.removeEventListener('abort', stop);
-      this.#copies.delete(copy);
-    }
+    return await this.#copies.run(
+      { statePath: this.#reader.path, path, mapBytes, mark, checked: options.checked },
+      options.signal,
+    );
   }
 
   async metrics(): Promise<Readonly<Record<string, number>>> {
@@ -277,7 +271,7 @@ export class ThreadedMember implements Member {
     this.#state = 'stopping';
     if (this.#pendingProposals.size > 0) await this.#drain(graceMs);
     this.#setEnded();
-    await this.#stopCopies();
+    await this.#copies.stop();
     try {
       // Stop consensus first, so that the apply thread gets no more entries. It then makes a checkpoint of all applied entries.
       await this.#parts.consensus.close();
@@ -434,7 +428,7 @@ export class ThreadedMember implements Member {
     } catch (error) {
       if (this.#state === 'ended') return;
       this.#setEnded();
-      await this.#stopCopies();
+      await this.#copies.stop();
       await this.#terminate(error);
     }
   }
@@ -455,11 +449,6 @@ export class ThreadedMember implements Member {
     this.#memberRequests.abandon();
     if (this.#leadingTerm !== null) this.#leadershipListeners.notify(null);
     this.#leadingTerm = null;
-  }
-
-  /** Backups read the store, so they must stop before it is closed. */
-  async #stopCopies(): Promise<void> {
-    await Promise.all([...this.#copies].map((copy) => copy.stop()));
   }
 
   #closePorts(): void {
