@@ -1,5 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { TestMembers } from './testing/test-members.ts';
@@ -27,3 +28,13 @@ test.each([
   child = fork(program, [JSON.stringify(members.options(1)), ...[writersCount, writesEach, exitCode].map(String)]);
   expect(await once(child, 'exit')).toEqual([exitCode, null]);
 });
+
+test('a process ends if its apply thread is terminated during a transaction, as after an exceeded heap limit', async () => {
+  const program = new URL('testing/terminating-process.ts', import.meta.url);
+  child = fork(program, [JSON.stringify(members.options(1))], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] });
+  const [log, [code, signal]] = await Promise.all([text(child.stdout!), once(child, 'exit')]);
+  // On a busy machine, the transaction can end before the termination.
+  const reason = signal === null ? 'exited unexpectedly' : 'was terminated and does not exit';
+  expect(log).toContain(`the thread apply-worker ${reason}`);
+  expect([1, 'SIGKILL']).toContain(code ?? signal);
+}, 60_000);

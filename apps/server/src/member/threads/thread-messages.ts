@@ -156,5 +156,7 @@ export type WorkerEvent<Opened> =
 export type WorkerCommand =
   | { readonly kind: 'close' | 'abandon' }
   | { readonly kind: 'metrics'; readonly id: number }
+  /** Keep the port open. Node.js closes it when the worker begins to exit. */
+  | { readonly kind: 'hold'; readonly port: MessagePort }
   /** Run no further code until the termination. `frozen` is shared memory for the confirmation. */
   | { readonly kind: 'freeze'; readonly frozen: Int32Array };

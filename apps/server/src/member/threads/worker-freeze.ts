@@ -1,12 +1,15 @@
 // If a worker is terminated during a write transaction, lmdb-js waits for ever for its own lock.
 // A frozen worker has no transaction and cannot begin one.
 
-import type { Worker } from 'node:worker_threads';
+import { MessageChannel, type Worker } from 'node:worker_threads';
 
 import type { WorkerCommand } from './thread-messages.ts';
 
 /** Maximum time in milliseconds for a worker to end its turn of the event loop. */
 const timeoutMs = 5_000;
+
+/** Maximum time in milliseconds for a worker to release its resources after its last code has run. */
+const exitMsMax = 10_000;
 
 const running = new Set<Worker>();
 
@@ -23,6 +26,27 @@ export function freezeAtExit(worker: Worker): () => void {
 /** Resolves when the worker is frozen, or after the timeout. */
 export async function freeze(worker: Worker): Promise<void> {
   await Atomics.waitAsync(requestFreeze(worker), 0, 0, timeoutMs).value;
+}
+
+/**
+ * Calls `onHung` and kills the process if a worker begins to exit and does not finish. Node.js terminates a worker that exceeds its heap
+ * limit without a freeze, and reports this only after the exit.
+ */
+export function killIfExitHangs(worker: Worker, onHung: () => void): void {
+  const { port1, port2 } = new MessageChannel();
+  worker.postMessage({ kind: 'hold', port: port2 } satisfies WorkerCommand, [port2]);
+  let timer: NodeJS.Timeout | undefined;
+  const onExiting = (): void => {
+    timer = setTimeout(() => {
+      onHung();
+      process.kill(process.pid, 'SIGKILL');
+    }, exitMsMax);
+  };
+  port1.once('close', onExiting).unref();
+  worker.once('exit', () => {
+    port1.off('close', onExiting);
+    clearTimeout(timer);
+  });
 }
 
 /** Called on the worker when it holds no lock. Blocks until the worker is terminated. */

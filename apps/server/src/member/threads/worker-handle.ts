@@ -3,7 +3,7 @@ import { type MessagePort, Worker } from 'node:worker_threads';
 import { threadProgramUrl } from './thread-program.ts';
 import { MemberRefused } from '../member-refused.ts';
 import type { ThreadLog, WorkerEvent, WorkerCommand } from './thread-messages.ts';
-import { freeze, freezeAtExit } from './worker-freeze.ts';
+import { freeze, freezeAtExit, killIfExitHangs } from './worker-freeze.ts';
 
 export interface WorkerHandleOptions {
   readonly name: 'consensus-worker' | 'apply-worker';
@@ -47,6 +47,10 @@ export class WorkerHandle<Opened> {
     this.#worker.on('message', (event: WorkerEvent<Opened>) => this.#onEvent(event));
     this.#worker.on('error', (error) => this.#fail(new Error(`the thread ${options.name} failed: ${stackOf(error)}`), false));
     this.#cancelFreezeAtExit = freezeAtExit(this.#worker);
+    killIfExitHangs(this.#worker, () => {
+      const message = `the thread ${options.name} was terminated and does not exit. The member kills itself. Check its heap limit, and start it again`;
+      options.log({ level: 'error', message });
+    });
     this.#worker.on('exit', () => {
       this.#cancelFreezeAtExit();
       this.#fail(new Error(`the thread ${options.name} exited unexpectedly`), false);

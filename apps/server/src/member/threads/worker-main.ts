@@ -1,4 +1,4 @@
-import { parentPort, workerData } from 'node:worker_threads';
+import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { assert } from '@env-cli/support';
 
 import { MemberRefused } from '../member-refused.ts';
@@ -28,6 +28,9 @@ export interface ThreadHost {
 
 /** Maximum time in milliseconds to wait for sockets to close. */
 const socketCloseTimeoutMs = 1_000;
+
+/** A port that the garbage collector closes would look like the exit of the worker. */
+const heldPorts: MessagePort[] = [];
 
 /** The main function of a worker. It opens the service, executes commands and reports the exit. */
 export async function runThread<Opened>(open: (start: never, host: ThreadHost) => Promise<ThreadService<Opened>>): Promise<void> {
@@ -73,6 +76,7 @@ export async function runThread<Opened>(open: (start: never, host: ThreadHost) =
     if (command.kind === 'metrics') send({ kind: 'metrics', id: command.id, values: service?.metrics() ?? {} });
     else if (command.kind === 'close') close().catch((error: unknown) => host.fail(error));
     else if (command.kind === 'freeze') freeze(command.frozen);
+    else if (command.kind === 'hold') heldPorts.push(command.port);
     else void abandon();
   });
   try {
