@@ -8,6 +8,7 @@ import { accessLines } from './access-lines.ts';
 import type { Slice } from './access-messages.ts';
 import { decisionsRatio, formatAccessCosts, membersRatio } from './access-report.ts';
 import { accessRules } from './access-rules.ts';
+import { alternatingOf } from './alternating-writes.ts';
 import { benchmarkFigures, partOf } from './benchmark-figures.ts';
 import { threadOf, threadTime, type CpuProfile } from './cpu-profile.ts';
 import { writtenBytes } from './cost-watch.ts';
@@ -327,4 +328,14 @@ describe('options and reports', () => {
     ).toBe(['            rate', '--------  ------', 'W1        12,346', 'W2 unary       –'].join('\n'));
     expect([figure(0.634), figure(12.34), figure(123.4)]).toEqual(['0.63', '12.3', '123']);
   });
+});
+
+const pair = (etcdMs: number, ratio: number) => ({ oursMs: etcdMs * ratio, etcdMs });
+
+test('alternating writes compare adjacent slices, so that a slow period of the machine does not change the ratio', () => {
+  const result = alternatingOf([
+    [pair(1, 2), pair(8, 2), pair(1, 9)],
+    [pair(4, 1), pair(2, 2)],
+  ]);
+  expect(result).toMatchObject({ pairs: 5, oursMs: 4, etcdMs: 2, ratio: { value: 2 }, roundRatios: [2, 1.5] });
 });

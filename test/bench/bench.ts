@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { type LineCost, measureAccessCost } from './access-cost.ts';
 import { formatAccessCosts } from './access-report.ts';
+import { alternatingOf, formatAlternating, type SlicePair } from './alternating-writes.ts';
 import { measureCounters } from './counters.ts';
 import { measureCurves } from './curve.ts';
 import { curveChart } from './curve-chart.ts';
@@ -90,6 +91,7 @@ async function measure(data: string, options: BenchOptions): Promise<void> {
   const ours: Rounds<OurRun | WatchRun> = new Map();
   const noises: Noise[] = [noise(data)];
   const rounds = isCompared ? options.rounds : 0;
+  const alternating: (readonly SlicePair[])[] = [];
   let elections = 0;
   for (let round = 0; round < rounds; round++) {
     elections += await measureRound({
@@ -97,6 +99,10 @@ async function measure(data: string, options: BenchOptions): Promise<void> {
       data,
       options,
       onEtcd: (run, measured) => note(etcd, run, measured),
+      onAlternating: (pairs) => {
+        alternating.push(pairs);
+        process.stderr.write(`bench: ${formatAlternating(alternatingOf([pairs]))}\n`);
+      },
       onOurs: (run, measured) => note(ours, run, measured),
     });
     noises.push(noise(data));
@@ -115,6 +121,7 @@ async function measure(data: string, options: BenchOptions): Promise<void> {
       const against = etcds.find(({ run: { id } }) => id === run.against)?.run;
       return { run, summary: own, ratio: ratioOf(run, ours.get(run)!, against && etcd.get(against)) };
     }),
+    alternating: alternating.length === 0 ? null : alternatingOf(alternating),
     elections,
     failovers,
     mirrors,

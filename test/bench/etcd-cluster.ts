@@ -76,20 +76,21 @@ export class EtcdCluster {
     throw new Error('no member of etcd accepts the write');
   }
 
+  /** The address of the leader as `host:port`. */
+  async leaderEndpoint(): Promise<string> {
+    return new URL((await this.#leader()).client).host;
+  }
+
   /** Sends a signal to the leader. Returns a function that starts it again and waits until it is ready. */
   async stopLeader(signal: NodeJS.Signals): Promise<() => Promise<void>> {
-    for (const member of this.#members) {
-      const { leader, header } = await this.#status(member);
-      if (leader !== header.member_id) continue;
-      const exited = once(member.process, 'exit');
-      member.process.kill(signal);
-      return async () => {
-        await exited;
-        member.process = this.#spawn(member.args);
-        await this.#ready(member);
-      };
-    }
-    throw new Error('etcd has no leader');
+    const member = await this.#leader();
+    const exited = once(member.process, 'exit');
+    member.process.kill(signal);
+    return async () => {
+      await exited;
+      member.process = this.#spawn(member.args);
+      await this.#ready(member);
+    };
   }
 
   /** Kills the members and removes their data. */
@@ -137,6 +138,14 @@ export class EtcdCluster {
       if (performance.now() > deadlineMs) throw new Error(`etcd did not start. Its log ends with:\n${this.#log}`);
       await pause(pollMs);
     }
+  }
+
+  async #leader(): Promise<EtcdMember> {
+    for (const member of this.#members) {
+      const { leader, header } = await this.#status(member);
+      if (leader === header.member_id) return member;
+    }
+    throw new Error('etcd has no leader');
   }
 
   async #hasLeader(member: EtcdMember): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { type Alternating, formatAlternating } from './alternating-writes.ts';
 import type { Cost } from './cost-watch.ts';
 import { type Failovers, formatFailovers } from './failover.ts';
 import type { Machine, Noise, SyncLatency } from './machine.ts';
@@ -40,6 +41,8 @@ export interface BenchReport {
   /** Empty without etcd. */
   readonly etcd: readonly EtcdResult[];
   readonly ours: readonly OurResult[];
+  /** Null without W1 or without etcd. */
+  readonly alternating: Alternating | null;
   /** Number of elections during the loads, which stop no member. */
   readonly elections: number;
   /** Null if they were not measured. */
@@ -69,6 +72,7 @@ export function formatReport({
   noises,
   etcd,
   ours,
+  alternating,
   elections,
   failovers,
   mirrors,
@@ -84,6 +88,7 @@ export function formatReport({
     ...noises.map(noiseLine),
     ...(etcd.length === 0 ? [] : ['\netcd 3.7.4\n', etcdTable(etcd)]),
     ...(ours.length === 0 ? [] : ['\nenv-cli\n', ourTable(ours), `\n${consensusLine(ours, elections)}`]),
+    ...(alternating === null ? [] : [formatAlternating(alternating)]),
     ...(ours.some(({ run }) => isCostly(run)) ? ['\nA million writes, all members together\n', costTable(ours, etcd)] : []),
     ...(failovers === null ? [] : ['', formatFailovers(failovers)]),
     ...(mirrors === null ? [] : ['', formatMirrorBurst(mirrors)]),

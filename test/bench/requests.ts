@@ -1,3 +1,4 @@
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 
 import { environmentName, environmentsCount, randomValues, valuesCount, variableBytes } from './payload.ts';
@@ -35,11 +36,25 @@ export function unaryRequests(operation: UnaryOperation): UnaryRequests {
           ],
         }
       : { name: environmentName(0, n), options: { consistency: operation === 'strong' ? 1 : 3 } };
-  const requests = Array.from({ length: writes ? writesCount : environmentsCount }, (_, n) => {
-    const bytes = method.requestSerialize(message(n));
-    const length = Buffer.alloc(4);
-    length.writeUInt32BE(bytes.length);
-    return Buffer.concat([length, bytes]);
-  });
+  const length = writes ? writesCount : environmentsCount;
+  const requests = Array.from({ length }, (_, n) => withLength(method.requestSerialize(message(n))));
   return { method: method.path, requests };
+}
+
+/** The same writes as `write-plain` for etcd. Its keys have 16 bytes, as with its own load generator. */
+export function etcdPutRequests(): UnaryRequests {
+  const values = randomValues(valuesCount, variableBytes);
+  const requests = Array.from({ length: writesCount }, (_, n) => {
+    const request = new BinaryWriter();
+    request.tag(1, WireType.LengthDelimited).string(String(n % environmentsCount).padStart(16, '0'));
+    request.tag(2, WireType.LengthDelimited).string(values[(n * 61) % valuesCount]!);
+    return withLength(request.finish());
+  });
+  return { method: '/etcdserverpb.KV/Put', requests };
+}
+
+function withLength(request: Uint8Array): Buffer {
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(request.length);
+  return Buffer.concat([length, request]);
 }

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { measureAlternating, type SlicePair } from './alternating-writes.ts';
 import { CpuWatch } from './cpu-watch.ts';
 import { EtcdCluster, readKey } from './etcd-cluster.ts';
 import { loadEtcd } from './etcd-load.ts';
@@ -29,6 +30,7 @@ export interface RoundOptions {
   readonly data: string;
   readonly options: BenchOptions;
   readonly onEtcd: (run: EtcdRun, measured: Measurement) => void;
+  readonly onAlternating: (pairs: readonly SlicePair[]) => void;
   readonly onOurs: (run: OurRun | WatchRun, measured: Measurement) => void;
 }
 
@@ -68,6 +70,9 @@ async function measureLines(round: RoundOptions, ours: OurCluster, etcd: EtcdClu
     else if (run.way === 'sdk') round.onOurs(run, await loadBySdk(ours, run, timesOf(run, options)));
     else if (programs !== null)
       round.onOurs(run, await loadByUnary(ours, run, timesOf(run, options), { generator: programs.unary, directory: data }));
+    // Our members are warm now, and no other load has changed their state.
+    if (run.id === 'W1 unary' && programs !== null && etcd !== null)
+      round.onAlternating(await measureAlternating({ ours, etcd, generator: programs.unary, directory: data }, options));
   }
 }
 

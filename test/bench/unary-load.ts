@@ -11,7 +11,7 @@ import { unaryRequests } from './requests.ts';
 import { isUnary, type OurRun, type Times } from './workloads.ts';
 
 /** The output of etcd/unary/main.go. */
-interface UnaryReport {
+export interface UnaryReport {
   readonly operations: number;
   readonly failures: number;
   readonly firstFailure: string;

@@ -6,6 +6,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -45,6 +46,7 @@ func main() {
 	conns := flag.Int("conns", 1, "connections")
 	warm := flag.Duration("warm", time.Second, "time before the measurement")
 	measure := flag.Duration("measure", 5*time.Second, "time of the measurement")
+	sliced := flag.Bool("slices", false, "keep the connections, and measure for each duration that is read from the standard input")
 	flag.Parse()
 
 	requests := read(*file)
@@ -57,24 +59,48 @@ func main() {
 		connections[i] = conn
 	}
 
-	began := time.Now().Add(*warm)
-	ends := began.Add(*measure)
-	var next, failures atomic.Int64
+	calls := &load{connections: connections, method: *method, requests: requests, clients: *clients}
+	if !*sliced {
+		write(calls.run(*warm, *measure))
+		return
+	}
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		duration, err := time.ParseDuration(lines.Text())
+		if err != nil {
+			log.Fatal(err)
+		}
+		write(calls.run(0, duration))
+	}
+}
+
+// load is the calls of one process. Each run continues with the next request.
+type load struct {
+	connections []*grpc.ClientConn
+	method      string
+	requests    [][]byte
+	clients     int
+	next        atomic.Int64
+}
+
+func (l *load) run(warm, measure time.Duration) report {
+	began := time.Now().Add(warm)
+	ends := began.Add(measure)
+	var failures atomic.Int64
 	var firstFailure atomic.Pointer[string]
-	latencies := make([][]time.Duration, *clients)
+	latencies := make([][]time.Duration, l.clients)
 	var all sync.WaitGroup
-	for c := range *clients {
+	for c := range l.clients {
 		all.Add(1)
 		go func() {
 			defer all.Done()
-			conn := connections[c%len(connections)]
+			conn := l.connections[c%len(l.connections)]
 			var answer []byte
 			for {
-				request := requests[int(next.Add(1)-1)%len(requests)]
+				request := l.requests[int(l.next.Add(1)-1)%len(l.requests)]
 				// A call that hangs must end the run, not lengthen it.
 				ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 				sent := time.Now()
-				err := conn.Invoke(ctx, *method, &request, &answer, grpc.ForceCodec(raw{}))
+				err := conn.Invoke(ctx, l.method, &request, &answer, grpc.ForceCodec(raw{}))
 				cancel()
 				done := time.Now()
 				if done.After(ends) {
@@ -102,6 +128,10 @@ func main() {
 		result.P50Ms = ms(sorted[len(sorted)/2])
 		result.P99Ms = ms(sorted[len(sorted)*99/100])
 	}
+	return result
+}
+
+func write(result report) {
 	if err := json.NewEncoder(os.Stdout).Encode(result); err != nil {
 		log.Fatal(err)
 	}
