@@ -111,7 +111,7 @@ describe('a member sends its messages on a direct connection', () => {
   test('messages stay on the stream if a proxy refuses the direct connection', async () => {
     const proxy = await startProxy('refused');
     connectTo(proxy.port);
-    await eventually(() => proxy.direct[0]?.closed);
+    await eventually(() => proxy.direct.some((socket) => socket.closed));
     send(1);
     await eventually(() => receivedRounds().length === 1);
     expect({ isDirect: isDirect(), lost: senderHost.lost, reports: senderHost.reports }).toEqual({
