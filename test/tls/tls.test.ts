@@ -259,7 +259,10 @@ describe('certificates of members', () => {
   test('members with certificates send their messages on direct connections', async () => {
     const url = `http://127.0.0.1:${cluster.member(1).metricsPort}/metrics`;
     let metrics = '';
-    while (!metrics.includes('env_cli_peers_connected_directly 2')) metrics = await (await fetch(url)).text();
+    await cluster.until(async () => {
+      metrics = await (await fetch(url)).text();
+      return metrics.includes('env_cli_peers_connected_directly 2');
+    }, 20_000);
     expect(metrics).toContain('env_cli_peers_connected 2');
   });
 

@@ -5,7 +5,7 @@ import type { Hello, HelloRefusal } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 
 import type { DirectAcceptor, DirectOffer } from './direct-acceptor.ts';
-import { fingerprintOf, ticketKey } from './direct-protocol.ts';
+import { fingerprintOf, keepAliveMs, ticketKey } from './direct-protocol.ts';
 import { FrameReader } from './frames.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { acceptedStreamOf, socketOf } from './http2-streams.ts';
@@ -31,13 +31,17 @@ export interface AcceptedStreamOptions {
 /** Milliseconds within which a caller must send its hello. */
 const helloMsMax = 3_000;
 
+/** Number of checks without data after which a direct connection counts as lost. A pause of this process counts as one check. */
+const silentChecksMax = 3;
+
 /**
  * A stream that another member opened. The first message is its hello. All later ones are read directly from the HTTP/2 stream, which
  * is possible because the caller sends none before the reply.
  */
 export class AcceptedStream {
   readonly #options: AcceptedStreamOptions;
-  readonly #timer: NodeJS.Timeout;
+  /** Limits the time for the hello, and later checks the direct connection. */
+  #timer: NodeJS.Timeout;
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
   #offer: DirectOffer | null = null;
   #directSocket: Socket | null = null;
@@ -136,7 +140,18 @@ export class AcceptedStream {
       // The direct connection was not read until now, so the frames keep their order.
       this.#isDirect = true;
       this.#readFrames(this.#directSocket, (directFrame) => this.#options.onFrame(this, directFrame));
+      this.#closeIfSilent(this.#directSocket);
     }
+  }
+
+  #closeIfSilent(socket: Socket): void {
+    let bytesRead = 0;
+    let silentChecks = 0;
+    this.#timer = setInterval(() => {
+      silentChecks = socket.bytesRead === bytesRead ? silentChecks + 1 : 0;
+      bytesRead = socket.bytesRead;
+      if (silentChecks >= silentChecksMax) this.close();
+    }, keepAliveMs);
   }
 
   #readFrames(source: Readable, onFrame: (frame: Uint8Array) => void): void {

@@ -104,7 +104,7 @@ export class DialedStream {
     this.#close({ reason, refusal, isUnreached: false });
   }
 
-  /** Like `close`, but the other member still receives the last frames. */
+  /** Like `close`, but the other member has {@link endMsMax} to read the last frames of a direct connection. */
   end(reason: string): void {
     this.#close({ reason, refusal: null, isUnreached: false }, 'delivered');
   }

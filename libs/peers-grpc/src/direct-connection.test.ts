@@ -135,6 +135,18 @@ describe('a member sends its messages on a direct connection', () => {
     },
   );
 
+  test('an idle direct connection that drops its data is replaced, and one that works is kept', async () => {
+    // The connection in the other direction is older, so it would end first if all idle connections were closed.
+    receiver.setMembers([{ memberId: 1, address: `127.0.0.1:${sender.port}` }]);
+    await eventually(() => receiver.metrics()['peers_connected_directly'] === 1);
+    const proxy = await startProxy('forwarded');
+    connectTo(proxy.port);
+    await eventually(isDirect);
+    proxy.direct[0]!.unpipe().resume();
+    await eventually(() => proxy.direct.length === 2 && isDirect());
+    expect({ lost: senderHost.lost, otherLost: receiverHost.lost }).toEqual({ lost: [2], otherLost: [] });
+  });
+
   test('a member closes the direct connection of a removed member', async () => {
     const proxy = await startProxy('forwarded');
     connectTo(proxy.port);

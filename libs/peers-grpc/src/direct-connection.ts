@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectWithTls, type SecureContext } from 'node:tls';
 
-import { directMark, emptyFrame, fingerprintOf, greetingMsMax } from './direct-protocol.ts';
+import { directMark, emptyFrame, fingerprintOf, greetingMsMax, keepAliveMs } from './direct-protocol.ts';
 import { writeFrame } from './frames.ts';
 
 export interface DirectConnectionOptions {
@@ -15,9 +15,6 @@ export interface DirectConnectionOptions {
   /** Called once, also if the connection was never open. */
   readonly onClosed: () => void;
 }
-
-/** Milliseconds between two empty frames. Followers send each other nothing, and firewalls and proxies drop idle connections. */
-const keepAliveMs = 5_000;
 
 /** The caller's side of a direct connection. */
 export class DirectConnection {

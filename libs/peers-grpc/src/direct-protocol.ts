@@ -18,9 +18,15 @@ export const directMark = 0xec;
 /** Milliseconds within which steps 2 and 3 must end. */
 export const greetingMsMax = 3_000;
 
+/**
+ * Milliseconds between two empty frames on a direct connection. Followers send each other nothing else, and the pings of gRPC test only
+ * the connection of the stream.
+ */
+export const keepAliveMs = 2_000;
+
 export const emptyFrame = new Uint8Array();
 
-/** Identifies the certificate of the other side. Null without TLS. */
+/** Identifies the certificate of the other side. Null without TLS. The socket must be open. */
 export function fingerprintOf(socket: Socket): string | null {
   return socket instanceof TLSSocket ? socket.getPeerCertificate().fingerprint256 : null;
 }

@@ -22,7 +22,8 @@ export function acceptedStreamOf(call: ServerDuplexStream<Uint8Array, Uint8Array
 /** The connection of a stream. Null if it is closed. */
 export function socketOf({ session }: Http2Stream): Socket | null {
   const socket = session?.destroyed === false ? session.socket : null;
-  return socket?.remoteAddress === undefined ? null : socket;
+  // The session learns only later that its socket was destroyed.
+  return socket?.readyState === 'open' && socket.remoteAddress !== undefined ? socket : null;
 }
 
 function streamAt(call: object, path: readonly (string | number)[]): Http2Stream {

@@ -44,7 +44,7 @@ export interface ReplicaPorts {
   readonly snapshots: Snapshots;
   readonly origin: RequestOrigin;
   readonly clock: Clock;
-  /** Asks the host to call `turn` soon, after it has delivered the input that has arrived. Called at most once per turn. */
+  /** Asks the host to call `turn` soon. After a pause, it must first deliver all input that has arrived. Called at most once per turn. */
   readonly wake: () => void;
   /** Reports an event to the operator in one sentence, which never contains a user's value. */
   readonly report: (message: string) => void;
