@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { TestMembers } from './testing/test-members.ts';
 
 const exitCode = 7;
+const attemptsMax = 30;
 
 let members: TestMembers;
 let child: ChildProcess;
@@ -31,10 +32,12 @@ test.each([
 
 test('a process ends if its apply thread is terminated during a transaction, as after an exceeded heap limit', async () => {
   const program = new URL('testing/terminating-process.ts', import.meta.url);
-  child = fork(program, [JSON.stringify(members.options(1))], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] });
-  const [log, [code, signal]] = await Promise.all([text(child.stdout!), once(child, 'exit')]);
-  // On a busy machine, the transaction can end before the termination.
-  const reason = signal === null ? 'exited unexpectedly' : 'was terminated and does not exit';
-  expect(log).toContain(`the thread apply-worker ${reason}`);
-  expect([1, 'SIGKILL']).toContain(code ?? signal);
-}, 60_000);
+  let log = '';
+  let signal: unknown = null;
+  // A termination between two transactions ends the member without a signal.
+  for (let attempt = 0; attempt < attemptsMax && signal === null; attempt++) {
+    child = fork(program, [JSON.stringify(members.options(1))], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] });
+    [log, [, signal]] = await Promise.all([text(child.stdout!), once(child, 'exit')]);
+  }
+  expect([signal, log]).toEqual(['SIGKILL', expect.stringContaining('the thread apply-worker was terminated and does not exit')]);
+}, 300_000);

@@ -1,12 +1,14 @@
 import { writeSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
 
-import { batchesAfterRead } from '../apply/publisher.ts';
 import { type MemberOptions, startMember } from '../start-member.ts';
 import { setProposal, testDeadline, waitFor } from './test-members.ts';
 
-/** Runs a single member with the options of the argument, and terminates its apply thread while it has staged batches. Prints the log. */
+/** Runs a single member with the options of the argument, and terminates its apply thread during writes. Prints the log. */
 const options = JSON.parse(process.argv[2]!) as MemberOptions;
+
+const writersCount = 20;
+const writesBeforeTermination = 1_000;
 
 function print(line: string): void {
   writeSync(process.stdout.fd, `${line}\n`);
@@ -16,9 +18,14 @@ const workers: Worker[] = [];
 process.on('worker', (worker) => workers.push(worker));
 const member = await startMember(options, ({ message }) => print(message));
 await waitFor(() => member.view().leaderId);
-for (let count = 0; count < 3 * batchesAfterRead; count++)
-  await member.propose(setProposal('a', 'V', String(count)), testDeadline(60_000));
-// The apply thread starts first.
-void workers[0]!.terminate();
+let acknowledged = 0;
+async function write(environment: string): Promise<never> {
+  for (;;) {
+    await member.propose(setProposal(environment, 'V', String(acknowledged)), testDeadline(60_000));
+    // The apply thread starts first.
+    if (++acknowledged === writesBeforeTermination) void workers[0]!.terminate();
+  }
+}
+for (let writer = 0; writer < writersCount; writer++) write(`e/${writer}`).catch(() => undefined);
 await member.stopped.catch((error: Error) => print(error.message));
 process.exit(1);

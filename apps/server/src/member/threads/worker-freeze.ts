@@ -3,13 +3,14 @@
 
 import { MessageChannel, type Worker } from 'node:worker_threads';
 
+import { killOwnProcess } from './own-process.ts';
 import type { WorkerCommand } from './thread-messages.ts';
 
 /** Maximum time in milliseconds for a worker to end its turn of the event loop. */
 const timeoutMs = 5_000;
 
-/** Maximum time in milliseconds for a worker to release its resources after its last code has run. */
-const exitMsMax = 10_000;
+/** Maximum time in seconds for a worker to release its resources after its last code has run. A pause of the process counts as one. */
+const exitSecondsMax = 10;
 
 const running = new Set<Worker>();
 
@@ -37,15 +38,17 @@ export function killIfExitHangs(worker: Worker, onHung: () => void): void {
   worker.postMessage({ kind: 'hold', port: port2 } satisfies WorkerCommand, [port2]);
   let timer: NodeJS.Timeout | undefined;
   const onExiting = (): void => {
-    timer = setTimeout(() => {
+    let seconds = 0;
+    timer = setInterval(() => {
+      if (++seconds < exitSecondsMax) return;
       onHung();
-      process.kill(process.pid, 'SIGKILL');
-    }, exitMsMax);
+      killOwnProcess();
+    }, 1_000);
   };
   port1.once('close', onExiting).unref();
   worker.once('exit', () => {
     port1.off('close', onExiting);
-    clearTimeout(timer);
+    clearInterval(timer);
   });
 }
 
@@ -58,7 +61,7 @@ export function confirmFreeze(frozen: Int32Array): never {
 
 function freezeRunning(): void {
   for (const frozen of [...running].map(requestFreeze))
-    if (Atomics.wait(frozen, 0, 0, timeoutMs) === 'timed-out') process.kill(process.pid, 'SIGKILL');
+    if (Atomics.wait(frozen, 0, 0, timeoutMs) === 'timed-out') killOwnProcess();
 }
 
 function requestFreeze(worker: Worker): Int32Array {

@@ -48,7 +48,8 @@ export class WorkerHandle<Opened> {
     this.#worker.on('error', (error) => this.#fail(new Error(`the thread ${options.name} failed: ${stackOf(error)}`), false));
     this.#cancelFreezeAtExit = freezeAtExit(this.#worker);
     killIfExitHangs(this.#worker, () => {
-      const message = `the thread ${options.name} was terminated and does not exit. The member kills itself. Check its heap limit, and start it again`;
+      const advice = this.#stopMode === 'no' ? '. Check its heap limit, and start it again' : '';
+      const message = `the thread ${options.name} was terminated and does not exit. The member kills itself${advice}`;
       options.log({ level: 'error', message });
     });
     this.#worker.on('exit', () => {
