@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 
 import type { EtcdCluster } from './etcd-cluster.ts';
-import { estimate, type Estimate } from './interleaved.ts';
 import { median } from './measurement.ts';
 import type { OurCluster } from './our-cluster.ts';
 import { etcdPutRequests, unaryRequests } from './requests.ts';
@@ -15,8 +14,8 @@ import type { Times } from './workloads.ts';
  */
 const sliceMs = 500;
 
-/** Each system is measured this many times as long as in other lines, because the ratios of single pairs vary widely. */
-const measureFactor = 4;
+/** Factor for the warm-up, so that it creates all keys, and for the measurement, because the ratios of single pairs vary widely. */
+const timesFactor = 4;
 
 /** The median latencies of two adjacent slices. */
 export interface SlicePair {
@@ -28,7 +27,7 @@ export interface SlicePair {
 export interface Alternating extends SlicePair {
   readonly pairs: number;
   /** The median ratio of the pairs. */
-  readonly ratio: Estimate;
+  readonly ratio: number;
   /** The same for each round. */
   readonly roundRatios: readonly number[];
 }
@@ -42,7 +41,7 @@ export interface AlternatingSystems {
   readonly directory: string;
 }
 
-/** Sends one write at a time to the leaders of both systems in turn. Our members must be warm. */
+/** Sends one write at a time to the leaders of both systems in turn. */
 export async function measureAlternating(systems: AlternatingSystems, { warmMs, measureMs }: Times): Promise<SlicePair[]> {
   const { generator, directory } = systems;
   const etcdAddress = await systems.etcd.leaderEndpoint();
@@ -54,9 +53,9 @@ export async function measureAlternating(systems: AlternatingSystems, { warmMs, 
   });
   const etcd = new SlicedGenerator({ generator, address: etcdAddress, file: join(directory, 'puts'), ...etcdPutRequests() });
   try {
-    for (const system of [ours, etcd]) await system.measure(warmMs);
+    for (const system of [ours, etcd]) await system.measure(warmMs * timesFactor);
     const pairs: SlicePair[] = [];
-    while (pairs.length * sliceMs < measureMs * measureFactor) {
+    while (pairs.length * sliceMs < measureMs * timesFactor) {
       // The order changes, so that neither system gains from a drift of the machine.
       if (pairs.length % 2 === 0) pairs.push({ oursMs: await ours.measure(sliceMs), etcdMs: await etcd.measure(sliceMs) });
       else pairs.push({ etcdMs: await etcd.measure(sliceMs), oursMs: await ours.measure(sliceMs) });
@@ -73,7 +72,7 @@ export function alternatingOf(rounds: readonly (readonly SlicePair[])[]): Altern
     pairs: pairs.length,
     oursMs: median(pairs.map((pair) => pair.oursMs)),
     etcdMs: median(pairs.map((pair) => pair.etcdMs)),
-    ratio: estimate(pairs, medianRatio),
+    ratio: medianRatio(pairs),
     roundRatios: rounds.map(medianRatio),
   };
 }
@@ -85,6 +84,6 @@ function medianRatio(pairs: readonly SlicePair[]): number {
 export function formatAlternating({ pairs, oursMs, etcdMs, ratio, roundRatios }: Alternating): string {
   return (
     `W1 unary, alternating with etcd in ${pairs} pairs of ${sliceMs} ms: p50 ${figure(oursMs)} ms, etcd ${figure(etcdMs)} ms; ` +
-    `ratio ${figure(ratio.value)} (95 %: ${figure(ratio.low)} to ${figure(ratio.high)}; rounds: ${roundRatios.map(figure).join(', ')}; goal ≤ 1)`
+    `ratio ${figure(ratio)} (rounds: ${roundRatios.map(figure).join(', ')}; goal ≤ 1)`
   );
 }

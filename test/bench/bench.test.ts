@@ -337,5 +337,5 @@ test('alternating writes compare adjacent slices, so that a slow period of the m
     [pair(1, 2), pair(8, 2), pair(1, 9)],
     [pair(4, 1), pair(2, 2)],
   ]);
-  expect(result).toMatchObject({ pairs: 5, oursMs: 4, etcdMs: 2, ratio: { value: 2 }, roundRatios: [2, 1.5] });
+  expect(result).toMatchObject({ pairs: 5, oursMs: 4, etcdMs: 2, ratio: 2, roundRatios: [2, 1.5] });
 });

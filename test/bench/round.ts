@@ -70,9 +70,9 @@ async function measureLines(round: RoundOptions, ours: OurCluster, etcd: EtcdClu
     else if (run.way === 'sdk') round.onOurs(run, await loadBySdk(ours, run, timesOf(run, options)));
     else if (programs !== null)
       round.onOurs(run, await loadByUnary(ours, run, timesOf(run, options), { generator: programs.unary, directory: data }));
-    // Our members are warm now, and no other load has changed their state.
-    if (run.id === 'W1 unary' && programs !== null && etcd !== null)
-      round.onAlternating(await measureAlternating({ ours, etcd, generator: programs.unary, directory: data }, options));
+    if (run.id !== 'W1 unary' || programs === null || etcd === null) continue;
+    await untilIdle(pids);
+    round.onAlternating(await measureAlternating({ ours, etcd, generator: programs.unary, directory: data }, options));
   }
 }
 
