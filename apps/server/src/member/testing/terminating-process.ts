@@ -26,6 +26,7 @@ async function write(environment: string): Promise<never> {
     if (++acknowledged === writesBeforeTermination) void workers[0]!.terminate();
   }
 }
-for (let writer = 0; writer < writersCount; writer++) write(`e/${writer}`).catch(() => undefined);
+// Writes fail when the member stops.
+for (let writer = 0; writer < writersCount; writer++) write(`e/${writer}`).catch((error: Error) => print(error.message));
 await member.stopped.catch((error: Error) => print(error.message));
 process.exit(1);
