@@ -5,5 +5,6 @@ export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, va
 export { envFileProblem } from './env-file.ts';
 export { isKeyFilePrivate } from './key-file.ts';
 export { HmacSha256, hmacSha256, sha256 } from './sha256.ts';
+export { shellWord } from './shell-word.ts';
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
 export { wordsOf } from './words.ts';
