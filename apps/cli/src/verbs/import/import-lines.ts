@@ -127,7 +127,7 @@ function declaredPlain(variables: Updates): Updates {
   return Object.fromEntries(
     Object.entries(variables).map(([name, update]) => [
       name,
-      typeof update === 'string' ? { value: update, secret: false } : { secret: false, ...update },
+      typeof update === 'string' ? { value: update, secret: false } : 'sealed' in update ? update : { secret: false, ...update },
     ]),
   );
 }
