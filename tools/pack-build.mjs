@@ -1,13 +1,13 @@
 /**
- * Packs the present build of the server into one small file in `test/compat/builds`, for upgrade tests: `npm run pack:build --
- * NAME`.
+ * Packs the server, the SDK and the command line of a built clone into one small file in `test/compat/builds`, for upgrade tests:
+ * `npm run pack:build -- NAME [CLONE]`. The default is this clone.
  *
  * The programs of the threads stay separate. Everything else is bundled except the packages below, which come from the
  * `node_modules` of the clone that runs the build. test/compat/README.md states when to pack a build.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 
@@ -21,6 +21,9 @@ import { absentPackages, licencesOf, moduleOptions } from './bundling.mjs';
  */
 const outside = ['lmdb', 'reflect-metadata', '@grpc/reflection', 'grpc-health-check', 'pino', 'thread-stream'];
 
+/** The clients of clouds would be a third of the file, and a member loads them only for a mirror or a key in that cloud. */
+const cloudClients = ['@aws-sdk/*', '@smithy/*', '@azure/*', '@google-cloud/*', 'google-gax', 'google-auth-library'];
+
 function fail(problem) {
   process.stderr.write(`pack-build: ${problem}\n`);
   process.exit(1);
@@ -31,8 +34,9 @@ function git(...args) {
   return status === 0 ? stdout.trim() : null;
 }
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
-const name = process.argv[2];
+const root = fileURLToPath(new URL('..', import.meta.url));
+const [name, clone = root] = process.argv.slice(2);
+process.chdir(resolve(clone));
 if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) {
   fail('the name of the build is missing: its feature level and a short name, for example level-2-quota');
 }
@@ -44,14 +48,18 @@ const { outputFiles, metafile } = await build({
     'consensus-worker': 'apps/server/dist/member/consensus/consensus.worker.js',
     'apply-worker': 'apps/server/dist/member/apply/apply.worker.js',
     'backup-worker': 'apps/server/dist/backup/backup.worker.js',
+    sdk: 'libs/client/dist/index.js',
+    cli: 'apps/cli/dist/main.js',
   },
   ...moduleOptions,
+  absWorkingDir: process.cwd(),
   outdir: 'dist',
   write: false,
   minify: true,
   keepNames: true,
+  alias: { '@peculiar/x509': '@peculiar/x509/build/x509.es.js' },
   target: 'node24',
-  external: [...outside, ...absentPackages],
+  external: [...outside, ...cloudClients, ...absentPackages],
   metafile: true,
 });
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [`dist/${path.split(/[\\/]/).at(-1)}`, text]));
@@ -72,7 +80,7 @@ const packed = brotliCompressSync(text, {
     [constants.BROTLI_PARAM_SIZE_HINT]: text.length,
   },
 });
-const folder = 'test/compat/builds';
+const folder = join(root, 'test/compat/builds');
 mkdirSync(folder, { recursive: true });
 const file = join(folder, `${name}.json.br`);
 writeFileSync(file, packed);
