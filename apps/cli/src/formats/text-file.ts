@@ -1,16 +1,27 @@
 import { isUtf8 } from 'node:buffer';
 
 import { refusedError } from '../errors/cli-error.ts';
+import type { Io } from '../output/io.ts';
+import { inputName, readInput, type InputLimit } from './bounded-input.ts';
 
-/**
- * Reads a file as UTF-8, or as UTF-16, which `>` writes in Windows PowerShell 5. The result has no byte order mark. Other encodings are
- * rejected with the line number, because legacy code pages cannot be told apart.
- */
+/** Reads a file, or standard input for `-`, with {@link decodeText}. All errors are refusals. */
+export async function readText(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit): Promise<string> {
+  return decodeText(inputName(file), await readInput(io, file, limit));
+}
+
 export async function readTextFile(from: string, bytes: Promise<Uint8Array>): Promise<string> {
   const read = await bytes.catch((error: unknown) => {
     throw refusedError(`cannot read ${from}: ${(error as Error).message}`);
   });
-  const text = decode(from, read);
+  return decodeText(from, read);
+}
+
+/**
+ * Decodes UTF-8, or UTF-16, which `>` writes in Windows PowerShell 5. The result has no byte order mark. Other encodings are rejected with the
+ * line number, because legacy code pages cannot be told apart.
+ */
+export function decodeText(from: string, bytes: Uint8Array): string {
+  const text = decode(from, bytes);
   const zero = text.indexOf('\0');
   if (zero === -1) return text;
   const cause = "the text contains a zero byte. '>>' in Windows PowerShell 5 appends UTF-16, which can be the cause.";
@@ -21,10 +32,15 @@ function decode(from: string, bytes: Uint8Array): string {
   const encoding = detectUtf16(bytes);
   if (encoding !== null) return new TextDecoder(encoding).decode(bytes);
   if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
-  // latin1 maps each byte to one character. Line breaks are the same bytes in UTF-8 and in all single-byte code pages.
-  const lines = Buffer.from(bytes).toString('latin1').split(lineBreak);
-  const line = lines.findIndex((each) => !isUtf8(Buffer.from(each, 'latin1'))) + 1;
+  const line = lineOfInvalidUtf8(bytes);
   throw invalidTextError(from, line, 'the text is not UTF-8. An editor may have saved it as Windows-1252.');
+}
+
+function lineOfInvalidUtf8(bytes: Uint8Array): number {
+  // The decoder replaces invalid bytes, so the first difference is in the first invalid character.
+  const repaired = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
+  const at = repaired.findIndex((byte, index) => byte !== bytes[index]);
+  return lineCount(repaired.toString('latin1', 0, at));
 }
 
 /** Detects UTF-16 by its byte order mark, or by a zero byte next to the first character, which is ASCII in all supported formats. */
@@ -38,9 +54,14 @@ function invalidTextError(from: string, line: number, cause: string): Error {
   return refusedError(`${from}, line ${line}: ${cause} Save the file as UTF-8. Nothing was written.`);
 }
 
-const lineBreak = /\r\n|\r|\n/;
+/** Returns the number of the line that contains a position, from 1. LF, CRLF and CR are line breaks. */
+export function lineAt(text: string, position: number): number {
+  let line = 1;
+  for (let at = 0; at < position; at++) if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) line++;
+  return line;
+}
 
-/** Number of lines. LF, CRLF and CR are line breaks. */
+/** Number of lines. */
 export function lineCount(text: string): number {
-  return text.split(lineBreak).length;
+  return lineAt(text, text.length);
 }

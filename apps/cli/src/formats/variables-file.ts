@@ -9,25 +9,6 @@ import { resolveReferences, findUnresolved } from './references.ts';
 
 export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file';
 
-const formatsByEnding: Readonly<Record<string, ImportFormat>> = {
-  '.json': 'json',
-  '.yaml': 'yaml',
-  '.yml': 'yaml',
-  '.env': 'dotenv',
-  '.env-file': 'env-file',
-};
-
-/** Returns the format for the extension of a file name, or null. */
-export function formatByEnding(path: string): ImportFormat | null {
-  const ending = /\.[^./\\]+$/.exec(path.toLowerCase())?.[0] ?? '';
-  return formatsByEnding[ending] ?? null;
-}
-
-/** Returns the format for the extension of a file name. The default is dotenv. */
-export function formatOf(path: string): ImportFormat {
-  return formatByEnding(path) ?? 'dotenv';
-}
-
 export interface FileVariables {
   readonly values: Readonly<Record<string, string>>;
   /** Variables whose values contain references that were not replaced. */
@@ -72,10 +53,10 @@ function fromDotenv(text: string, resolved: boolean): FileVariables {
 }
 
 async function fromYaml(text: string): Promise<Readonly<Record<string, string>>> {
-  const { parseYaml, YamlError } = await import('./yaml.ts');
+  const { parseYaml } = await import('./yaml.ts');
   return Object.fromEntries(
     parseYaml(text).map(({ name, value, line }) => {
-      if (typeof value !== 'string') throw new YamlError(line, `${name} is a mapping, not a string`);
+      if (typeof value !== 'string') throw new LineError(line, `${name} is a mapping, not a string`);
       return [name, value];
     }),
   );

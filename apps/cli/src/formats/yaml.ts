@@ -1,24 +1,22 @@
 import { isUtf8 } from 'node:buffer';
 
 import {
+  Composer,
   Document,
+  isCollection,
   isMap,
+  isPair,
   isScalar,
   LineCounter,
-  parseAllDocuments,
-  parseDocument,
-  type ParseOptions,
+  Parser,
   type Scalar,
-  type SchemaOptions,
   visit,
   type YAMLMap,
 } from 'yaml';
 
+import { hiddenCharacters } from '../output/json.ts';
 import { LineError } from './line-error.ts';
-
-export class YamlError extends LineError {
-  override readonly name = 'YamlError';
-}
+import { checkYamlLimit, yamlLimits, type YamlLimit } from './yaml-limits.ts';
 
 /** An entry of a mapping. */
 export interface YamlEntry {
@@ -33,46 +31,67 @@ export interface YamlEntry {
  * not a number. Rejects values that YAML does not interpret as the visible text: null, tags and anchors.
  */
 export function parseYaml(text: string): readonly YamlEntry[] {
-  const { origin, options } = parsingOf(text);
-  const document = parseDocument(origin.source, options);
-  throwFirstError(document, origin);
+  const { document, origin } = parseYamlDocument(text, yamlLimits.variables);
   const { contents } = document;
   if (contents === null || (isScalar(contents) && contents.source === '')) return [];
-  if (!isMap(contents)) throw new YamlError(origin.lineAt(contents.range?.[0] ?? 0), 'expected names and values');
+  if (!isMap(contents)) throw new LineError(origin.lineAt(contents.range?.[0] ?? 0), 'expected names and values');
   return entriesOf(contents, origin);
 }
 
-/** Parses a file with any number of documents. All scalars are strings. Throws {@link YamlError}. */
-export function parseYamlDocuments(text: string): {
-  readonly documents: readonly Document.Parsed[];
+export interface YamlDocument {
+  readonly document: Document.Parsed;
   readonly origin: YamlOrigin;
-} {
-  const { origin, options } = parsingOf(text);
-  const documents = parseAllDocuments(origin.source, options);
-  for (const document of documents) throwFirstError(document, origin);
-  return { documents, origin };
 }
 
-function parsingOf(text: string): { readonly origin: YamlOrigin; readonly options: ParseOptions & SchemaOptions } {
-  const lineCounter = new LineCounter();
-  return {
-    // CR is a line break too (YAML 1.2.2, 5.4), but the parser does not support it.
-    origin: { source: text.replace(/\r\n?/g, '\n'), lineAt: (offset) => lineCounter.linePos(offset).line },
-    options: { schema: 'failsafe', lineCounter, prettyErrors: false, uniqueKeys: true },
-  };
+/** Parses a file with one document. All scalars are strings. Throws {@link LineError}. */
+export function parseYamlDocument(text: string, limit: YamlLimit): YamlDocument {
+  const [first, second] = yamlDocumentsOf(text, limit, true);
+  if (second === undefined) return first!;
+  throw new LineError(second.origin.lineAt(second.document.range[0]), 'the file contains more than one document');
+}
+
+/**
+ * Parses one document at a time, so that only one is in memory. All scalars are strings. `atLeastOne`: a file without a document gives an
+ * empty one. Throws {@link LineError}.
+ */
+export function* yamlDocumentsOf(text: string, limit: YamlLimit, atLeastOne = false): Generator<YamlDocument> {
+  // CR is a line break too (YAML 1.2.2, 5.4), but the parser does not support it.
+  const source = text.replace(/\r\n?/g, '\n');
+  checkYamlLimit(source, limit);
+  const lines = new LineCounter();
+  const origin: YamlOrigin = { source, lineAt: (offset) => lines.linePos(offset).line };
+  // With `uniqueKeys`, the library compares each key with all earlier keys, which takes quadratic time.
+  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
+  for (const document of composer.compose(new Parser(lines.addNewLine).parse(source), atLeastOne, source.length)) {
+    throwFirstError(document, origin);
+    assertUniqueKeys(document.contents, origin);
+    yield { document, origin };
+  }
+}
+
+function assertUniqueKeys(node: unknown, origin: YamlOrigin): void {
+  if (!isCollection(node)) return;
+  const keys = new Set<string>();
+  for (const item of node.items) {
+    if (isPair(item) && isScalar(item.key)) {
+      const key = stringOf(item.key);
+      if (keys.has(key)) throw new LineError(origin.lineAt(item.key.range?.[0] ?? 0), 'the name occurs twice');
+      keys.add(key);
+    }
+    assertUniqueKeys(isPair(item) ? item.value : item, origin);
+  }
 }
 
 function throwFirstError({ errors: [error] }: Pick<Document, 'errors'>, { source, lineAt }: YamlOrigin): void {
   if (error === undefined) return;
   const line = lineAt(error.pos[0]);
   // A no-break space looks like a space, but is a letter in YAML.
-  const hasNoBreakSpace = source.split('\n')[line - 1]?.includes('\u00A0') === true;
+  const hasNoBreakSpace = source.split('\n', line)[line - 1]?.includes('\u00A0') === true;
   const problem = hasNoBreakSpace ? 'the line contains a no-break space. Replace it with a space' : problems[error.code];
-  throw new YamlError(line, problem ?? 'invalid YAML');
+  throw new LineError(line, problem ?? 'invalid YAML');
 }
 
 const problems: Readonly<Record<string, string>> = {
-  DUPLICATE_KEY: 'the name occurs twice',
   BAD_INDENT: 'wrong indentation',
   TAB_AS_INDENT: 'YAML does not allow tabs for indentation. Use spaces',
   MISSING_CHAR: 'a quote, a bracket or a colon is missing',
@@ -81,7 +100,7 @@ const problems: Readonly<Record<string, string>> = {
   BAD_SCALAR_START: 'quote a value that starts with this character',
   BLOCK_AS_IMPLICIT_KEY: 'quote a value that contains a colon and a space',
   UNEXPECTED_TOKEN: 'unexpected text. A value may need quotes',
-  MULTIPLE_DOCS: 'the file contains more than one document',
+  RESOURCE_EXHAUSTION: 'the lists or mappings are nested too deeply',
 };
 
 export interface YamlOrigin {
@@ -92,15 +111,15 @@ export interface YamlOrigin {
 function entriesOf(map: YAMLMap, origin: YamlOrigin): YamlEntry[] {
   return map.items.map(({ key, value }) => {
     const line = origin.lineAt(isScalar(key) ? (key.range?.[0] ?? 0) : 0);
-    if (!isScalar(key) || typeof key.value !== 'string') throw new YamlError(line, 'a name must be a string');
+    if (!isScalar(key) || typeof key.value !== 'string') throw new LineError(line, 'a name must be a string');
     const name = key.value;
     if (value === null || value === undefined) return { name, line, value: '' };
     if (isMap(value)) return { name, line, value: entriesOf(value, origin) };
     if (!isScalar(value)) {
-      throw new YamlError(line, `${name} is a list or an alias, not a string. Quote a value that starts with * or &`);
+      throw new LineError(line, `${name} is a list or an alias, not a string. Quote a value that starts with * or &`);
     }
     const problem = stringProblem(value, origin.source);
-    if (problem !== null) throw new YamlError(line, `${name} ${problem}`);
+    if (problem !== null) throw new LineError(line, `${name} ${problem}`);
     return { name, line, value: stringOf(value) };
   });
 }
@@ -124,14 +143,16 @@ export function stringProblem({ value, tag, anchor, type, source, range }: Scala
   return isComment ? 'is empty, because # starts a comment. Quote the value' : null;
 }
 
-/** Characters that PyYAML rejects or treats as line breaks, unless they are escaped. */
-const escapedCharacters = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
+/** Characters that PyYAML rejects, unless they are escaped. */
+const nonCharacters = /[\uFFFE\uFFFF]/g;
 
 /** Strings that PyYAML reads only in double quotes, although the YAML library writes them without quotes. */
-const quotedPattern = /^=$|^ *\n|[\t\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/;
+const quotedPattern = /^=$|^ *\n|[\t\uFFFE\uFFFF]/;
 
+/** Unlike JSON, YAML has no surrogate pairs. */
 function escapeCharacter(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const digits = character.codePointAt(0)!.toString(16);
+  return digits.length > 4 ? `\\U${digits.padStart(8, '0')}` : `\\u${digits.padStart(4, '0')}`;
 }
 
 /** Formats a value as YAML 1.2. A string is quoted if a parser for YAML 1.1 or 1.2 could read it as another type. */
@@ -140,8 +161,9 @@ export function writeYaml(value: unknown): string {
   const document = new Document(JSON.parse(JSON.stringify(value)), { compat: 'yaml-1.1', aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_key, node) {
-      if (typeof node.value === 'string' && quotedPattern.test(node.value)) node.type = 'QUOTE_DOUBLE';
+      if (typeof node.value !== 'string') return;
+      if (quotedPattern.test(node.value) || node.value.search(hiddenCharacters) !== -1) node.type = 'QUOTE_DOUBLE';
     },
   });
-  return document.toString({ lineWidth: 0 }).replace(escapedCharacters, escapeCharacter);
+  return document.toString({ lineWidth: 0 }).replace(hiddenCharacters, escapeCharacter).replace(nonCharacters, escapeCharacter);
 }

@@ -24,6 +24,11 @@ export interface Io {
   readonly interrupted: AbortSignal;
 }
 
+/** Width of a terminal. Null: the sink is no terminal, or it reports 0 columns, as under `script` or `kubectl exec`. */
+export function columnsOf({ isTTY, columns = 0 }: Sink): number | null {
+  return isTTY === true && columns > 0 ? columns : null;
+}
+
 /** Writes data to standard output. Waits for the write, so that a slow reader does not cause a growing buffer. */
 export function printData(io: Io, text: string): Promise<void> {
   return writeTo(io.stdout, text);
@@ -35,7 +40,7 @@ export function printBytes(io: Io, bytes: Uint8Array): Promise<void> {
 
 /** Writes a message to standard error. On a terminal, lines break between words. */
 export function printMessage({ stderr }: Io, sentence: string): Promise<void> {
-  const columns = stderr.isTTY === true ? (stderr.columns ?? null) : null;
+  const columns = columnsOf(stderr);
   return writeTo(stderr, `${columns === null ? sentence : wrapLines(sentence, columns)}\n`);
 }
 

@@ -1,4 +1,5 @@
 import { formatYaml } from './data-output.ts';
+import { jsonText } from './json.ts';
 
 /** `line-per-item`: one line for each list item. `line-per-field`: the same layout as {@link formatJson}. */
 export type JsonStyle = 'line-per-item' | 'line-per-field';
@@ -54,19 +55,19 @@ export class PagedData {
 
   async #formatStart(head: object): Promise<string> {
     if (this.#form === 'yaml') return `${await yamlFields(head)}${this.#name}:\n`;
-    const start = [...jsonFields(head), `${JSON.stringify(this.#name)}: [`];
+    const start = [...jsonFields(head), `${jsonText(this.#name)}: [`];
     return this.#form === 'line-per-item' ? `{${start.join(', ')}` : `{\n  ${start.join(',\n  ')}`;
   }
 
   #formatItem(item: unknown): string {
-    if (this.#form === 'line-per-item') return JSON.stringify(item);
-    return JSON.stringify(item, null, 2).replace(/^/gm, '    ');
+    if (this.#form === 'line-per-item') return jsonText(item);
+    return jsonText(item, 2).replace(/^/gm, '    ');
   }
 }
 
 /** `head` and `tail` contain only numbers, strings and booleans, which fit on one line each. */
 function jsonFields(object: object): string[] {
-  return Object.entries(object).map(([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`);
+  return Object.entries(object).map(([name, value]) => `${jsonText(name)}: ${jsonText(value)}`);
 }
 
 async function yamlFields(object: object): Promise<string> {

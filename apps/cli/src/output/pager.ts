@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Writable } from 'node:stream';
 
-import { writeTo, type Io } from './io.ts';
+import { columnsOf, writeTo, type Io } from './io.ts';
 import { pagerDefault } from '../settings/settings.ts';
 import { screenLineCount } from './text.ts';
 
@@ -31,8 +31,9 @@ export class Pager {
 
   /** Returns null if the output is not a terminal, or if there is no pager. */
   static for(io: Io, command: string | null): Pager | null {
-    const { isTTY, rows, columns } = io.stdout;
-    if (command === null || isTTY !== true || rows === undefined || columns === undefined) return null;
+    const { rows = 0 } = io.stdout;
+    const columns = columnsOf(io.stdout);
+    if (command === null || rows === 0 || columns === null) return null;
     if (command === pagerDefault && !isOnPath(command, io.env)) return null;
     return new Pager(io, command, { rows, columns });
   }

@@ -1,4 +1,4 @@
-import type { Io } from './io.ts';
+import { columnsOf, type Io } from './io.ts';
 import type { Style } from './style.ts';
 import { truncate, oneLine, width } from './text.ts';
 
@@ -47,7 +47,7 @@ export class TableWriter {
   constructor(columns: readonly Column[], { io: { stdout }, style }: TableOutput) {
     this.#columns = columns;
     this.#style = style;
-    this.#lineWidth = stdout.isTTY === true ? (stdout.columns ?? null) : null;
+    this.#lineWidth = columnsOf(stdout);
     this.#widths = columns.map(() => 0);
     this.#widthsMin = columns.map(({ title }) => Math.max(columnWidthMin, title.length));
   }

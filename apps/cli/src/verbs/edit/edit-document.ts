@@ -1,8 +1,9 @@
 import type { Environment, Operation, Updates, Variable, VariableType, VariableUpdate } from '@env-cli/client';
 
-import { DotenvError, quotedDotenvAssignment, parseDotenv } from '../../formats/dotenv.ts';
+import { quotedDotenvAssignment, parseDotenv } from '../../formats/dotenv.ts';
+import { LineError } from '../../formats/line-error.ts';
 import { formatCount, isLengthConcealed, oneLine } from '../../output/text.ts';
-import { parseYaml, writeYaml, YamlError, type YamlEntry } from '../../formats/yaml.ts';
+import { parseYaml, writeYaml, type YamlEntry } from '../../formats/yaml.ts';
 
 export type EditFormat = 'dotenv' | 'yaml';
 
@@ -104,7 +105,7 @@ export function parseEditDocument(text: string, format: EditFormat): EditedEnvir
   try {
     return format === 'dotenv' ? fromDotenv(text) : fromYaml(parseYaml(text));
   } catch (error) {
-    if (error instanceof DotenvError || error instanceof YamlError) throw new EditError(error.line, error.message);
+    if (error instanceof LineError) throw new EditError(error.line, error.message);
     throw error;
   }
 }

@@ -2,7 +2,7 @@ import type { Variable } from '@env-cli/client';
 
 import { formatExport, requireRevealed, type ExportFormat } from '../../formats/export-format.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
-import { printData, printMessage } from '../../output/io.ts';
+import { columnsOf, printData, printMessage } from '../../output/io.ts';
 import { formatData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatValue, width } from '../../output/text.ts';
@@ -69,12 +69,13 @@ const valueCharactersMin = 24;
 
 /** Returns the width for values that remains after the other columns. */
 function valueCharactersMax({ io: { stdout } }: Invocation, variables: readonly Variable[]): number | undefined {
-  if (stdout.isTTY !== true || stdout.columns === undefined) return undefined;
+  const lineWidth = columnsOf(stdout);
+  if (lineWidth === null) return undefined;
   const revisions = Math.max('REVISION'.length, ...variables.map(({ modifyRevision }) => String(modifyRevision).length));
   const types = widest(variables.map(({ type }) => (type === null ? 0 : Math.max(type.length, 'TYPE'.length) + 2)));
   const comments = widest(variables.map(({ comment }) => (comment === '' ? 0 : Math.min(width(comment), commentPlaces) + 2)));
   const others = widest(variables.map(({ name }) => width(name))) + 2 + types + revisions + 2 + comments;
-  return Math.max(valueCharactersMin, stdout.columns - others);
+  return Math.max(valueCharactersMin, lineWidth - others);
 }
 
 function widest(lengths: readonly number[]): number {

@@ -2,7 +2,8 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import { formatByEnding, type ImportFormat } from '../../formats/variables-file.ts';
+import { formatByEnding } from '../../formats/file-endings.ts';
+import type { ImportFormat } from '../../formats/variables-file.ts';
 
 /** A file of a folder that becomes an environment. */
 export interface FolderFile {
@@ -71,7 +72,9 @@ async function isLinkToFile(path: string): Promise<boolean> {
 
 /** A name such as `.env.production` ends with the name of a mode, and its format is dotenv. */
 function formatOfName(path: string): ImportFormat | null {
-  return formatByEnding(path) ?? (/(?:^|\/)\.env\.[^/]+$/.test(path) ? 'dotenv' : null);
+  const format = formatByEnding(path);
+  if (format !== null && format !== 'shell' && format !== 'jsonl' && format !== 'properties') return format;
+  return /(?:^|\/)\.env\.[^/]+$/.test(path) ? 'dotenv' : null;
 }
 
 function environmentOf(prefix: string, path: string): string {

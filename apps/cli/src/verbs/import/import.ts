@@ -5,8 +5,9 @@ import type { Client, Updates, WriteAnswer } from '@env-cli/client';
 import { readStdin } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { variablePattern } from '../../formats/dotenv.ts';
+import { formatByEnding } from '../../formats/file-endings.ts';
 import { readTextFile } from '../../formats/text-file.ts';
-import { formatOf, parseVariables, type FileVariables, type ImportFormat } from '../../formats/variables-file.ts';
+import { parseVariables, type FileVariables, type ImportFormat } from '../../formats/variables-file.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { summarizeNames, readFolder } from './import-folder.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -42,7 +43,7 @@ export async function importFile(
 ): Promise<void> {
   if (flags.allowEmpty === true && flags.replace !== true) throw usageError('--allow-empty requires --replace');
   if (file !== '-' && (await isFolder(file))) return await importFolder(invocation, file, required(environment, file), flags);
-  const format = flags.format ?? (isJsonLines(file) ? 'jsonl' : formatOf(file));
+  const format = flags.format ?? formatOf(file);
   if (format === 'jsonl')
     return await (await import('./import-lines.ts')).importLines(invocation, file, environment ?? '', flags);
   await importVariables(invocation, { file, format, environment: required(environment, file) }, flags);
@@ -85,8 +86,9 @@ async function importVariables(
   if (hint !== null) await printMessage(invocation.io, hint);
 }
 
-function isJsonLines(path: string): boolean {
-  return /\.(?:jsonl|ndjson)$/i.test(path);
+function formatOf(path: string): ImportFormat | 'jsonl' {
+  const format = formatByEnding(path);
+  return format === null || format === 'shell' || format === 'properties' ? 'dotenv' : format;
 }
 
 async function isFolder(path: string): Promise<boolean> {

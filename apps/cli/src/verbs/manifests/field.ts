@@ -27,6 +27,10 @@ export class Field {
     return node === null || (isScalar(node) && node.type === 'PLAIN' && node.source === '');
   }
 
+  get isEmptyMapping(): boolean {
+    return isMap(this.#node) && this.#node.items.length === 0;
+  }
+
   refused(problem: string): CliError {
     return refusedAt(this.source, `${this.#path === '' ? 'the document' : this.#path} ${problem}`);
   }

@@ -1,4 +1,6 @@
-import { parseYamlDocuments, YamlError } from '../../formats/yaml.ts';
+import { LineError } from '../../formats/line-error.ts';
+import { yamlLimits } from '../../formats/yaml-limits.ts';
+import { yamlDocumentsOf } from '../../formats/yaml.ts';
 import { environmentManifestOf } from './environment-manifest.ts';
 import { Field } from './field.ts';
 import { apiVersion, type Manifest, refusedAt } from './manifest.ts';
@@ -10,13 +12,16 @@ const innerByteOrderMark = /(?<=[\r\n])\uFEFF/g;
 /** Reads the documents of a YAML or JSON file. Skips the objects of other programs, such as a Deployment. */
 export function parseManifests(file: string, text: string): readonly Manifest[] {
   try {
-    const { documents, origin } = parseYamlDocuments(text.replaceAll(innerByteOrderMark, ''));
-    return documents
-      .map(({ contents }) => new Field(contents, '', { file, line: origin.lineAt(contents?.range[0] ?? 0) }, origin))
-      .filter((document) => !document.isBlank)
-      .flatMap(manifestsOf);
+    const manifests: (readonly Manifest[])[] = [];
+    for (const { document, origin } of yamlDocumentsOf(text.replaceAll(innerByteOrderMark, ''), yamlLimits.manifests)) {
+      const { contents } = document;
+      const object = new Field(contents, '', { file, line: origin.lineAt(contents?.range[0] ?? 0) }, origin);
+      // `sops -d` prints {} for a document that has only comments.
+      if (!object.isBlank && !object.isEmptyMapping) manifests.push(manifestsOf(object));
+    }
+    return manifests.flat();
   } catch (error) {
-    throw error instanceof YamlError ? refusedAt({ file, line: error.line }, error.message) : error;
+    throw error instanceof LineError ? refusedAt({ file, line: error.line }, error.message) : error;
   }
 }
 
