@@ -19,15 +19,30 @@ function own(value: unknown, name: string): unknown {
     : undefined;
 }
 
+/**
+ * Whether the issuer states that it has not verified the e-mail address or phone number in a claim (OpenID Connect Core, section 5.1).
+ * A user can enter any address there. Some issuers send the statement as a string. Issuers that send none are trusted, as in Kubernetes.
+ */
+export function isUnverified(claims: Claims, path: string): boolean {
+  if (!/(^|\/|~1)(email|phone_number)$/.test(path)) return false;
+  const verified = claimIn(claims, `${path}_verified`);
+  return verified !== undefined && verified !== true && verified !== 'true';
+}
+
+/** The strings of a claim that can identify the holder of a token. An unverified claim has none. */
+export function trustedStringsIn(claims: Claims, path: string): readonly string[] {
+  return isUnverified(claims, path) ? [] : stringsOf(claimIn(claims, path));
+}
+
 /** The strings of a claim: issuers also send numbers, booleans and lists of these. */
-export function stringsOf(value: unknown): readonly string[] {
+function stringsOf(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((each) => (Array.isArray(each) ? [] : stringsOf(each)));
   return ['string', 'number', 'boolean'].includes(typeof value) ? [String(value)] : [];
 }
 
 /** Whether a claim has one of the required values. Of a list, one element is enough. */
 export function hasRequiredValue(claims: Claims, { claim, values }: RequiredClaim): boolean {
-  return stringsOf(claimIn(claims, claim)).some((found) => values.some((value) => isMatch(found, value)));
+  return trustedStringsIn(claims, claim).some((found) => values.some((value) => isMatch(found, value)));
 }
 
 function isMatch(found: string, value: string): boolean {

@@ -20,8 +20,8 @@ export const issuerPresets = {
     url: '',
     algorithms: ['RS256', 'ES256'],
     subjects: ['{/kubernetes.io/namespace}/{/kubernetes.io/serviceaccount/name}'],
-    // The API server issues some tokens for a year, for old clients. The kubelet replaces them within an hour.
-    tokenAgeMaxS: hourS,
+    // The kubelet replaces a token after 80 % of its time, and at the latest after a day.
+    tokenAgeMaxS: dayS,
     ownClaims: [],
   },
   /** https://docs.github.com/en/actions/reference/security/oidc */
@@ -37,7 +37,8 @@ export const issuerPresets = {
     url: 'https://gitlab.com',
     algorithms: ['RS256'],
     subjects: ['{project_id}/environment/{environment}', '{project_id}/{ref_type}/{ref}'],
-    tokenAgeMaxS: hourS,
+    // A job gets one token, which ends with the timeout of the job.
+    tokenAgeMaxS: dayS,
     ownClaims: ['namespace_id', 'project_id'],
   },
   /** https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles_providers_outbound_token_claims.html */

@@ -40,6 +40,8 @@ export function issuerProblem(issuer: IssuerSettings): IssuerProblem | null {
     requiredClaims.some(({ claim, values }) => claim === '' || values.length === 0 || values.some((value) => /^\**$/.test(value)))
   )
     return { field: 'requiredClaims', problem: 'must have the form CLAIM=VALUE' };
+  if (issuer.publicClientSecret !== undefined && issuer.clientId === '')
+    return { field: 'publicClientSecret', problem: 'needs a client id' };
   const lists = { audiences, requiredClaims, subjects, scopes } as const;
   for (const [field, { length }] of Object.entries(lists))
     if (length > listLengthMax)

@@ -46,6 +46,8 @@ export interface IssuerSettings {
   readonly ca: string;
   /** The id of the command line at the issuer. Empty if people cannot log in with this issuer. */
   readonly clientId: string;
+  /** Some issuers require it even from programs on the machines of users. Every caller can read it. Needs feature level 4. */
+  readonly publicClientSecret?: string;
   /** Scopes that a login requests besides `openid`. */
   readonly scopes: readonly string[];
 }

@@ -1,4 +1,4 @@
-import { type Claims, claimIn, stringsOf } from './claims.ts';
+import { type Claims, trustedStringsIn } from './claims.ts';
 
 /** Length of a principal in bytes. */
 export const principalBytesMax = 256;
@@ -11,7 +11,7 @@ export function claimsOfTemplate(template: string): string[] {
 }
 
 /**
- * Returns the subject by the first template whose claims all exist. Null if there is none.
+ * Returns the subject by the first template whose claims all exist. Null if there is none. An unverified claim counts as missing.
  *
  * Each value is percent-encoded, because a branch can be called `x/environment/production`. The value of a template with only one
  * claim keeps `/`, `:` and `=`, because it has no other parts with which they could be confused.
@@ -21,7 +21,7 @@ export function subjectOf(claims: Claims, templates: readonly string[]): string 
     const isOnlyOne = /^\{[^{}]+\}$/.test(template);
     let isComplete = true;
     const subject = template.replaceAll(claimInTemplate, (_all, path: string) => {
-      const values = stringsOf(claimIn(claims, path));
+      const values = trustedStringsIn(claims, path);
       const [value = ''] = values;
       if (values.length !== 1 || value === '') isComplete = false;
       return encoded(value, isOnlyOne);

@@ -31,6 +31,7 @@ const fieldNames: Readonly<Record<keyof IssuerSettings, string>> = {
   keysUrl: 'keys_url',
   ca: 'ca',
   clientId: 'client_id',
+  publicClientSecret: 'public_client_secret',
   scopes: 'scopes',
 };
 
