@@ -50,6 +50,7 @@ const verbsByRole = {
   backup: ['inspect', 'backup'],
   auditor: ['list', 'inspect', 'audit'],
   admin: verbs,
+  developer: ['list', 'read', 'reveal', 'write', 'delete'],
 } as const satisfies Readonly<Record<string, readonly Verb[]>>;
 
 export type Role = keyof typeof verbsByRole;

@@ -5,7 +5,7 @@ export type { AwaitMirrors, CallOptions, Consistency, ReadOptions, View, WriteOp
 export type { Header } from './calls/header.ts';
 export type { Environment, Variable, VariableType } from './environments/environment.ts';
 export type { Change, ChangeKind, VariableChange } from './environments/change.ts';
-export type { Condition, Operation, SealedUpdate, Updates, VariableUpdate } from './environments/operation.ts';
+export type { Condition, Operation, KeptUpdate, SealedUpdate, Updates, VariableUpdate } from './environments/operation.ts';
 export { seal } from './environments/sealing.ts';
 export type {
   CompareSecretsAnswer,

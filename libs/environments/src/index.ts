@@ -48,7 +48,7 @@ export {
   type WrappedKey,
   wrappedKeyBytesMax,
 } from './secrets/keyring-row.ts';
-export { commandLevel, featureLevelMax, undeclaredLevel, writeBufferLevel } from './commands/feature-levels.ts';
+export { commandLevel, featureLevelMax, keptValueLevel, undeclaredLevel, writeBufferLevel } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
 export { list, type ListResult, type ListRequest } from './reads/list-environments.ts';
 export {

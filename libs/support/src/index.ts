@@ -3,6 +3,7 @@ export { isUnquotedValue } from './unquoted-value.ts';
 export type { Brand } from './brand.ts';
 export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, varintBytes, MalformedBytes } from './bytes.ts';
 export { envFileProblem } from './env-file.ts';
+export { EvictingMap } from './evicting-map.ts';
 export { isKeyFilePrivate } from './key-file.ts';
 export { HmacSha256, hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';

@@ -81,7 +81,8 @@ export const clusterReasons = {
   SECRET_MARK_CHANGED: {
     code: 'ABORTED',
     remedy: 'as-new-write',
-    meaning: 'A variable became a secret, or stopped being one, while the write was in progress.',
+    meaning:
+      'A variable became a secret, or stopped being one, while the write was in progress. With `keep_value`: the variable changed.',
     next: 'Send the write again with a new sequence number.',
   },
   COMPACTED: {

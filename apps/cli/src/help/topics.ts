@@ -48,7 +48,8 @@ function rolesHelp(): string {
   viewer       see names, plain values, the history and changes
   consumer     viewer, and read secrets
   editor       viewer, and change and delete environments; cannot read secrets
-  maintainer   consumer and editor, and give these rights to others
+  developer    consumer and editor: change environments and run programs with them
+  maintainer   developer, and give these rights to others
 
 Roles for the whole cluster:
   operator     see the status, and maintain members, keys, history and quota

@@ -4,6 +4,7 @@ import { type BatchGetRequest, type ListRequest, type Operation, type ReadOption
 
 import { invalid, Refused } from '../errors/refusal.ts';
 import { environmentName, namespaceOf, writtenName } from '../requests/requested-names.ts';
+import { updatesOf } from '../requests/variable-inputs.ts';
 import { type Demand, forOne } from './demand.ts';
 import type { ChangedLabels, MirrorSelections } from './mirror-selections.ts';
 
@@ -47,19 +48,23 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
   const { operations, conditions } = request;
   requireAtMost('operationsMax', 'operations', operations.length);
   requireAtMost('conditionsMax', 'conditions', conditions.length);
-  // A write contains all values that it sets, so that it cannot make a hidden value readable.
   const demands = operations.flatMap((operation, at) => {
     const { action } = operation;
     const environment = writtenName(operation.environment, `operations[${at}].environment`);
     const demand = forOne(action.case === 'delete' ? 'delete' : 'write', namespace, environment);
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
-    return selects ? [demand, forOne('reveal', namespace, environment)] : [demand];
+    return selects || readsKeptValue(operation) ? [demand, forOne('reveal', namespace, environment)] : [demand];
   });
   for (const [at, { environment, demand }] of conditions.entries()) {
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
     demands.push(forOne(verb, namespace, writtenName(environment, `conditions[${at}].environment`)));
   }
   return demands;
+}
+
+/** Whether an operation shows something about a value that it keeps: it removes the mark as a secret, or it tests a type. */
+function readsKeptValue(operation: Operation): boolean {
+  return updatesOf(operation).some(({ keepValue, secret, type }) => keepValue && (secret === false || type !== undefined));
 }
 
 /** The keys of the labels that an operation can change. */

@@ -76,6 +76,13 @@ export const refusalRows: Rows = {
       `${environment} ${variable} ${secret ? 'became a secret' : 'stopped being a secret'} while the write was in progress`,
     metadata: ({ environment, variable, secret }) => ({ environment, variable, secret }),
   },
+  // Released clients know this reason, and send the write again.
+  'kept-value-changed': {
+    reason: 'SECRET_MARK_CHANGED',
+    problem: ({ environment, variable }) =>
+      `${environment} ${variable} changed while a write that keeps its value was in progress`,
+    metadata: ({ environment, variable }) => ({ environment, variable }),
+  },
   compacted: {
     reason: 'COMPACTED',
     problem: ({ asked, oldest }) => `revision ${asked} was removed by compaction; the oldest readable revision is ${oldest}`,

@@ -150,7 +150,13 @@ function readSet(reader: FieldReader, end: number): SetOperation {
 }
 
 function readUpdate(reader: FieldReader, end: number): VariableUpdate {
-  const update: VariableUpdate = { $typeName: 'envcli.v1.VariableUpdate', name: '', value: '', secret: undefined };
+  const update: VariableUpdate = {
+    $typeName: 'envcli.v1.VariableUpdate',
+    name: '',
+    value: '',
+    secret: undefined,
+    keepValue: false,
+  };
   while (reader.hasField(end)) {
     const tag = reader.tag();
     if (tag === bytesTag(1)) update.name = reader.name();

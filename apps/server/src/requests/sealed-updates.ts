@@ -1,8 +1,9 @@
-import type { Operation, VariableUpdate, WriteRequest } from '@env-cli/wire';
+import type { VariableUpdate, WriteRequest } from '@env-cli/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
 import type { SealedValue, SealedValues } from '../secrets/sealed-values.ts';
 import { namespaceOf, variableName, writtenName } from './requested-names.ts';
+import { updatesOf } from './variable-inputs.ts';
 
 interface SealedUpdate extends SealedValue {
   readonly update: VariableUpdate;
@@ -47,14 +48,11 @@ function* sealedUpdatesOf(request: WriteRequest): Iterable<SealedUpdate> {
       if (update.sealed === undefined) continue;
       const field = `operations[${index}].variables[${at}]`;
       if (update.value !== '') throw invalid(field, 'can contain value or sealed, not both');
+      if (update.keepValue) throw invalid(field, 'can contain keep_value or sealed, not both');
       // Otherwise, a caller without the right `reveal` could read every sealed value of its environments.
       if (update.secret === false) throw invalid(`${field}.secret`, 'cannot be false for a sealed value');
       const variable = variableName(update.name, `${field}.name`);
       yield { update, field, sealed: update.sealed, place: { namespace, environment, variable } };
     }
   }
-}
-
-function updatesOf({ action }: Operation): readonly VariableUpdate[] {
-  return action.case === 'set' || action.case === 'replace' || action.case === 'create' ? action.value.variables : [];
 }

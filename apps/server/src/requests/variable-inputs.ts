@@ -1,7 +1,7 @@
 import type { Condition, VariableInput } from '@env-cli/environments';
 import { variableTypes } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
-import type { VariableUpdate } from '@env-cli/wire';
+import type { Operation, VariableUpdate } from '@env-cli/wire';
 
 import { invalid } from '../errors/refusal.ts';
 
@@ -23,6 +23,11 @@ export interface VariableInputs {
 
   /** Reports that an operation restores an environment to an earlier revision. */
   restored(environment: string): void;
+}
+
+/** The variables that an operation sets. */
+export function updatesOf({ action }: Operation): readonly VariableUpdate[] {
+  return action.case === 'set' || action.case === 'replace' || action.case === 'create' ? action.value.variables : [];
 }
 
 /** The input without the hash and the facts, which depend on whether the variable is secret. */

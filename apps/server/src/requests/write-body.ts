@@ -16,13 +16,14 @@ import type { VariableInputs } from './variable-inputs.ts';
 
 /**
  * Whether the member must read the present state before it proposes the write: the request does not declare whether a variable is
- * secret or the type of a secret, or it has a condition on a value.
+ * secret or the type of a secret, keeps a value, restores an environment, or has a condition on a value.
  */
 export function needsState(request: WriteRequest): boolean {
   for (const { action } of request.operations) {
+    if (action.case === 'restore') return true;
     if (action.case !== 'set' && action.case !== 'replace' && action.case !== 'create') continue;
-    for (const { secret, type } of action.value.variables) {
-      if (secret === undefined || (secret && type === undefined)) return true;
+    for (const { secret, type, keepValue } of action.value.variables) {
+      if (keepValue || secret === undefined || (secret && type === undefined)) return true;
     }
   }
   return comparesValue(request);

@@ -45,16 +45,19 @@ export interface ChangeOptions {
   readonly secrets: Secrets;
   readonly reveals: Reveals;
   readonly left: boolean;
+  /** Omits the variables. Defaults to false. */
+  readonly namesOnly?: boolean;
 }
 
 /** Writes the fields of an `envcli.v1.Change`. */
-export function writeChange(writer: ProtoWriter, change: ChangeReader, { view, secrets, reveals, left }: ChangeOptions): void {
+export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
+  const { view, secrets, reveals, left, namesOnly = false } = options;
   writer.uint(field.revision, change.revision);
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
   writer.uint(field.kind, left ? ChangeKind.LEFT : kinds[change.kind]);
   const isWhole = change.lengthBytes - (change.keyframeContent?.length ?? 0) <= wholeRowBytesMax;
-  for (const { name, before, after } of change.variableChanges()) {
+  for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);
     const shown: VariableContext = {

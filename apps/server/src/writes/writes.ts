@@ -19,6 +19,7 @@ import { demandsOfWrite } from '../access/environment-demands.ts';
 import { shownRefusal } from '../access/shown-refusal.ts';
 import type { Applied, Member, Proposal, ReadNeed } from '../member/member.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
+import { keepsValues, KeptInputs } from '../requests/kept-inputs.ts';
 import { MarkedInputs } from '../requests/marked-inputs.ts';
 import { type KnownVariables, UndeclaredInputs } from '../requests/undeclared-inputs.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
@@ -116,14 +117,19 @@ export class Writes {
    */
   #freshnessFor(requests: readonly WriteRequest[]): ReadNeed['freshness'] {
     const isDecidedHere = this.#secrets.seals && this.#member.view().featureLevel < undeclaredLevel;
-    return { kind: isDecidedHere || requests.some(comparesValue) ? 'strong' : 'any' };
+    return { kind: isDecidedHere || requests.some(needsNewestState) ? 'strong' : 'any' };
   }
 
   #inputsOf(request: WriteRequest, tables: ReadTables, featureLevel: number, { hashKey }: ClusterSettings): VariableInputs {
     const present = new CurrentVariables(tables, request);
-    return this.#secrets.isOpen && featureLevel >= undeclaredLevel
-      ? new UndeclaredInputs(present, hashKey)
-      : new MarkedInputs(present, hashKey, request.operations.length);
+    const secrets = this.#secrets;
+    const inputs =
+      secrets.isOpen && featureLevel >= undeclaredLevel
+        ? new UndeclaredInputs(present, hashKey)
+        : new MarkedInputs(present, hashKey, request.operations.length);
+    return keepsValues(request)
+      ? new KeptInputs(inputs, request, { variables: present, featureLevel, secrets, hashKey })
+      : inputs;
   }
 
   /**
@@ -233,6 +239,10 @@ interface ClusterSettings {
   readonly hashKey: KeyObject;
   /** May be outdated. Apply uses the newest limits. */
   readonly limits: Limits;
+}
+
+function needsNewestState(request: WriteRequest): boolean {
+  return comparesValue(request) || keepsValues(request);
 }
 
 function proposalOf(context: CallContext, body: CommandBody, metadata: CommandMetadata, version: number): Proposal {

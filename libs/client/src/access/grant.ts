@@ -20,7 +20,7 @@ import { numberOf } from '../encoding/numbers.ts';
 export type AccessMode = 'off' | 'dry-run' | 'on';
 
 /** A set of rights. `operator`, `backup`, `auditor` and `admin` apply to the whole cluster. */
-export type Role = 'viewer' | 'consumer' | 'editor' | 'maintainer' | 'operator' | 'backup' | 'auditor' | 'admin';
+export type Role = 'viewer' | 'consumer' | 'editor' | 'developer' | 'maintainer' | 'operator' | 'backup' | 'auditor' | 'admin';
 
 /** A right. Those from `inspect` on apply to the whole cluster. */
 export type Verb =

@@ -3,7 +3,7 @@ import { Consistency as WireConsistency, MalformedStringError, ProtoWriter } fro
 
 import { wireTypes } from '../environments/environment.ts';
 import { EnvCliError } from '../errors/error.ts';
-import type { Condition, Operation, SealedUpdate, Updates, VariableUpdate } from '../environments/operation.ts';
+import type { Condition, Operation, KeptUpdate, SealedUpdate, Updates, VariableUpdate } from '../environments/operation.ts';
 import { type AwaitMirrors, wireViews, type Consistency, type View } from '../calls/options.ts';
 import { naturalNumber } from './numbers.ts';
 
@@ -190,10 +190,11 @@ function updates(variables: Updates): void {
   }
 }
 
-function update(name: string, given: VariableUpdate | SealedUpdate): void {
+function update(name: string, given: VariableUpdate | SealedUpdate | KeptUpdate): void {
   const { sealed } = given as Partial<SealedUpdate>;
   const isSealed = typeof sealed === 'string';
-  const { value = isSealed ? '' : undefined, secret, type, comment } = given;
+  const isKept = (given as Partial<KeptUpdate>).keepValue === true;
+  const { value = isSealed || isKept ? '' : undefined, secret, type, comment } = given;
   // Callers without TypeScript can pass other types, which the encoding cannot represent.
   if (typeof value !== 'string') {
     throw new EnvCliError({
@@ -206,6 +207,7 @@ function update(name: string, given: VariableUpdate | SealedUpdate): void {
   if (type !== undefined) writer.presentUint(4, wireTypes[type]);
   if (comment !== undefined) writer.presentString(5, comment);
   if (isSealed) writer.presentString(6, sealed);
+  if (isKept) writer.uint(7, 1);
 }
 
 /** A `map<string, string>` field. */

@@ -14,7 +14,16 @@ export interface VariableUpdate {
 }
 
 /** New values by variable name. A string sets only the value. */
-export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUpdate>>;
+export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUpdate | KeptUpdate>>;
+
+/**
+ * Changes the properties of a variable that exists, and keeps its value. `secret: false` and `type` need the right `reveal`. The cluster
+ * needs feature level 4.
+ */
+export interface KeptUpdate extends Omit<VariableUpdate, 'value'> {
+  readonly keepValue: true;
+  readonly value?: never;
+}
 
 /**
  * A new value that only members can open. They store it as a secret. Fails with SEALED_VALUE_INVALID if it does not open. Later writes

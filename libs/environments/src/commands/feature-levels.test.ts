@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import type { AccessEdit } from '@env-cli/access';
 import { readLevelHold } from '@env-cli/keyspace';
 import type { MirrorDefinition } from '@env-cli/mirroring';
 
@@ -19,20 +20,35 @@ function files(format: string): MirrorDefinition {
   return { options: [{ key: 'format', value: format }] } as unknown as MirrorDefinition;
 }
 
+const levelOf = (edit: AccessEdit): number => commandLevel({ kind: 'change-access', version: null, edits: [edit] });
+const issuer = (settings: object): AccessEdit => ({
+  kind: 'set-issuer',
+  issuer: { name: 'corp', settings: JSON.stringify(settings) },
+});
+
 describe('the feature level of a command', () => {
   test('commands of the first published build have feature level 1, and later ones a higher level', () => {
     const levels = bodyKinds
       .filter((kind) => kind !== 'write')
-      .map((kind) => commandLevel({ kind, definition: { options: [] } } as unknown as CommandBody));
+      .map((kind) => commandLevel({ kind, definition: { options: [] }, edits: [] } as unknown as CommandBody));
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
-    expect(Math.max(...levels)).toBe(featureLevelMax);
+    expect(Math.max(...levels)).toBeLessThanOrEqual(featureLevelMax);
   });
 
   test('a mirror that writes env files needs feature level 3', () => {
     expect(commandLevel({ kind: 'create-mirror', definition: files('dotenv') })).toBe(1);
     expect(commandLevel({ kind: 'create-mirror', definition: files('env-file') })).toBe(3);
     expect(commandLevel({ kind: 'update-mirror', definition: files('env-file') })).toBe(3);
+  });
+
+  test('the role developer and the client secret of an issuer need feature level 4', () => {
+    const grant = { subject: 'bob', namespace: 'default', names: '', untilMs: 0, targets: [] };
+    expect(levelOf({ kind: 'give', grant: { ...grant, role: 'editor' } })).toBe(3);
+    expect(levelOf({ kind: 'give', grant: { ...grant, role: 'developer' } })).toBe(4);
+    expect(levelOf({ kind: 'revoke', grant: { ...grant, role: 'developer' } })).toBe(4);
+    expect(levelOf(issuer({ clientId: '"publicClientSecret":' }))).toBe(3);
+    expect(levelOf(issuer({ publicClientSecret: 'x' }))).toBe(4);
   });
 
   test('a cluster below feature level 3 neither raises nor clears an alarm that it does not know', () => {

@@ -1,8 +1,9 @@
+import type { AccessEdit } from '@env-cli/access';
 import type { MirrorDefinition } from '@env-cli/mirroring';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { CommandBody, WriteBody } from './command.ts';
-import type { Condition, Operation } from './operation.ts';
+import type { Condition, VariableInput } from './operation.ts';
 
 type Kind = CommandBody['kind'];
 
@@ -16,6 +17,7 @@ type Kind = CommandBody['kind'];
 const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
+  4: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -43,6 +45,9 @@ export const fingerprintLevel = 3;
 /** From this level on, the state file of a member can contain a write buffer. */
 export const writeBufferLevel = 3;
 
+/** From this level on, a write can change the properties of a variable without its value. */
+export const keptValueLevel = 4;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -50,8 +55,16 @@ const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'aud
 export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
+  if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   return levelOfKind.get(body.kind) ?? 1;
+}
+
+/** A member at a lower level cannot decode the role `developer`, and would omit the client secret of an issuer from logins. */
+function isEditOfLevel4(edit: AccessEdit): boolean {
+  if (edit.kind === 'give' || edit.kind === 'revoke') return edit.grant.role === 'developer';
+  // Inside of a JSON string, these quotes would be escaped.
+  return edit.kind === 'set-issuer' && edit.issuer.settings.includes('"publicClientSecret":');
 }
 
 /** A member at a lower level cannot list a mirror with an unknown file format. */
@@ -60,13 +73,18 @@ function levelOfMirror({ options }: MirrorDefinition): number {
 }
 
 function levelOfWrite({ conditions, operations }: WriteBody): number {
-  return operations.some(hasFacts) || conditions.some(comparesText) ? undeclaredLevel : 1;
+  let level = conditions.some(comparesText) ? undeclaredLevel : 1;
+  for (const operation of operations) {
+    if (!('variables' in operation) || operation.kind === 'unset') continue;
+    for (const input of operation.variables) level = Math.max(level, levelOfInput(input));
+  }
+  return level;
 }
 
-function hasFacts(operation: Operation): boolean {
-  if (!('variables' in operation) || operation.kind === 'unset') return false;
-  for (const { facts } of operation.variables) if (facts !== null) return true;
-  return false;
+/** The feature level that a member needs to apply a variable of a write. */
+export function levelOfInput({ facts }: VariableInput): number {
+  if (facts === null) return 1;
+  return facts.isKept ? keptValueLevel : undeclaredLevel;
 }
 
 function comparesText({ kind }: Condition): boolean {

@@ -9,7 +9,7 @@ import {
 } from '@env-cli/keyspace';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
-import type { Operation, VariableInput } from './operation.ts';
+import type { Operation, ValueFacts, VariableInput } from './operation.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
 export const operationKinds = [
@@ -100,6 +100,8 @@ const secretShift = 5;
 const secretMask = 0x03;
 /** Since feature level 3. */
 const factsFlag = 0x80;
+/** In the byte with the types of the facts, since feature level 4. */
+const keptFlag = 0x80;
 
 function writeVariables(writer: ByteWriter, variables: readonly VariableInput[]): void {
   writer.varint(variables.length);
@@ -123,7 +125,7 @@ function writeVariableInput(writer: ByteWriter, { name, value, secret, hash, typ
     writer.raw(hash);
   }
   if (comment !== null) writer.bytes(comment);
-  if (facts !== null) writer.u8(facts.types).varint(facts.unchangedSince);
+  if (facts !== null) writer.u8(facts.types | (facts.isKept ? keptFlag : 0)).varint(facts.unchangedSince);
   if (value !== null) writeValue(writer, value);
 }
 
@@ -142,10 +144,16 @@ export function readVariableInput(reader: ByteReader): VariableInput {
   const type = (flags & typeFlag) === 0 ? null : readType(reader);
   const hash = (flags & hashFlag) === 0 ? null : reader.raw(secretHashBytes);
   const comment = (flags & commentFlag) === 0 ? null : reader.bytes();
-  const facts = (flags & factsFlag) === 0 ? null : { types: reader.u8(), unchangedSince: reader.varint() as Revision };
+  const facts = (flags & factsFlag) === 0 ? null : readFacts(reader);
   const value = (flags & valueFlag) === 0 ? null : readValue(reader, (flags & sealedFlag) !== 0);
   const secret = (flags >> secretShift) & secretMask;
   return { name, value, secret: secret === 0 ? null : secret === 2, hash, type, comment, facts };
+}
+
+function readFacts(reader: ByteReader): ValueFacts {
+  const types = reader.u8();
+  const unchangedSince = reader.varint() as Revision;
+  return (types & keptFlag) === 0 ? { types, unchangedSince } : { types: types & ~keptFlag, unchangedSince, isKept: true };
 }
 
 function readType(reader: ByteReader): VariableType | 'none' {

@@ -33,6 +33,11 @@ export interface ValueFacts {
    * value.
    */
   readonly unchangedSince: Revision;
+  /**
+   * The client sent no value (feature level 4). The proposer copied the value that the variable has had since `unchangedSince`, also
+   * if it is sealed. Apply refuses the write with `kept-value-changed` if the variable has changed since.
+   */
+  readonly isKept?: true;
 }
 
 /**

@@ -57,6 +57,8 @@ export type Refusal =
     }
   /** Another write changed whether the variable is secret after the API prepared this write. Prepare it again. */
   | { readonly code: 'secret-mark-changed'; readonly environment: string; readonly variable: string; readonly secret: boolean }
+  /** A variable whose value the write keeps has changed since the proposer read it. */
+  | { readonly code: 'kept-value-changed'; readonly environment: string; readonly variable: string }
   | { readonly code: 'compacted'; readonly asked: Revision; readonly oldest: Revision }
   | { readonly code: 'future-revision'; readonly asked: Revision; readonly newest: Revision }
   /** The session was never opened, was closed, has expired, or belongs to another principal. The command was not executed. */

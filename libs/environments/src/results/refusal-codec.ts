@@ -47,6 +47,7 @@ const fieldsByCode = {
   'too-many-grants': { max: 'integer' },
   'too-many-proofs': { what: 'text', max: 'integer' },
   'admin-blocked': { subject: 'text' },
+  'kept-value-changed': { environment: 'text', variable: 'text' },
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -70,6 +70,8 @@ function inputsOf(operation: Operation): readonly VariableInput[] {
 function isStableInput({ value, secret, hash, facts }: VariableInput, seals: boolean): boolean {
   // The proposer looked up in the state whether the variable is secret.
   if (secret === null && facts === null) return false;
+  // The proposer copied the value from the state.
+  if (facts?.isKept) return false;
   // The proposer did not know the keyring yet and used another key for the hash.
   if (seals && hash !== null && value?.kind === 'plain') return false;
   return hash !== null || value?.kind !== 'sealed';

@@ -128,6 +128,7 @@ function refusalOfInput(
     case 'secret-mark-changed':
       return { code: found.code, environment, variable, secret: before?.secret ?? false };
     case 'secret-not-sealed':
+    case 'kept-value-changed':
       return { code: found.code, environment, variable };
     default:
       return unreachable(found);

@@ -8,7 +8,7 @@ import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-ty
 export type InputProblem =
   | { readonly code: 'invalid-value'; readonly problem: string }
   | { readonly code: 'secret-mark-changed' }
-  | { readonly code: 'secret-not-sealed' };
+  | { readonly code: 'secret-not-sealed' | 'kept-value-changed' };
 
 const none = new Uint8Array(0);
 
@@ -16,6 +16,10 @@ const none = new Uint8Array(0);
 export function problemOfInput(input: VariableInput, before: VariableCursor | null, seals: boolean): InputProblem | null {
   const value = input.value ?? before?.value ?? null;
   if (value === null) return { code: 'invalid-value', problem: 'is required for a variable that does not exist yet' };
+  if (input.facts?.isKept) {
+    if (before === null) return { code: 'invalid-value', problem: 'cannot be kept, because the variable does not exist' };
+    if (before.changedRevision !== input.facts.unchangedSince) return { code: 'kept-value-changed' };
+  }
   const secret = secretAfter(input, before);
   // Without facts, the value was prepared for the secret mark at that time: with a hash for a secret, without one otherwise. An
   // unchanged value allows no change of the mark.
@@ -62,6 +66,6 @@ function violatedRule({ value, type: given, facts }: VariableInput, type: Variab
 /** Whether the input has the same value as the variable. */
 function isUnchanged({ hash, facts }: VariableInput, before: VariableCursor, secret: boolean): boolean {
   if (facts === null || before.secret !== secret) return false;
-  if (before.hash === null) return facts.unchangedSince === before.changedRevision;
+  if (before.hash === null || facts.isKept) return facts.unchangedSince === before.changedRevision;
   return hash !== null && equalBytes(before.hash, hash);
 }

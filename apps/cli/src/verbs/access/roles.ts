@@ -1,7 +1,17 @@
 // Not imported from the client, which is loaded only when a verb runs.
 
 /** The roles, from the fewest rights to the most. */
-export const roles = ['viewer', 'consumer', 'editor', 'maintainer', 'operator', 'backup', 'auditor', 'admin'] as const;
+export const roles = [
+  'viewer',
+  'consumer',
+  'editor',
+  'developer',
+  'maintainer',
+  'operator',
+  'backup',
+  'auditor',
+  'admin',
+] as const;
 
 const clusterRoles: readonly string[] = ['operator', 'backup', 'auditor', 'admin'] satisfies (typeof roles)[number][];
 
