@@ -42,6 +42,8 @@ export interface ApiOptions {
   readonly secrets: Secrets;
   /** Defaults to null: calls are neither encrypted nor authenticated. */
   readonly tls?: TlsIdentity | null;
+  /** Whether the member rejects clients without a certificate. Defaults to false. */
+  readonly requiresCertificates?: boolean;
   /** Defaults to null: this member does not encrypt secrets. */
   readonly keyring?: Keyring | null;
   /** Defaults to none. */
@@ -76,6 +78,7 @@ export class Api implements ApiServices {
   readonly providerSettings: ProviderSettings;
   readonly storageBytes: () => number;
   readonly mapBytes: number;
+  readonly requiresCertificates: boolean;
   readonly #proofs: ForwardProofs;
   readonly #drain = new AbortController();
   readonly #faults: FaultSink;
@@ -122,6 +125,7 @@ export class Api implements ApiServices {
     this.providerSettings = providerSettings;
     this.storageBytes = storageBytes;
     this.mapBytes = options.mapBytes;
+    this.requiresCertificates = options.requiresCertificates ?? false;
     this.keyring = keyring ?? null;
     this.levelRaisesInMs = options.levelRaisesInMs ?? (() => null);
   }

@@ -38,6 +38,8 @@ export interface ApiServices extends CallObserver {
   readonly levelRaisesInMs: () => number | null;
   /** Maximum size of the state file on this member in bytes. */
   readonly mapBytes: number;
+  /** Whether the member rejects clients without a certificate. */
+  readonly requiresCertificates: boolean;
   /** Size of the state on disk in bytes. */
   readonly storageBytes: () => number;
   /** Aborts when the member starts to stop. Streams then end, so that clients move to other members. */

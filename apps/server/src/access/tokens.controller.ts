@@ -146,7 +146,15 @@ export class TokensController {
         options: this.#api.access.rules.issuers
           .map(settingsOf)
           .filter(({ clientId }) => clientId !== '')
-          .map(({ name, url, clientId, scopes }) => ({ issuer: name, url, clientId, scopes: [...scopes] })),
+          .map(({ name, url, clientId, scopes, groupsClaim, publicClientSecret = '' }) => ({
+            issuer: name,
+            url,
+            clientId,
+            scopes: [...scopes],
+            groupsClaim,
+            publicClientSecret,
+          })),
+        certificateRequired: this.#api.requiresCertificates,
       }),
     );
   }

@@ -174,6 +174,7 @@ export class MemberServer {
           tracer,
           revocationLagMaxMs: options['security.revocation_lag_max'],
           tls,
+          requiresCertificates: tls !== null && options['security.client_certificates'] === 'required',
         }),
       drain: (running) => running.drain(),
       stop: (running) => running.close(),

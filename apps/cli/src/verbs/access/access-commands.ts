@@ -37,6 +37,7 @@ export function addAccessVerbs(program: Command, state: ProgramState): void {
 function addWhoAmIVerb(program: Command, state: ProgramState): void {
   const whoAmI = program
     .command('who-am-i')
+    .alias('whoami')
     .description('Show the name that the history records for your changes, and your roles');
   addExamples(addOutputOption(whoAmI), ['env-cli who-am-i']);
   setAction(whoAmI, state, async (invocation) => (await import('./who-am-i.ts')).whoAmI(invocation));
