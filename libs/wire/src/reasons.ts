@@ -728,7 +728,7 @@ export const clientReasons = {
     remedy: 'never',
     meaning:
       'A member rejected the client certificate, or the client rejected the certificate of a member. The message states the cause for each address.',
-    next: 'Use a client certificate that was signed by a CA of the cluster, and set the certificate of this CA as the trusted one.',
+    next: 'For the certificates of members and clients, see docs/security.md.',
   },
   CANCELLED: {
     code: 'CANCELLED',

@@ -134,6 +134,7 @@ export type ApiOnlyRefusal =
       readonly target: string;
     }
   /** Access control is on, and the call proves no identity that can have rights. */
+  | { readonly code: 'certificate-expired'; readonly endMs: number }
   | { readonly code: 'unidentified'; readonly principal: string }
   /** A caller without the role `admin` has given the maximum number of grants. */
   | { readonly code: 'too-many-given'; readonly max: number }

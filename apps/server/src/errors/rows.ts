@@ -293,6 +293,12 @@ export const refusalRows: Rows = {
       ...(target === '' ? {} : { target }),
     }),
   },
+  'certificate-expired': {
+    reason: 'UNIDENTIFIED',
+    problem: ({ endMs }) =>
+      `your client certificate expired at ${new Date(endMs).toISOString()}. An administrator can renew it with 'env-cli certs user NAME --renew'`,
+    namesNextStep: true,
+  },
   unidentified: {
     reason: 'UNIDENTIFIED',
     problem: ({ principal }) =>
