@@ -79,6 +79,7 @@ export function respondToGet(
     viewOfSecrets: () => viewFor(snapshot, requirements, result.environment),
     secrets: snapshot.secrets,
     reveals: snapshot.reveals,
+    isLaterSecret: snapshot.laterSecretsOf(result.environment, requirements.revision),
     variables: request.variables.length === 0 ? null : request.variables,
   });
   writer.end(start);
@@ -114,6 +115,7 @@ export function respondToBatchGet(
         viewOfSecrets: () => viewFor(snapshot, requirements, environment),
         secrets: snapshot.secrets,
         reveals: snapshot.reveals,
+        isLaterSecret: snapshot.laterSecretsOf(environment, requirements.revision),
         variables: null,
       });
       return writer.end(start);
@@ -161,6 +163,7 @@ export function respondToList(
         viewOfSecrets: () => viewFor(snapshot, requirements, environment),
         secrets: snapshot.secrets,
         reveals: snapshot.reveals,
+        isLaterSecret: snapshot.laterSecretsOf(environment, request.namesOnly ? 0 : result.revision),
         variables: request.namesOnly ? [] : null,
       });
       writer.end(start);
@@ -200,7 +203,8 @@ export function respondToHistory(
     const fits = writePart(at === 0, () => {
       const start = writer.begin(historyField.changes);
       const view = viewFor(snapshot, requirements, change);
-      writeChange(writer, change, { view, secrets: snapshot.secrets, reveals: snapshot.reveals, left: false });
+      const isLaterSecret = snapshot.laterSecretsOf(change, change.revision);
+      writeChange(writer, change, { view, secrets: snapshot.secrets, reveals: snapshot.reveals, isLaterSecret, left: false });
       writer.end(start);
     });
     if (fits) continue;
@@ -221,11 +225,15 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
   const otherName = request.otherName === '' ? name : environmentName(request.otherName, 'other_name');
   const reveals = [name, otherName].every((environment) => snapshot.rights.allows('reveal', { namespace, name: environment }));
   const masked = reveals || requirements.view !== 'masked' ? requirements.view : 'concealed';
+  const [revision, otherRevision] = [natural(request.revision, 'revision'), natural(request.otherRevision, 'other_revision')];
+  const isLeftSecret = snapshot.laterSecretsOf({ namespace, name }, revision);
+  const isRightSecret = snapshot.laterSecretsOf({ namespace, name: otherName }, otherRevision);
   const result = diff(
     snapshot.tables,
-    { namespace, name, revision: revisionOrNull(natural(request.revision, 'revision')) },
-    { namespace, name: otherName, revision: revisionOrNull(natural(request.otherRevision, 'other_revision')) },
+    { namespace, name, revision: revisionOrNull(revision) },
+    { namespace, name: otherName, revision: revisionOrNull(otherRevision) },
     {
+      countsAsSecret: (left, right) => isLeftSecret(left) || isRightSecret(right),
       sameValue: (left, right) =>
         equalBytes(
           plaintextOf(snapshot.secrets, { namespace, environment: name }, left),
@@ -246,8 +254,8 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
     writeVariableChange(
       writer,
       variable,
-      { ...shown, environment: name, revision: left },
-      { ...shown, environment: otherName, revision: right },
+      { ...shown, environment: name, revision: left, isLaterSecret: isLeftSecret },
+      { ...shown, environment: otherName, revision: right, isLaterSecret: isRightSecret },
     );
     writer.end(start);
   }

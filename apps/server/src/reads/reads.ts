@@ -11,6 +11,7 @@ import type { CallContext } from '../rpc/call-context.ts';
 import type { ForwardedCall, LeaderCalls } from '../rpc/leader-calls.ts';
 import type { Encoded } from '../rpc/service-definition.ts';
 import type { Secrets } from '../secrets/secrets.ts';
+import { SecretHistory } from './later-secrets.ts';
 import { type DefaultConsistency, requirementsOf, type ReadRequirements } from './read-requirements.ts';
 import { issuerOf, Snapshot } from './snapshot.ts';
 
@@ -45,6 +46,7 @@ export class Reads {
   readonly #access: AccessControl;
   readonly #audit: Audit;
   readonly #revocationLag: RevocationLag;
+  readonly #secretHistory = new SecretHistory();
 
   constructor({ member, leader, defaultLevel, secrets, access, audit, revocationLag }: ReadServices) {
     this.#revocationLag = revocationLag;
@@ -96,7 +98,12 @@ export class Reads {
     const need: ReadNeed = { freshness: requirements.freshness, appliedIndex: requirements.appliedIndex, deadline };
     return this.#member.read(need, (tables) => {
       const rightsIn = (accessVersion: number): CallerRights => this.#access.rightsIn(tables, accessVersion, context.identity);
-      const snapshot = new Snapshot(this.#member, tables, { secrets: this.#secrets, rightsIn, reveals: this.revealsOf(context) });
+      const snapshot = new Snapshot(this.#member, tables, {
+        secrets: this.#secrets,
+        rightsIn,
+        reveals: this.revealsOf(context),
+        secretHistory: this.#secretHistory,
+      });
       if (context.demands !== null && snapshot.rights.version !== context.checkedVersion)
         snapshot.rights.require(context.demands);
       return work(snapshot);

@@ -1,3 +1,4 @@
+import type { Place } from '@env-cli/access';
 import { type StateProgress, readProgress, type ReadTables } from '@env-cli/keyspace';
 
 import type { CallerRights } from '../access/caller-rights.ts';
@@ -7,6 +8,7 @@ import type { Member } from '../member/member.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { TokenIssuer } from '../tokens/token-format.ts';
 import { encodeReadToken } from '../tokens/read-token.ts';
+import { type IsLaterSecret, type LaterSecrets, noLaterSecrets, type SecretHistory } from './later-secrets.ts';
 
 /** A consistent state, with the response header that belongs to it. */
 export class Snapshot {
@@ -19,6 +21,8 @@ export class Snapshot {
   /** Receives the environments whose secrets a response shows. */
   readonly reveals: Reveals;
   readonly #member: Member;
+  readonly #secretHistory: SecretHistory;
+  #laterSecrets: LaterSecrets | undefined;
   #header: Header | undefined;
 
   constructor(
@@ -28,16 +32,26 @@ export class Snapshot {
       secrets,
       rightsIn,
       reveals,
+      secretHistory,
     }: Pick<Snapshot, 'secrets' | 'reveals'> & {
       readonly rightsIn: (accessVersion: number) => CallerRights;
+      readonly secretHistory: SecretHistory;
     },
   ) {
     this.#member = member;
+    this.#secretHistory = secretHistory;
     this.secrets = secrets;
     this.reveals = reveals;
     this.tables = tables;
     this.progress = readProgress(tables);
     this.rights = rightsIn(this.progress.accessVersion);
+  }
+
+  /** Tells which plain values of an environment at a revision this caller gets as secrets. 0 is the newest revision. */
+  laterSecretsOf(place: Place, revision: number): IsLaterSecret {
+    if (revision === 0 || revision >= this.progress.revision) return noLaterSecrets;
+    this.#laterSecrets ??= this.#secretHistory.in(this.tables);
+    return this.#laterSecrets.at(place, revision, this.rights.allows('reveal', place) ? 'present' : 'removed-too');
   }
 
   /**

@@ -2,6 +2,7 @@ import type { ChangeKind as RecordedKind, ChangeReader, VariableChange } from '@
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
+import type { IsLaterSecret } from '../reads/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type VariableContext, type ValueView, writeLabels, writeVariable } from './environment-writer.ts';
 
@@ -44,6 +45,7 @@ export interface ChangeOptions {
   readonly view: ValueView;
   readonly secrets: Secrets;
   readonly reveals: Reveals;
+  readonly isLaterSecret: IsLaterSecret;
   readonly left: boolean;
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
@@ -51,7 +53,7 @@ export interface ChangeOptions {
 
 /** Writes the fields of an `envcli.v1.Change`. */
 export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
-  const { view, secrets, reveals, left, namesOnly = false } = options;
+  const { view, secrets, reveals, isLaterSecret, left, namesOnly = false } = options;
   writer.uint(field.revision, change.revision);
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
@@ -60,8 +62,10 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);
+    const isMarked = isLaterSecret((after ?? before)!);
+    if (isMarked && view === 'full') reveals.add(change.namespace, change.name, change.revision);
     const shown: VariableContext = {
-      view: viewOfPair(view, before, after),
+      view: viewOfPair(view, before, after, isMarked),
       secrets,
       reveals,
       namespace: change.namespace,
@@ -86,23 +90,44 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   writer.uint(field.previousRevision, change.previous.revision);
 }
 
+/** One of two compared states. */
+export interface ComparedSide extends VariableContext {
+  readonly isLaterSecret: IsLaterSecret;
+}
+
+/** Whether the variable became a secret later. Records the reveal if the response shows its value. */
+function isMarkedSide(variable: VariableChange['before'], side: ComparedSide): boolean {
+  if (variable === null || !side.isLaterSecret(variable)) return false;
+  if (side.view === 'full') side.reveals.add(side.namespace, side.environment, side.revision);
+  return true;
+}
+
 /** Writes the fields of an `envcli.v1.VariableChange`. */
 export function writeVariableChange(
   writer: ProtoWriter,
   { name, before, after }: VariableChange,
-  shownBefore: VariableContext,
-  shownAfter: VariableContext,
+  shownBefore: ComparedSide,
+  shownAfter: ComparedSide,
 ): void {
   writer.string(variableField.name, name);
-  const left = { ...shownBefore, view: viewOfPair(shownBefore.view, before, after) };
-  const right = { ...shownAfter, view: viewOfPair(shownAfter.view, before, after) };
+  const marked = [isMarkedSide(before, shownBefore), isMarkedSide(after, shownAfter)].includes(true);
+  const left = { ...shownBefore, view: viewOfPair(shownBefore.view, before, after, marked) };
+  const right = { ...shownAfter, view: viewOfPair(shownAfter.view, before, after, marked) };
   if (before !== null) writeSide(writer, variableField.before, () => writeVariable(writer, before, left));
   if (after !== null) writeSide(writer, variableField.after, () => writeVariable(writer, after, right));
 }
 
-/** A value can be secret on one side and plain on the other. A masked view then hides both, because they can be equal. */
-function viewOfPair(view: ValueView, before: VariableChange['before'], after: VariableChange['after']): ValueView {
-  if (before?.secret !== true && after?.secret !== true) return view;
+/**
+ * A value can be secret on one side and plain on the other. A masked view then hides both, because they can be equal. The same holds if
+ * the variable became a secret later.
+ */
+function viewOfPair(
+  view: ValueView,
+  before: VariableChange['before'],
+  after: VariableChange['after'],
+  isLaterSecret: boolean,
+): ValueView {
+  if (!isLaterSecret && before?.secret !== true && after?.secret !== true) return view;
   return view === 'masked' ? 'withheld' : view === 'concealed' ? 'blank' : view;
 }
 

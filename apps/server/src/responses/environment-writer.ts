@@ -3,6 +3,7 @@ import { View, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import { invalid } from '../errors/refusal.ts';
+import type { IsLaterSecret } from '../reads/later-secrets.ts';
 import { type Secrets, plaintextOf } from '../secrets/secrets.ts';
 
 /** The location of a variable and the way to display it. */
@@ -72,6 +73,8 @@ export interface EnvironmentOptions {
   readonly viewOfSecrets: () => ValueView;
   readonly secrets: Secrets;
   readonly reveals: Reveals;
+  /** Such variables are written as secrets. */
+  readonly isLaterSecret: IsLaterSecret;
   /** Only these variables. Null for all. */
   readonly variables: readonly string[] | null;
 }
@@ -80,7 +83,7 @@ export interface EnvironmentOptions {
 export function writeEnvironment(
   writer: ProtoWriter,
   environment: EnvironmentReader,
-  { view, viewOfSecrets, secrets, reveals, variables }: EnvironmentOptions,
+  { view, viewOfSecrets, secrets, reveals, isLaterSecret, variables }: EnvironmentOptions,
 ): void {
   writer.string(environmentField.namespace, environment.namespace);
   writer.string(environmentField.name, environment.name);
@@ -99,7 +102,8 @@ export function writeEnvironment(
     while (cursor.next()) {
       if (wanted !== null && !wanted.has(cursor.name)) continue;
       const start = writer.begin(environmentField.variables);
-      writeVariable(writer, cursor, cursor.secret ? (shownSecret ??= { ...shown, view: viewOfSecrets() }) : shown);
+      const secret = cursor.secret || isLaterSecret(cursor);
+      writeVariable(writer, cursor, secret ? (shownSecret ??= { ...shown, view: viewOfSecrets() }) : shown, secret);
       writer.end(start);
     }
   }
@@ -115,16 +119,16 @@ export function writeVariable(
   writer: ProtoWriter,
   cursor: VariableCursor,
   { view, secrets, reveals, namespace, environment, revision }: VariableContext,
+  secret: boolean = cursor.secret,
 ): void {
   writer.bytes(variableField.name, cursor.nameBytes);
-  const { secret } = cursor;
   if (secret && view === 'full') reveals.add(namespace, environment, revision);
   if (view === 'full' || ((view === 'masked' || view === 'concealed') && !secret))
     writer.presentBytes(variableField.value, plaintextOf(secrets, { namespace, environment }, cursor));
   writer.bool(variableField.secret, secret);
   const isMeasured = view !== 'blank' && (view !== 'concealed' || !secret);
   if (isMeasured) writer.uint(variableField.valueBytes, cursor.plainLengthBytes);
-  if (secret && isMeasured) writer.hex(variableField.valueHash, cursor.hash!);
+  if (cursor.secret && isMeasured) writer.hex(variableField.valueHash, cursor.hash!);
   writer.uint(variableField.type, typeNumbers.get(cursor.type)!);
   writer.bytes(variableField.comment, cursor.comment);
   writer.uint(variableField.modifyRevision, cursor.changedRevision);

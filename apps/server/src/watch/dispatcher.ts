@@ -4,6 +4,7 @@ import { readProgress, toRevision } from '@env-cli/keyspace';
 import type { AccessControl } from '../access/access-control.ts';
 import { Refused } from '../errors/refusal.ts';
 import { type Member, MemberUnavailable } from '../member/member.ts';
+import { SecretHistory } from '../reads/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { ScopeIndex } from './scope-index.ts';
 import { SharedChange } from './shared-change.ts';
@@ -31,6 +32,7 @@ export class Dispatcher implements Feed {
   readonly #member: Member;
   readonly #secrets: Secrets;
   readonly #access: AccessControl;
+  readonly #secretHistory = new SecretHistory();
   readonly #index = new ScopeIndex();
   /** Ends the request for prompt changes. Null without watches. */
   #endPrompt: (() => void) | null = null;
@@ -112,7 +114,8 @@ export class Dispatcher implements Feed {
             : refusal,
         );
       }
-      const changes = result.changes.map((change) => new SharedChange(change, this.#secrets));
+      const later = this.#secretHistory.in(tables);
+      const changes = result.changes.map((change) => new SharedChange(change, this.#secrets, later));
       this.#advance(watch, changes, result);
       if (changes.length === 0) return;
       const byName = Map.groupBy(changes, ({ change }) => change.name);

@@ -1,6 +1,7 @@
 import { ProtoWriter } from '@env-cli/wire';
 import type { ChangeReader, Label } from '@env-cli/keyspace';
 
+import { type LaterSecrets, noLaterSecrets } from '../reads/later-secrets.ts';
 import { writeChange } from '../responses/change-writer.ts';
 import type { ValueView } from '../responses/environment-writer.ts';
 import type { Encoded } from '../rpc/service-definition.ts';
@@ -21,11 +22,14 @@ export interface EncodedChange {
 export class SharedChange implements LabelledChange {
   readonly change: ChangeReader;
   readonly #secrets: Secrets;
+  readonly #later: LaterSecrets | null;
   readonly #encoded = new Map<string, EncodedChange>();
   #labelsBefore: readonly Label[] | null | undefined;
   #labelsAfter: readonly Label[] | null | undefined;
 
-  constructor(change: ChangeReader, secrets: Secrets) {
+  /** `later` is null for a change that has just been applied. Otherwise, encode the change during the read that `later` belongs to. */
+  constructor(change: ChangeReader, secrets: Secrets, later: LaterSecrets | null = null) {
+    this.#later = later;
     this.change = change;
     this.#secrets = secrets;
   }
@@ -46,8 +50,10 @@ export class SharedChange implements LabelledChange {
     let isRevealing = false;
     // The bytes are for several watches. Each of them records what it sends.
     const reveals = { add: () => (isRevealing = true) };
+    const search = view === 'concealed' ? 'removed-too' : 'present';
+    const isLaterSecret = this.#later?.at(this.change, this.change.revision, search) ?? noLaterSecrets;
     writer.truncate(0);
-    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, left });
+    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, isLaterSecret, left });
     const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing };
     this.#encoded.set(shown, encoded);
     return encoded;

@@ -9,7 +9,7 @@ import {
   type SessionUse,
   undeclaredLevel,
 } from '@env-cli/environments';
-import { type ReadTables, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
+import { readProgress, type ReadTables, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
 import { assert, encodeUtf8 } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
@@ -18,6 +18,7 @@ import type { Demands } from '../access/demand.ts';
 import { demandsOfWrite } from '../access/environment-demands.ts';
 import { shownRefusal } from '../access/shown-refusal.ts';
 import type { Applied, Member, Proposal, ReadNeed } from '../member/member.ts';
+import { SecretHistory } from '../reads/later-secrets.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import { keepsValues, KeptInputs } from '../requests/kept-inputs.ts';
 import { MarkedInputs } from '../requests/marked-inputs.ts';
@@ -29,6 +30,7 @@ import type { Secrets } from '../secrets/secrets.ts';
 import { onlyGroup } from '../tokens/read-token.ts';
 import { type ProposalResult, proposalResultOf } from './proposal-result.ts';
 import { checkProposal } from './proposal-rules.ts';
+import { demandsOfRestores, restores } from './restored-secrets.ts';
 
 /** The properties of a command outside of its body. */
 export interface CommandMetadata {
@@ -51,6 +53,7 @@ export class Writes {
   readonly #member: Member;
   readonly #secrets: Secrets;
   readonly #access: AccessControl;
+  readonly #secretHistory = new SecretHistory();
   #settings: ClusterSettings | undefined;
 
   constructor(member: Member, secrets: Secrets, access: AccessControl) {
@@ -104,7 +107,9 @@ export class Writes {
       const { featureLevel } = positionOf(tables);
       for (; started < requests.length; started++) {
         const request = requests[started]!;
-        this.#start(context, request, this.#inputsOf(request, tables, featureLevel, settings), settings, callbacks, started);
+        const inputs = this.#inputsOf(request, tables, featureLevel, settings);
+        if (restores(request)) this.#startRestore(context, request, inputs, settings, callbacks, started, tables);
+        else this.#start(context, request, inputs, settings, callbacks, started);
       }
     }).catch((error: unknown) => {
       for (let at = started; at < requests.length; at++) callbacks.failed(at, error);
@@ -152,6 +157,28 @@ export class Writes {
     const proposal = proposalOf(context, body, metadata, this.#checkedVersion(context, demands));
     checkProposal(proposal, settings.limits);
     return this.#attempt(context, proposal, demands, 1);
+  }
+
+  /** Starts a write whose rights also depend on the restored states. Never throws. */
+  #startRestore(
+    context: CallContext,
+    request: WriteRequest,
+    inputs: VariableInputs,
+    settings: ClusterSettings,
+    callbacks: WriteCallbacks,
+    at: number,
+    tables: ReadTables,
+  ): void {
+    try {
+      const rights = this.#access.rightsIn(tables, readProgress(tables).accessVersion, context.identity);
+      // A caller without rights must learn nothing about the restored states.
+      if (rights.isLimited) rights.require((mirrors) => demandsOfWrite(request, mirrors));
+      rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables)));
+    } catch (error) {
+      callbacks.failed(at, error);
+      return;
+    }
+    this.#start(context, request, inputs, settings, callbacks, at);
   }
 
   /** Starts one write. Never throws, and reports errors through `callbacks`. */
@@ -242,7 +269,7 @@ interface ClusterSettings {
 }
 
 function needsNewestState(request: WriteRequest): boolean {
-  return comparesValue(request) || keepsValues(request);
+  return comparesValue(request) || keepsValues(request) || restores(request);
 }
 
 function proposalOf(context: CallContext, body: CommandBody, metadata: CommandMetadata, version: number): Proposal {

@@ -24,6 +24,8 @@ export interface DiffOptions {
   readonly sameValue?: IsSameValue;
   /** Replaces the comparison of secrets, so that the result does not show whether two secrets are equal. */
   readonly sameSecret?: ((left: VariableCursor, right: VariableCursor) => boolean) | undefined;
+  /** Whether `sameSecret` also compares these two plain variables. */
+  readonly countsAsSecret?: (left: VariableCursor, right: VariableCursor) => boolean;
 }
 
 /** Compares two environments. */
@@ -45,7 +47,7 @@ export function diff(
 function differences(
   left: EnvironmentReader | null,
   right: EnvironmentReader | null,
-  { sameValue, sameSecret }: DiffOptions,
+  { sameValue, sameSecret, countsAsSecret }: DiffOptions,
 ): VariableChange[] {
   const found: VariableChange[] = [];
   const from = left?.variables();
@@ -59,7 +61,9 @@ function differences(
     const isSame =
       onLeft &&
       onRight &&
-      (sameSecret !== undefined && (from!.secret || to!.secret) ? sameSecret(from!, to!) : from!.hasSameContent(to!, sameValue));
+      (sameSecret !== undefined && (from!.secret || to!.secret || countsAsSecret?.(from!, to!) === true)
+        ? sameSecret(from!, to!)
+        : from!.hasSameContent(to!, sameValue));
     if (!isSame) {
       found.push({
         name,
