@@ -1,4 +1,5 @@
 import type { Identity } from '@env-cli/access';
+import { EvictingMap } from '@env-cli/support';
 
 import type { Demand } from './demand.ts';
 
@@ -18,7 +19,7 @@ export interface Denial {
 
 /** The recent denials of this member, in memory. The audit log keeps them longer. */
 export class Denials {
-  readonly #denials = new Map<string, Denial>();
+  readonly #denials = new EvictingMap<string, Denial>(denialsMax);
   readonly #counts = new Map<string, number>();
 
   readonly record = (identity: Identity, demand: Demand, isDryRun: boolean): void => {
@@ -29,10 +30,7 @@ export class Denials {
     const denial = this.#denials.get(key) ?? { identity, demand, isDryRun, count: 0, lastMs: 0 };
     denial.count++;
     denial.lastMs = Date.now();
-    // A map keeps the order of insertion, so that the oldest denial is the first one.
-    this.#denials.delete(key);
     this.#denials.set(key, denial);
-    if (this.#denials.size > denialsMax) this.#denials.delete(this.#denials.keys().next().value!);
   };
 
   /** Values for metrics. */
