@@ -42,6 +42,15 @@ describe('the feature level of a command', () => {
     expect(commandLevel({ kind: 'update-mirror', definition: files('env-file') })).toBe(3);
   });
 
+  test.each([
+    ['location', 'europe-west1', 1],
+    ['location', 'eu', 4],
+    ['replica_locations', 'europe-west1', 4],
+  ])('a mirror to Secret Manager with the %s %s needs feature level %i', (key, value, level) => {
+    const definition = { provider: 'gcp-secret-manager', options: [{ key, value }] } as unknown as MirrorDefinition;
+    expect(commandLevel({ kind: 'create-mirror', definition })).toBe(level);
+  });
+
   test('the role developer and the client secret of an issuer need feature level 4', () => {
     const grant = { subject: 'bob', namespace: 'default', names: '', untilMs: 0, targets: [] };
     expect(levelOf({ kind: 'give', grant: { ...grant, role: 'editor' } })).toBe(3);

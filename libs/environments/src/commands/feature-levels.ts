@@ -1,5 +1,5 @@
 import type { AccessEdit } from '@env-cli/access';
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import type { MirrorDefinition, MirrorOption } from '@env-cli/mirroring';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { CommandBody, WriteBody } from './command.ts';
@@ -67,8 +67,11 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
   return edit.kind === 'set-issuer' && edit.issuer.settings.includes('"publicClientSecret":');
 }
 
-/** A member at a lower level cannot list a mirror with an unknown file format. */
-function levelOfMirror({ options }: MirrorDefinition): number {
+/** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
+function levelOfMirror({ provider, options }: MirrorDefinition): number {
+  const isMultiRegion = ({ key, value }: MirrorOption): boolean =>
+    provider === 'gcp-secret-manager' && key === 'location' && /^[a-z]{2}$/.test(value);
+  if (options.some((option) => option.key === 'replica_locations' || isMultiRegion(option))) return 4;
   return options.some(({ key, value }) => key === 'format' && value === 'env-file') ? 3 : 1;
 }
 
