@@ -1,0 +1,2 @@
+export { selfSigned } from './self-signed.ts';
+export { TestProxy } from './test-proxy.ts';

@@ -1,0 +1,90 @@
+import { type ClientRequest, request as requestPlain } from 'node:http';
+import { Agent, type AgentOptions, request as requestSecure, type RequestOptions } from 'node:https';
+import { isIPv6 } from 'node:net';
+import type { Duplex } from 'node:stream';
+
+import { proxyFailureOf } from './diagnosis.ts';
+import { destinationOf, type Proxy, type ProxyEnvironment, proxyFor } from './proxy.ts';
+
+/** Time for a proxy to connect to the server. It is shorter than the limits of most calls, so that the error names the proxy. */
+const tunnelMsMax = 8_000;
+
+/**
+ * An agent for HTTPS that decides for each connection whether it leads through a proxy.
+ *
+ * The option `proxyEnv` of Node.js knows no ranges in `NO_PROXY`, reads the response of a proxy without a limit, and is missing in Node.js 20.
+ */
+export class TunnelAgent extends Agent {
+  readonly #env: ProxyEnvironment;
+  readonly #opening = new Set<ClientRequest>();
+
+  constructor(env: ProxyEnvironment, options: AgentOptions) {
+    super(options);
+    this.#env = env;
+  }
+
+  override createConnection(
+    options: RequestOptions,
+    connected: (error: Error | null, socket: Duplex) => void,
+  ): Duplex | undefined {
+    const host = options.host ?? 'localhost';
+    const authority = `${isIPv6(host) ? `[${host}]` : host}:${options.port}`;
+    const fail = connected as (error: unknown) => void;
+    // Node.js also calls this method for queued requests, where an exception would end the process.
+    try {
+      const proxy = options.socketPath === undefined ? proxyFor(`https://${authority}`, this.#env) : null;
+      if (proxy === null) return super.createConnection(options) ?? undefined;
+      const secured = this.#tunnel(proxy, host, authority).then((socket) => this.#secured(socket, options));
+      secured.then((socket) => connected(null, socket), fail);
+    } catch (error) {
+      fail(error);
+    }
+    return undefined;
+  }
+
+  override destroy(): void {
+    for (const request of this.#opening) request.destroy();
+    super.destroy();
+  }
+
+  #tunnel(proxy: Proxy, host: string, authority: string): Promise<Duplex> {
+    const { url, credentials } = proxy;
+    const { host: proxyHost, port } = destinationOf(url);
+    const headers = {
+      host: authority,
+      connection: 'keep-alive',
+      ...(credentials !== null && { 'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}` }),
+    };
+    // Without a server name, Node.js would expect the name in the header `host` in the certificate of the proxy.
+    const servername = /^[\d.]+$|:/.test(proxyHost) ? '' : proxyHost;
+    const options = { host: proxyHost, port, servername, method: 'CONNECT', path: authority, headers, agent: false };
+    return new Promise((resolve, reject) => {
+      const request = (url.protocol === 'https:' ? requestSecure : requestPlain)(options);
+      const timer = setTimeout(() => request.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })), tunnelMsMax);
+      this.#opening.add(request);
+      request.on('close', () => {
+        clearTimeout(timer);
+        this.#opening.delete(request);
+      });
+      request.on('error', (error) => reject(proxyFailureOf(error, host, proxy)));
+      request.on('connect', ({ statusCode = 0 }, socket) => {
+        if (statusCode >= 200 && statusCode < 300) {
+          resolve(socket);
+          return;
+        }
+        socket.destroy();
+        reject(proxyFailureOf(statusCode, host, proxy));
+      });
+      request.end();
+    });
+  }
+
+  #secured(socket: Duplex, options: RequestOptions): Duplex {
+    try {
+      return super.createConnection({ ...options, socket } as RequestOptions)!;
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
+  }
+}
