@@ -40,13 +40,23 @@ test('a source that fails, or still returns the old token, is asked again before
   expect(tokens.generation).toBe(2);
 });
 
-test('without a token there is an error that names the cause', async () => {
-  tokens = new AccessTokens(async () => 'two words');
-  await expect(tokens.ready()).rejects.toMatchObject({
-    reason: 'TOKEN_UNAVAILABLE',
-    message: 'no access token: the source returned no token',
-  });
+test.each([
+  [' \n', 'the source returned no token'],
+  ['Bearer envcli_1', 'the token contains white space, so the source must contain more than the token'],
+  ['envcli_1\0', 'the token contains characters that are not printable ASCII'],
+])('the text %j is no token, and the error names the cause', async (text, cause) => {
+  tokens = new AccessTokens(async () => text);
+  await expect(tokens.ready()).rejects.toMatchObject({ reason: 'TOKEN_UNAVAILABLE', message: `no access token: ${cause}` });
 });
+
+test.each(['envcli_1\n', 'envcli_1\r\n', ' envcli_1 ', '\uFEFFenvcli_1'])(
+  'white space around the token %j is not sent',
+  async (text) => {
+    tokens = new AccessTokens(async () => text);
+    await tokens.ready();
+    expect(sentBy(tokens)).toEqual(['Bearer envcli_1']);
+  },
+);
 
 test('a refused token is replaced once, even if many calls report it', async () => {
   let calls = 0;

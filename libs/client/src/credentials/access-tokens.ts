@@ -98,8 +98,8 @@ export class AccessTokens {
       const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(sourceTimeoutMs)]);
       const result = await this.#source(signal);
       const { token, expireTime } = typeof result === 'string' ? { token: result, expireTime: undefined } : result;
-      if (!/^[\x21-\x7e]+$/.test(token)) throw new Error('the source returned no token');
-      this.#accept(token, expireTime?.getTime() ?? endMsOf(token));
+      const text = checkedToken(token);
+      this.#accept(text, expireTime?.getTime() ?? endMsOf(text));
     } catch (error) {
       this.#failures++;
       this.#renewIn(this.#retryMs());
@@ -134,6 +134,15 @@ export class AccessTokens {
     );
     this.#timer.unref();
   }
+}
+
+/** Removes the white space around a token. A variable that was filled from a file often ends with a line break. */
+function checkedToken(token: unknown): string {
+  const text = typeof token === 'string' ? token.trim() : '';
+  if (text === '') throw new Error('the source returned no token');
+  if (/\s/.test(text)) throw new Error('the token contains white space, so the source must contain more than the token');
+  if (!/^[\x21-\x7e]+$/.test(text)) throw new Error('the token contains characters that are not printable ASCII');
+  return text;
 }
 
 /** The end of a JSON Web Token in milliseconds since 1970. Infinity for other tokens. */

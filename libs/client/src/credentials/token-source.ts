@@ -1,11 +1,14 @@
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { unreachable } from '@env-cli/support';
 
 import type { TlsOptions } from '../connection/tls.ts';
 import type { Credentials, TokenFunction, TokenSource } from './credentials.ts';
 
 const commandTimeoutMs = 30_000;
+/** Members accept tokens of at most 16 KiB. */
+const tokenFileBytesMax = 64 * 1024;
 const kubernetesPath = '/var/run/secrets/env-cli/token';
 /** Azure: https://learn.microsoft.com/en-us/entra/identity/managed-identities-azure-resources/how-to-use-vm-token */
 const azureMetadata = 'http://169.254.169.254/metadata/identity/oauth2/token';
@@ -55,7 +58,10 @@ async function tokenOf(source: TokenSource, environment: NodeJS.ProcessEnv, sign
 }
 
 async function readToken(path: string): Promise<string> {
-  return (await readFile(path, 'utf8')).trim();
+  // `end` is the position of the last byte, so this reads one byte more than the limit.
+  const bytes = await buffer(createReadStream(path, { end: tokenFileBytesMax }));
+  if (bytes.length > tokenFileBytesMax) throw new Error(`${path} has more than ${tokenFileBytesMax} bytes, so it is no token`);
+  return bytes.toString().trim();
 }
 
 /** The error of `execFile` contains the output, so it is not passed on as a cause. */
