@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
+import { isIP, SocketAddress } from 'node:net';
 
 import type { JsonGeneralName } from '@peculiar/x509';
 
@@ -43,6 +43,18 @@ export function needsRenewal(certificate: string, nowMs: number): boolean {
   } catch {
     return true;
   }
+}
+
+/** The host names and IP addresses in a certificate. Throws for a string that is no certificate. */
+export function hostsOf(certificate: string): readonly string[] {
+  // Node.js quotes a name that contains a separator. No client can connect with such a name.
+  const names = (new X509Certificate(certificate).subjectAltName ?? '').split(', ');
+  return names.flatMap((name) => /^(?:DNS|IP Address):([^"]+)$/.exec(name)?.[1] ?? []).map(usualFormOf);
+}
+
+/** The form in which equal hosts are equal strings: `::1` for `0:0:0:0:0:0:0:1`, and names in lower case. */
+export function usualFormOf(host: string): string {
+  return isIP(host) === 6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host.toLowerCase();
 }
 
 function namesOf(holder: Holder): JsonGeneralName[] {

@@ -12,7 +12,7 @@ import { addAgentVerb } from '../agent/agent-command.ts';
 import { isHidden } from '../completion/candidates.ts';
 import { shells, type Shell } from '../completion/shell-scripts.ts';
 import { addDeployVerbs } from '../deploy/deploy-commands.ts';
-import type { CertsFlags, UserCertsFlags } from './certs.ts';
+import type { CertsFlags, MemberCertsFlags, UserCertsFlags } from './certs.ts';
 import type { StartFlags } from './start.ts';
 
 /** Registers the verbs for the program itself: its settings, certificates, trial cluster, version and help. */
@@ -82,7 +82,7 @@ function addContextVerbs(program: Command, state: ProgramState): void {
       'env-cli context set dev --endpoint localhost:7371 --color never --no-pager',
     ],
     `Contexts are stored in env-cli/contexts.json below $XDG_CONFIG_HOME or ~/.config. Only you can read the file.
-The first context that you create becomes the default.`,
+The first context that you create becomes the default. Paths of certificates and keys are stored as absolute paths.`,
   );
   setAction<Flags>(set, state, async (invocation, { one }, flags) =>
     (await import('./context.ts')).set(invocation, one(0), flags),
@@ -98,19 +98,19 @@ The first context that you create becomes the default.`,
 }
 
 function addCertsVerb(program: Command, state: ProgramState): void {
+  const hostText = 'host names and IP addresses of the members, as clients use them';
   const certs = program.command('certs').description('Create certificates for a cluster');
   const create = certs
     .command('create')
     .description('Create a CA, and certificates for the members and one user; only you can read the keys');
   create
     .argument('[directory]', 'directory for the certificates', 'certs')
-    .option('--members <numbers>', 'number of members, or their ids separated by commas', '3')
-    .option('--host <names...>', 'host names and IP addresses of the members, as clients use them', [
-      'localhost',
-      '127.0.0.1',
-      '::1',
-    ])
-    .option('--user <name>', 'user name in the client certificate, shown in the history', 'admin')
+    .option('--members <numbers>', 'number of members, or their ids separated by commas (default: those in the directory, or 3)')
+    .option('--host <names...>', `${hostText} (default: those of the old certificates, or localhost 127.0.0.1 ::1)`)
+    .option(
+      '--user <name>',
+      'user name in the client certificate, shown in the history (default: admin, or none if there are other users)',
+    )
     .option('--days <number>', 'validity in days', daysArgument, 365)
     .option('--renew', 'replace existing certificates, with the same CA');
   addExamples(
@@ -124,6 +124,18 @@ function addCertsVerb(program: Command, state: ProgramState): void {
   );
   setAction<CertsFlags>(create, state, async (invocation, { one }, flags) =>
     (await import('./certs.ts')).create(invocation, one(0), flags),
+  );
+
+  const member = certs.command('member').description('Create certificates for further members, with the CA of certs create');
+  member
+    .argument('<ids...>', 'ids of the members')
+    .option('--host <names...>', `${hostText} (default: those of the old certificates)`)
+    .option('--directory <directory>', 'directory with the CA, and for the certificates', 'certs')
+    .option('--days <number>', 'validity in days', daysArgument, 365)
+    .option('--renew', 'replace existing certificates');
+  addExamples(member, ['env-cli certs member 4 --host env.internal 10.0.0.4', 'env-cli certs member 2 --renew']);
+  setAction<MemberCertsFlags>(member, state, async (invocation, { many }, flags) =>
+    (await import('./certs.ts')).createMembers(invocation, many(0), flags),
   );
 
   const user = certs.command('user').description('Create client certificates for users, with the CA of certs create');

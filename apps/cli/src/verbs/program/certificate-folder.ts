@@ -1,0 +1,95 @@
+import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { createAuthority, type Credential, hostsOf } from '@env-cli/certificates';
+
+import { CliError, refusedError } from '../../errors/cli-error.ts';
+import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
+
+/** A directory with a CA and its certificates. A name such as `member-1` stands for `member-1.pem` and `member-1-key.pem`. */
+export class CertificateFolder {
+  readonly path: string;
+
+  constructor(directory: string) {
+    this.path = resolve(directory);
+  }
+
+  fileOf(name: string): string {
+    return join(this.path, `${name}.pem`);
+  }
+
+  has(name: string): boolean {
+    return existsSync(this.fileOf(name));
+  }
+
+  /** The ids of the members with a certificate, in ascending order. */
+  memberIds(): readonly number[] {
+    const ids = this.#files().flatMap((file) => /^member-([1-9]\d{0,9})\.pem$/.exec(file)?.[1] ?? []);
+    return ids.map(Number).toSorted((a, b) => a - b);
+  }
+
+  hasUsers(): boolean {
+    return this.#files().some((file) => /^user-.+\.pem$/.test(file));
+  }
+
+  /** The hosts in the certificate of a member. Null if the certificate is missing or damaged. */
+  hostsOf(memberId: number): readonly string[] | null {
+    try {
+      return hostsOf(this.#read(`member-${memberId}`, ''));
+    } catch {
+      return null;
+    }
+  }
+
+  authority(): Credential {
+    if (!this.has('ca')) {
+      throw refusedError(
+        `${this.path} contains no CA. Name the directory of 'env-cli certs create' with --directory, or run that command first`,
+      );
+    }
+    const next = 'Restore the file, or choose another directory';
+    return { key: this.#read('ca-key', `This key signs new certificates. ${next}`), certificate: this.#read('ca', next) };
+  }
+
+  async createAuthority(): Promise<Credential> {
+    const authority = await createAuthority();
+    this.write('ca', authority);
+    return authority;
+  }
+
+  write(name: string, { certificate, key }: Credential): void {
+    try {
+      mkdirSync(this.path, { recursive: true, mode: 0o700 });
+      replaceFile(this.fileOf(`${name}-key`), key, 0o600);
+      replaceFile(this.fileOf(name), certificate, 0o644);
+    } catch (error) {
+      throw refusedError(`cannot write ${this.fileOf(name)} (${(error as NodeJS.ErrnoException).code}). Check the directory`);
+    }
+  }
+
+  #files(): readonly string[] {
+    try {
+      return readdirSync(this.path);
+    } catch {
+      // The directory does not exist yet. The first write reports other problems.
+      return [];
+    }
+  }
+
+  #read(name: string, next: string): string {
+    try {
+      return readFileWithin(this.fileOf(name), inputLimits.credential).toString();
+    } catch (error) {
+      if (error instanceof CliError) throw error;
+      throw refusedError(`cannot read ${this.fileOf(name)} (${(error as NodeJS.ErrnoException).code}). ${next}`);
+    }
+  }
+}
+
+/** Replaces a file atomically, because members watch their certificate files. */
+function replaceFile(path: string, text: string, mode: number): void {
+  const temporaryPath = `${path}.new`;
+  writeFileSync(temporaryPath, text, { mode });
+  chmodSync(temporaryPath, mode);
+  renameSync(temporaryPath, path);
+}
