@@ -3,7 +3,7 @@ import { connect, type Client, type Credentials, type ReadOptions, type View } f
 import type { Attempt } from './errors/failure.ts';
 import type { Io } from './output/io.ts';
 import { credentialsOf } from './settings/credentials.ts';
-import type { Settings } from './settings/settings.ts';
+import { requireContextFiles, type Settings } from './settings/settings.ts';
 import type { Style } from './output/style.ts';
 import { untilAborted } from './until-aborted.ts';
 
@@ -32,6 +32,7 @@ export async function lazyClient(
   credentials: Credentials | null,
   { followLeader = true } = {},
 ): Promise<Client> {
+  requireContextFiles(settings);
   const { endpoint, namespace, timeoutMs, connectTimeoutMs, consistency, tls } = settings;
   const options = {
     namespace,

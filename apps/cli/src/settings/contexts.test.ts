@@ -1,10 +1,11 @@
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { run as runHere, type RunResult } from '../testing/run-program.ts';
+import { readSettings, requireContextFiles } from './settings.ts';
 
 let home: string;
 let file: string;
@@ -38,6 +39,31 @@ test('the precedence of options is flag, environment variable, context, default'
   // An empty variable counts as not set, except for the pager, where it turns the pager off.
   expect(await origin('namespace', '', { ENV_CLI_NAMESPACE: '' })).toEqual({ value: 'shop', from: 'context prod' });
   expect(await origin('pager', '', { PAGER: '' })).toEqual({ value: '', from: 'PAGER' });
+});
+
+test('a context stores absolute paths, so that it works in every directory', async () => {
+  writeFileSync(join(home, 'ca.pem'), '');
+  const { stderr } = await run(`context set prod --ca ${relative('.', join(home, 'ca.pem'))} --cert a.pem --key /b.pem`);
+  const stored = { ca: join(home, 'ca.pem'), cert: join(process.cwd(), 'a.pem'), key: '/b.pem' };
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({ current: 'prod', contexts: { prod: stored } });
+  expect(stderr.match(/--\w+ does not exist/g)).toEqual(['--cert does not exist', '--key does not exist']);
+});
+
+/** Stores a context as earlier versions did. */
+function store(ca: string): void {
+  writeFileSync(file, JSON.stringify({ current: 'old', contexts: { old: { ca } } }), { mode: 0o600 });
+}
+
+test('a relative path in a stored context works in its directory, and elsewhere the error says how to correct it', async () => {
+  mkdirSync(join(home, 'env-cli'));
+  store('package.json');
+  expect(() => requireContextFiles(readSettings({}, env))).not.toThrow();
+  expect(readSettings({}, env).tls).toEqual({ caFile: 'package.json' });
+  store('my certs/ca.pem');
+  expect(await run('list')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(`run 'env-cli context set old --ca "my certs/ca.pem"'`),
+  });
 });
 
 test('only the owner can access the contexts file and its directory', async () => {

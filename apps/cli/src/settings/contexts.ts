@@ -1,7 +1,10 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { shellWord } from '@env-cli/support';
+
 import { CliError, exitCodes, refusedError } from '../errors/cli-error.ts';
+import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { contextOptionNames, globalOptions, type OptionName } from './global-options.ts';
 import { writePrivateFile } from './private-file.ts';
 
@@ -18,9 +21,6 @@ export interface Contexts {
 type Env = Readonly<Record<string, string | undefined>>;
 
 const noContexts: Contexts = { current: null, contexts: {} };
-
-/** A larger file is not a file of contexts. */
-const fileBytesMax = 1024 * 1024;
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 
@@ -41,12 +41,11 @@ export function readContexts(env: Env): Contexts {
   if (path === null) return noContexts;
   let text: string;
   try {
-    const { mode, size } = statSync(path);
+    const { mode } = statSync(path);
     // The file decides which cluster receives secrets.
     if (process.platform !== 'win32' && (mode & 0o022) !== 0)
-      throw refusedError(`other users can write ${path}. Remove their permission: chmod 600 ${path}`);
-    if (size > fileBytesMax) throw refusedError(`${path} is larger than ${fileBytesMax} bytes. Fix or remove the file`);
-    text = readFileSync(path, 'utf8');
+      throw refusedError(`other users can write ${path}. Remove their permission: chmod 600 ${shellWord(path)}`);
+    text = readFileWithin(path, inputLimits.settings).toString();
   } catch (error) {
     if (error instanceof CliError) throw error;
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return noContexts;
@@ -97,7 +96,7 @@ export function findContext({ contexts }: Contexts, name: string): Context {
   if (found !== undefined) return found;
   throw new CliError(
     exitCodes.notFound,
-    `context ${name} does not exist. To list all contexts, run 'env-cli context list'. To create it, run 'env-cli context set ${name} --endpoint HOST:PORT'.`,
+    `context ${name} does not exist. To list all contexts, run 'env-cli context list'. To create it, run 'env-cli context set ${shellWord(name)} --endpoint HOST:PORT'.`,
   );
 }
 

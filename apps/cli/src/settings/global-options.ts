@@ -103,5 +103,8 @@ export type OptionName = keyof typeof globalOptions;
 
 export const optionNames = Object.keys(globalOptions) as readonly OptionName[];
 
+/** The options whose values are paths. */
+export const fileOptionNames: readonly OptionName[] = ['ca', 'cert', 'key'];
+
 /** The options that a context can contain. */
 export const contextOptionNames = optionNames.filter((name) => globalOptions[name].inContext);

@@ -1,9 +1,13 @@
-import type { Consistency, TlsOptions } from '@env-cli/client';
+import { existsSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
 
-import { usageError } from '../errors/cli-error.ts';
+import type { Consistency, TlsOptions } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { refusedError, usageError } from '../errors/cli-error.ts';
 import { findContext, readContexts, type Context } from './contexts.ts';
 import { parseDurationMs } from '../arguments/duration.ts';
-import { globalOptions, optionNames, type Color, type OptionName } from './global-options.ts';
+import { fileOptionNames, globalOptions, optionNames, type Color, type OptionName } from './global-options.ts';
 
 /** Maximum time to connect to a member, in milliseconds. */
 const connectTimeoutMsMax = 3000;
@@ -98,6 +102,19 @@ function tlsOf({ ca, cert, key }: Settings['origins']): TlsOptions | null {
     ...(certFile !== undefined && { certFile }),
     ...(keyFile !== undefined && { keyFile }),
   };
+}
+
+/** Earlier versions stored relative paths in contexts. These still work in their directory. Throws in any other directory. */
+export function requireContextFiles({ origins, context }: Settings): void {
+  const lost = fileOptionNames.filter((option) => {
+    const { value, from } = origins[option];
+    return from === `context ${context}` && !isAbsolute(value) && !existsSync(value);
+  });
+  if (context === null || lost.length === 0) return;
+  const flags = lost.map((option) => `--${option} ${shellWord(origins[option].value)}`).join(' ');
+  throw refusedError(
+    `the context ${context} has relative paths, and this directory does not contain their files. In the directory that contains them, run 'env-cli context set ${shellWord(context)} ${flags}'`,
+  );
 }
 
 /** The context that a flag or a variable names, or the default context. */

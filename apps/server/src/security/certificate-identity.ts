@@ -29,7 +29,7 @@ export interface CertificateIdentity {
   readonly memberId: number | null;
   /** Start of the certificate in milliseconds since 1970. */
   readonly startMs: number;
-  /** End of the certificate in milliseconds since 1970. Null without a certificate. */
+  /** End of the certificate in milliseconds since 1970. Null without a trusted or an expired certificate. */
   readonly endMs: number | null;
   /** The earliest end of the certificates up to the CA, in milliseconds since 1970. 0 if no current CA signed the chain. */
   readonly trustedUntilMs: number;

@@ -90,8 +90,10 @@ function sessionsOf(server: Server): Map<ServerHttp2Session, unknown> {
 function identityAt(session: ServerHttp2Session, authorities: Authorities): CertificateIdentity {
   // A destroyed session has no socket.
   const socket = session.destroyed ? null : session.socket;
-  // The server may accept clients without a trusted certificate.
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return noCertificate;
+  if (!(socket instanceof TLSSocket)) return noCertificate;
   const shown = socket.getPeerCertificate(true);
-  return identityIn(shown, chainOf(shown), authorities);
+  if (socket.authorized) return identityIn(shown, chainOf(shown), authorities);
+  // The server may accept clients without a trusted certificate. The end of an expired one only explains the refusal of calls.
+  const endMs = Date.parse(shown.valid_to);
+  return endMs <= Date.now() ? { ...noCertificate, endMs } : noCertificate;
 }

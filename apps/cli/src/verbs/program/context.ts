@@ -1,8 +1,17 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+
 import { usageError } from '../../errors/cli-error.ts';
 import { findContext, contextsPath, contextNameProblem, readContexts, writeContexts } from '../../settings/contexts.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import { contextOptionNames, globalOptions, optionNames, type OptionName } from '../../settings/global-options.ts';
+import {
+  contextOptionNames,
+  fileOptionNames,
+  globalOptions,
+  optionNames,
+  type OptionName,
+} from '../../settings/global-options.ts';
 import type { Flags } from '../../settings/settings.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
@@ -55,13 +64,20 @@ export async function set(invocation: Invocation, name: string, flags: Flags): P
   });
   const next = isNew && current !== null && current !== name ? ` To select it, run 'env-cli context use ${name}'.` : '';
   await printMessage(invocation.io, `Context ${name} ${isNew ? 'was created' : 'was changed'}.${next}`);
+  for (const option of fileOptionNames) {
+    const path = given[option];
+    if (path !== undefined && !existsSync(path))
+      await printMessage(invocation.io, `The file of --${option} does not exist: ${path}`);
+  }
 }
 
 /** readSettings() has already checked the value. */
 function explicitOption(option: OptionName, flags: Flags): readonly (readonly [OptionName, string])[] {
   if (option === 'pager') return flags.pager === false ? [[option, '']] : [];
   const value = flags[option];
-  return value === undefined ? [] : [[option, value]];
+  if (value === undefined) return [];
+  // A context is used in every directory. Links stay unresolved, because a renewal can point them to other files.
+  return [[option, fileOptionNames.includes(option) ? resolve(value) : value]];
 }
 
 /** `env-cli context use NAME`. */
