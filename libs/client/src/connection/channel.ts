@@ -24,6 +24,7 @@ import { isExpired, expiredError, onExpired, type Bounds } from '../calls/bounds
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
+import { memberCertificateCause } from './member-certificate.ts';
 import { isLoopback, securityOf, type TlsOptions } from './tls.ts';
 
 /** Options of every connection. */
@@ -139,6 +140,8 @@ export class Channel {
     // member requires a certificate and closed this connection, it rejected the certificate.
     if (certFile !== undefined && connectionClosed.test(details) && (await this.#requiresCertificate()))
       return { why: certificateRefusalCause(certFile), certificateRefused: true };
+    const problem = memberProblemOf(details);
+    if (problem !== null) return { why: await memberCertificateCause(this.address, problem), certificateRefused: true };
     return connectFailureOf(details);
   }
 
@@ -305,13 +308,17 @@ const certificateProblems: readonly (readonly [RegExp, string])[] = [
     /unknown ca|alert number 48/i,
     'the member does not trust the CA that signed your certificate: use a certificate that its CA signed',
   ],
-  [/CERT_HAS_EXPIRED|certificate has expired/i, 'the certificate of the member has expired'],
   [
     /unable to verify|self-signed|UNABLE_TO_GET_ISSUER|unable to get local issuer/i,
     'the certificate of the member was not signed by the given CA: check caFile (--ca)',
   ],
-  [/altnames|does not match/i, 'the certificate of the member is not valid for this address'],
 ];
+
+/** The problems whose explanation needs the certificate of the member. */
+function memberProblemOf(details: string): 'expired' | 'misnamed' | null {
+  if (/CERT_HAS_EXPIRED|certificate has expired/i.test(details)) return 'expired';
+  return /altnames|does not match/i.test(details) ? 'misnamed' : null;
+}
 
 /** Extracts the cause from a connection error of grpc-js. */
 function connectFailureOf(details: string): ConnectFailure {
@@ -334,6 +341,6 @@ function otherCauseOf(details: string, last: string): string {
 function certificateRefusalCause(certFile: string): string {
   const { validTo } = new X509Certificate(readFileSync(certFile));
   return Date.parse(validTo) < Date.now()
-    ? `your certificate (${certFile}) has expired, at ${validTo}: renew it`
+    ? `your certificate (${certFile}) has expired, at ${new Date(validTo).toISOString()}: renew it with 'env-cli certs user NAME --renew'`
     : `the member does not trust the CA that signed your certificate (${certFile}): use a certificate that its CA signed`;
 }
