@@ -1,8 +1,10 @@
+import { EvictingMap } from '@env-cli/support';
+
 import type { SecretPlace } from './secrets.ts';
 
 /** Size of the cache, and the overhead of an entry, in bytes. */
 const cachedBytesMax = 32 * 1024 * 1024;
-const entryBytes = 200;
+const entryBytes = 250;
 
 interface DecryptedValue {
   readonly place: SecretPlace;
@@ -14,13 +16,11 @@ interface DecryptedValue {
  * decryption costs more than the rest of a read. Secrets are never cached.
  */
 export class DecryptedValueCache {
-  /** By nonce, oldest entry first. */
-  readonly #values = new Map<string, DecryptedValue>();
-  readonly #bytesMax: number;
-  #bytes = 0;
+  /** By nonce. */
+  readonly #values: EvictingMap<string, DecryptedValue>;
 
   constructor(bytesMax: number = cachedBytesMax) {
-    this.#bytesMax = bytesMax;
+    this.#values = new EvictingMap(bytesMax, ({ text }) => text.length + entryBytes);
   }
 
   /** The value with this nonce, or null if it is not cached for this variable. */
@@ -35,14 +35,7 @@ export class DecryptedValueCache {
 
   add(nonce: Uint8Array, place: SecretPlace, text: Uint8Array): void {
     const key = keyOf(nonce);
-    if (this.#values.has(key)) return;
-    this.#values.set(key, { place, text });
-    this.#bytes += text.length + entryBytes;
-    for (const [oldest, { text: dropped }] of this.#values) {
-      if (this.#bytes <= this.#bytesMax) return;
-      this.#values.delete(oldest);
-      this.#bytes -= dropped.length + entryBytes;
-    }
+    if (this.#values.get(key) === undefined) this.#values.set(key, { place, text });
   }
 }
 

@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { isSessionOpen, type ReadTables } from '@env-cli/keyspace';
-import { hexOf } from '@env-cli/support';
+import { EvictingMap, hexOf } from '@env-cli/support';
 
 import { Refused } from '../errors/refusal.ts';
 
@@ -27,7 +27,7 @@ interface OpenedSession {
 export class AddressSessions {
   readonly #nowMs: () => number;
   /** Sessions by address and id. Both maps are ordered by the time of the last check. */
-  readonly #byAddress = new Map<string, Map<string, OpenedSession>>();
+  readonly #byAddress = new EvictingMap<string, Map<string, OpenedSession>>(Infinity);
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -36,7 +36,7 @@ export class AddressSessions {
   /** Counts a session that is about to be opened. Throws {@link Refused} if the address already has `max` sessions. */
   open(tables: ReadTables, address: string, id: Uint8Array, max: number): void {
     // Also check the address that was checked least recently. This removes the sessions of clients that do not return.
-    const [oldest] = this.#byAddress.keys();
+    const oldest = this.#byAddress.oldest?.key;
     if (oldest !== undefined) this.#forgetEnded(tables, oldest);
     if (oldest !== address) this.#forgetEnded(tables, address);
     const sessions = this.#byAddress.get(address) ?? new Map<string, OpenedSession>();

@@ -1,3 +1,5 @@
+import { EvictingMap } from '@env-cli/support';
+
 import type { SpanIds } from './span.ts';
 
 /** Numbers of environments, and of writes for each, whose deliveries can join a trace. */
@@ -22,15 +24,12 @@ interface Change {
 
 /** The newest sampled writes. The log contains no trace ids, so only this memory connects a delivery with its cause. */
 export class TracedWrites {
-  /** The environment with the oldest write is the first. */
-  readonly #writes = new Map<string, readonly TracedWrite[]>();
+  readonly #writes = new EvictingMap<string, readonly TracedWrite[]>(environmentsMax);
 
   add(change: Change, call: SpanIds, nowMs: number): void {
     const key = keyOf(change);
     const earlier = this.#writes.get(key)?.slice(1 - writesMax) ?? [];
-    this.#writes.delete(key);
     this.#writes.set(key, [...earlier, { call, revision: change.revision, atMs: nowMs, finished: new Set() }]);
-    if (this.#writes.size > environmentsMax) this.#writes.delete(this.#writes.keys().next().value!);
   }
 
   /** The calls whose changes an attempt contains. After a final attempt, they are not returned again for this mirror. */
