@@ -25,7 +25,10 @@ export function fuzz<Input>(
 ): void {
   testCount++;
   const run = async (): Promise<void> => {
-    const limits = seconds > 0 ? { numRuns: Infinity, plugins: [fc.interruptAfterTimeLimit((seconds * 1_000) / testCount)] } : { numRuns: runs };
+    const limits =
+      seconds > 0
+        ? { numRuns: Infinity, plugins: [fc.interruptAfterTimeLimit((seconds * 1_000) / testCount)] }
+        : { numRuns: runs };
     let count = 0;
     const property = fc.asyncProperty(inputs, async (input) => {
       count++;

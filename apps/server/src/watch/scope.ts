@@ -6,7 +6,7 @@ import { invalid } from '../errors/refusal.ts';
 import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
 import { selectorOf } from '../requests/selector.ts';
 
-/** The environments that a watch follows. */
+/** The environments that a watch follows, and which parts of them. */
 export interface WatchScope {
   readonly namespace: string;
   /** The name of a single environment, or null. */
@@ -14,6 +14,8 @@ export interface WatchScope {
   /** Prefix of the names. Empty for all environments, or if `name` is set. */
   readonly prefix: string;
   readonly selector: LabelSelector;
+  /** Whether changes are sent without their variables. */
+  readonly namesOnly: boolean;
 }
 
 /** The relation of a change to a scope. `left` means that the environment still exists but no longer matches. */
@@ -22,10 +24,11 @@ export type Relation = 'none' | 'inside' | 'left';
 export function scopeOf(start: WatchStart): WatchScope {
   const namespace = namespaceOf(start);
   const selector = selectorOf(start.selector, 'start.selector');
+  const { namesOnly } = start;
   if (start.scope.case === 'name')
-    return { namespace, name: environmentName(start.scope.value, 'start.name'), prefix: '', selector };
+    return { namespace, name: environmentName(start.scope.value, 'start.name'), prefix: '', selector, namesOnly };
   if (start.scope.case === 'prefix')
-    return { namespace, name: null, prefix: namePrefix(start.scope.value, 'start.prefix'), selector };
+    return { namespace, name: null, prefix: namePrefix(start.scope.value, 'start.prefix'), selector, namesOnly };
   throw invalid('start', 'must specify name or prefix (an empty prefix selects all environments)');
 }
 

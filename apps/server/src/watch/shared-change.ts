@@ -43,8 +43,9 @@ export class SharedChange implements LabelledChange {
   }
 
   /** Encodes the change as `envcli.v1.Change`. Throws `Refused` if this member cannot decrypt a secret that must be displayed. */
-  encoded(view: ValueView, left: boolean): EncodedChange {
-    const shown = left ? `${view} left` : view;
+  encoded(view: ValueView, left: boolean, namesOnly: boolean): EncodedChange {
+    const content = namesOnly ? 'names' : view;
+    const shown = left ? `${content} left` : content;
     const earlier = this.#encoded.get(shown);
     if (earlier !== undefined) return earlier;
     let isRevealing = false;
@@ -53,7 +54,7 @@ export class SharedChange implements LabelledChange {
     const search = view === 'concealed' ? 'removed-too' : 'present';
     const isLaterSecret = this.#later?.at(this.change, this.change.revision, search) ?? noLaterSecrets;
     writer.truncate(0);
-    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, isLaterSecret, left });
+    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, isLaterSecret, left, namesOnly });
     const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing };
     this.#encoded.set(shown, encoded);
     return encoded;

@@ -18,7 +18,7 @@ test('a watch that falls behind within a split revision sends each part once', (
   const rights: Pick<CallerRights, 'rangesOf'> = { rangesOf: () => [{ names: '', isPrefix: true }] };
   const watch = new Watch({
     id: 1n,
-    scope: { namespace: 'default', name: null, prefix: '', selector: [] },
+    scope: { namespace: 'default', name: null, prefix: '', selector: [], namesOnly: false },
     view: 'masked',
     identity: { principal: 'alice', groups: [] },
     refusalOfProof: () => null,

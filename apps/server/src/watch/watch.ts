@@ -149,7 +149,7 @@ export class Watch {
     const { revision, namespace, name } = change.change;
     // All earlier changes were read by the client or do not match.
     if (this.#pending.length === 0) this.#sent = revision - 1;
-    const encoded = change.encoded(view, relation === 'left');
+    const encoded = change.encoded(view, relation === 'left', this.scope.namesOnly);
     if (encoded.isRevealing) this.#reveals.add(namespace, name, revision);
     this.#pending.push(encoded);
     this.#countPending(encoded.bytes.length);

@@ -1,5 +1,5 @@
 import { unreachable } from '@env-cli/support';
-import type { WatchStart } from '@env-cli/wire';
+import { type WatchStart, WatchStartSchema } from '@env-cli/wire';
 
 import { boundsFrom, expiredError, onExpired } from '../calls/bounds.ts';
 import type { Change } from '../environments/change.ts';
@@ -35,6 +35,12 @@ export function isTransient(error: EnvCliError): boolean {
 /** Whether a watch can continue after its last event. After a change of rights, the client may see other environments than before. */
 export function canResume(error: EnvCliError): boolean {
   return isTransient(error) && error.reason !== 'RIGHTS_CHANGED';
+}
+
+/** Whether a member of an earlier version refused a watch because it does not know `names_only`. */
+function isNamesOnlyUnknown({ reason, details: { metadata } }: EnvCliError): boolean {
+  const { typeName, field } = WatchStartSchema;
+  return reason === 'UNKNOWN_FIELD' && metadata['type'] === typeName && metadata['number'] === String(field.namesOnly.number);
 }
 
 /** Starts and cancels watches on a stream. */
@@ -82,6 +88,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   #revision = 0;
   #begun = false;
   #wasInterrupted = false;
+  /** Whether the watch removes the variables itself, because the member cannot omit them. */
+  #removesVariables = false;
   #lastError: EnvCliError | null = null;
 
   /** @internal */
@@ -123,8 +131,9 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
    * @internal
    */
   get start(): WatchStart {
-    if (this.#resumeToken === '') return this.#options.scope;
-    return { ...this.#options.scope, startRevision: 0n, resumeToken: this.#resumeToken };
+    const scope = this.#removesVariables ? { ...this.#options.scope, namesOnly: false } : this.#options.scope;
+    if (this.#resumeToken === '') return scope;
+    return { ...scope, startRevision: 0n, resumeToken: this.#resumeToken };
   }
 
   [Symbol.asyncIterator](): this {
@@ -181,7 +190,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
         // A member can send a revision again after a reconnect. Duplicates are removed here.
         const [first] = message.changes;
         const isNew = first !== undefined && first.revision > this.#revision;
-        const changes = isNew ? message.changes : message.changes.filter((change) => change.revision > this.#revision);
+        const unseen = isNew ? message.changes : message.changes.filter((change) => change.revision > this.#revision);
+        const changes = this.#removesVariables ? unseen.map((change) => ({ ...change, variables: [] })) : unseen;
         const last = changes.at(-1);
         if (last === undefined) break;
         // A revision that exceeds one message is sent in parts. Only the last part has its number, which completes it.
@@ -208,7 +218,10 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
    */
   interrupted(error: EnvCliError): void {
     if (this.#state === 'ended') return;
-    if (!canResume(error)) {
+    if (!this.#removesVariables && isNamesOnlyUnknown(error)) {
+      this.#removesVariables = true;
+      if (this.#state === 'running') this.#transport.start(this);
+    } else if (!canResume(error)) {
       this.#end(error);
     } else if (this.#state === 'running') {
       this.#lastError = error;
