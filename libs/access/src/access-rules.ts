@@ -157,18 +157,17 @@ export function readToken(tables: ReadTables, id: string): ServiceToken | null {
 }
 
 /**
- * Returns the tokens of some services of a namespace, in the order of the services and ids. `services` are sorted and do not overlap.
- * `after` is the last token that the caller has.
+ * Returns the tokens of some services, in the order of the services and ids. `services` are `NAMESPACE/PATH` or prefixes of it. They are
+ * sorted and do not overlap. `after` is the last token that the caller has.
  */
 export function listTokens(
   tables: ReadTables,
-  { namespace, services }: { readonly namespace: string; readonly services: readonly NameRange[] },
+  services: readonly NameRange[],
   { after, limit }: { readonly after: Pick<ServiceToken, 'service' | 'id'> | null; readonly limit: number },
 ): ServiceToken[] {
   const found: ServiceToken[] = [];
-  for (const { names, isPrefix } of services) {
+  for (const { names: first, isPrefix } of services) {
     if (found.length === limit) break;
-    const first = `${namespace}/${names}`;
     const isInside = after !== null && (isPrefix ? after.service.startsWith(first) : after.service === first);
     if (after !== null && !isInside && after.service > first) continue;
     const prefix = isPrefix ? `${servicePrefix}${first}` : prefixOfService(first);

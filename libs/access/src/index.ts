@@ -28,6 +28,6 @@ export { type NameRange, type Place, Rights } from './rights.ts';
 export { rowsOfSingleAdmin } from './restored-rules.ts';
 export { type EditRefusal, RuleEditor } from './rule-editor.ts';
 export { everyNamespace, isWholeCluster, type Scope, wholeCluster } from './scope.ts';
-export { type Identity, isCertificateName, subjectBytesMax, subjectProblem } from './subject.ts';
+export { type Identity, isCertificateName, isPattern, subjectBytesMax, subjectProblem } from './subject.ts';
 export { readTokenUse, recordTokenUses, tokenUsesMax } from './token-uses.ts';
 export { isClusterRole, isClusterVerb, type Role, roles, type Verb, verbs, verbsOf } from './verbs.ts';

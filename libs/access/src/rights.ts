@@ -1,4 +1,4 @@
-import type { Grant } from './grant.ts';
+import type { Grant, GrantInput } from './grant.ts';
 import { everyNamespace, isWholeCluster, type Scope } from './scope.ts';
 import { bitOf, isClusterVerb, setOf, type Verb, type VerbSet, verbsOf } from './verbs.ts';
 
@@ -60,6 +60,20 @@ export class Rights {
     if (isClusterVerb(verb)) return this.allowsCluster(verb);
     const place = { namespace: scope.namespace, name: scope.names };
     return scope.names === '' || scope.names.endsWith('/') ? this.allowsAll(verb, place) : this.allows(verb, place);
+  }
+
+  /** The first verb of a grant that the identity lacks in its scope. `mirror` also if it lacks one of its targets. Null if it has all. */
+  missingFor({ role, namespace, names, targets }: Omit<GrantInput, 'subject' | 'untilMs'>): Verb | null {
+    const missing = verbsOf(role).find((verb) => !this.allowsScope(verb, { namespace, names }));
+    if (missing !== undefined) return missing;
+    // Mirrors select by a prefix, so the targets of a grant for one environment give nothing.
+    const hasTargets = names === '' || names.endsWith('/');
+    return hasTargets && targets.some((target) => !this.allowsTarget({ namespace, name: names }, target)) ? 'mirror' : null;
+  }
+
+  /** The rights that last until a time in milliseconds since 1970, or for ever if it is 0. */
+  lastingUntil(untilMs: number): Rights {
+    return new Rights(this.grants.filter((own) => own.untilMs === 0 || (untilMs > 0 && own.untilMs >= untilMs)));
   }
 
   /** Whether the identity has the verb for any environment of the namespace. */

@@ -644,8 +644,14 @@ export const clusterReasons = {
   GRANT_EXCEEDS: {
     code: 'PERMISSION_DENIED',
     remedy: 'never',
-    meaning: 'The caller would give a right that it does not have itself.',
+    meaning: 'The caller would give a right that it does not have itself, by a grant or by a token.',
     next: 'Grant a role or a scope within your own rights, or ask an administrator.',
+  },
+  GRANT_EXTENDS_TOKEN: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'A grant to a service would give one of its tokens a right that the creator of the token does not have.',
+    next: 'Delete the token and create a new one yourself, or set `extend_tokens` if you trust its creator with the right.',
   },
   ACCESS_CHANGED: {
     code: 'FAILED_PRECONDITION',

@@ -1,6 +1,7 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type AccessEdit, type AccessRules, grantsMax, type Identity, type Verb, verbs } from '@env-cli/access';
 import { unauthenticatedPrincipal } from '@env-cli/environments';
+import { storedSubject } from '@env-cli/support';
 import {
   type AccessCanIRequest,
   AccessCanIResponseSchema,
@@ -20,7 +21,7 @@ import { invalid, Refused } from '../errors/refusal.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
 import { headerOf, issuerOf, type Snapshot } from '../reads/snapshot.ts';
 import { natural, pageSize } from '../requests/integers.ts';
-import { defaultNamespace, namespaceOf } from '../requests/requested-names.ts';
+import { defaultNamespace, environmentName, namespaceOf } from '../requests/requested-names.ts';
 import { responseOf } from '../responses/response.ts';
 import type { CallContext } from '../rpc/call-context.ts';
 import type { Encoded } from '../rpc/service-definition.ts';
@@ -30,6 +31,7 @@ import { CallerRights } from './caller-rights.ts';
 import { forAll, forCluster, forOne } from './demand.ts';
 import { requireEditRights } from './edit-rights.ts';
 import { editOf, grantMessageOf, modeNumberOf } from './grant-messages.ts';
+import { givesToServices, requireTokensUnextended, whileRulesChange } from './token-rights.ts';
 
 const service = 'envcli.v1.Access';
 const showSize = { default: 1_000, max: 1_000 } as const;
@@ -66,7 +68,8 @@ export class AccessController {
   canI(request: AccessCanIRequest, context: CallContext): Promise<Encoded> {
     const verb = verbOf(request.verb);
     const namespace = request.namespace === '*' ? '*' : namespaceOf(request);
-    const { environment: name, subject } = request;
+    const name = scopeNames(request.environment);
+    const subject = storedSubject(request.subject);
     const demand = name === '' || name.endsWith('/') ? forAll(verb, namespace, name) : forOne(verb, namespace, name);
     const place = { namespace, name };
     return this.#read(context, 'strong', ({ header, rights }) => {
@@ -86,7 +89,8 @@ export class AccessController {
   @GrpcMethod(service, 'Show')
   show(request: AccessShowRequest, context: CallContext): Promise<Encoded> {
     const rowsMax = pageSize(request.pageSize, showSize.default, showSize.max);
-    const scope: PageScope = { method: 'Access.Show', request: [request.subject] };
+    const subject = storedSubject(request.subject);
+    const scope: PageScope = { method: 'Access.Show', request: [subject] };
     const issuer = issuerOf(this.#api.member);
     const last = request.pageToken === '' ? null : decodePageToken(issuer, scope, request.pageToken);
     return this.#read(context, 'strong', ({ header, rights }) => {
@@ -98,7 +102,7 @@ export class AccessController {
       const seesAll = !rights.isLimited || rights.granted.allowsCluster('audit');
       const found = rules.grants.filter(
         (grant) =>
-          (request.subject === '' || grant.subject === request.subject) &&
+          (subject === '' || grant.subject === subject) &&
           (seesAll || rights.granted.allowsScope('grant', grant) || rights.granted.grants.includes(grant)),
       );
       const next = from + rowsMax;
@@ -121,21 +125,34 @@ export class AccessController {
     const required = (): void => requireEditRights(access.rightsOf(context.identity), edits);
     await access.current(required);
     this.#limitGrants(access.rightsOf(context.identity), edits);
-    const body = { kind: 'change-access', version: version === 0 ? null : version, edits } as const;
-    const { stoppedMirrors, header } = await this.#read(context, 'strong', (snapshot) => ({
-      stoppedMirrors: mirrorsStoppedBy(snapshot, access.rules, edits),
-      header: snapshot.header,
-    }));
-    if (request.dryRun) return responseOf(AccessChangeResponseSchema, header, { stoppedMirrors });
-    if (edits.some((edit) => canRemove(edit, access.rules))) access.limitRemovals(context.identity);
-    const metadata = { namespace: defaultNamespace, session: null, reason: request.reason };
-    const done = await writes.propose(context, body, metadata, required);
-    // The next request of the caller to this member is checked by the new rules.
-    await access.refresh('any', done.appliedIndex);
-    return responseOf(AccessChangeResponseSchema, headerOf(member, done.appliedIndex, done.revision), {
-      changed: done.changed,
-      stoppedMirrors,
-    });
+    const checksTokens = !request.extendTokens && givesToServices(edits);
+    let isCounted = false;
+    const attempt = async (): Promise<Encoded> => {
+      const { stoppedMirrors, header, checkedVersion } = await this.#read(context, 'strong', (snapshot) => {
+        if (checksTokens) requireTokensUnextended(snapshot.tables, access.rules, snapshot.rights, edits);
+        return {
+          stoppedMirrors: mirrorsStoppedBy(snapshot, access.rules, edits),
+          header: snapshot.header,
+          checkedVersion: checksTokens ? snapshot.progress.accessVersion : 0,
+        };
+      });
+      if (request.dryRun) return responseOf(AccessChangeResponseSchema, header, { stoppedMirrors });
+      if (!isCounted && edits.some((edit) => canRemove(edit, access.rules))) access.limitRemovals(context.identity);
+      isCounted = true;
+      // The tokens that were checked can be older than the version that the caller requires.
+      if (checkedVersion !== 0 && version > checkedVersion)
+        throw new Refused({ code: 'access-changed', version: checkedVersion, asked: version });
+      const body = { kind: 'change-access', version: version || checkedVersion || null, edits } as const;
+      const metadata = { namespace: defaultNamespace, session: null, reason: request.reason };
+      const done = await writes.propose(context, body, metadata, required);
+      // The next request of the caller to this member is checked by the new rules.
+      await access.refresh('any', done.appliedIndex);
+      return responseOf(AccessChangeResponseSchema, headerOf(member, done.appliedIndex, done.revision), {
+        changed: done.changed,
+        stoppedMirrors,
+      });
+    };
+    return await (version === 0 ? whileRulesChange(attempt) : attempt());
   }
 
   @GrpcMethod(service, 'Denials')
@@ -192,6 +209,12 @@ function canRemove(edit: AccessEdit, { grants }: AccessRules): boolean {
   return grants.some(
     (grant) => grant.subject === subject && grant.role === role && grant.namespace === namespace && grant.names === names,
   );
+}
+
+/** Validates a name, or a prefix that ends in `/`. The denials show it to administrators. */
+function scopeNames(names: string): string {
+  if (names !== '') environmentName(names.endsWith('/') ? names.slice(0, -1) : names, 'environment');
+  return names;
 }
 
 function verbOf(name: string): Verb {

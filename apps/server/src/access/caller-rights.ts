@@ -93,7 +93,15 @@ export class CallerRights {
     }
     const same = missing.filter((demand) => demand.verb === verb && demand.namespace === namespace && demand.name !== '');
     const environments = [...new Set(same.map(({ name }) => name))].slice(0, deniedNamesMax);
-    return new Refused({ code: 'access-denied', principal, verb, namespace, environments, target });
+    return new Refused({
+      code: 'access-denied',
+      principal,
+      verb,
+      namespace,
+      environments,
+      target,
+      isPrefix: first.reach === 'all',
+    });
   }
 
   /** Whether `require` would accept a demand for one environment and record nothing. Takes a fraction of its time. */

@@ -1,4 +1,4 @@
-import { type AccessEdit, type GrantKey, isClusterRole, isWholeCluster, Rights, verbsOf } from '@env-cli/access';
+import { type AccessEdit, type GrantKey, isClusterRole, isWholeCluster, verbsOf } from '@env-cli/access';
 
 import { Refused } from '../errors/refusal.ts';
 import type { CallerRights } from './caller-rights.ts';
@@ -21,7 +21,8 @@ function requireGrantRights(
   untilMs: number | null = null,
 ): void {
   if (!rights.isLimited) return;
-  const granted = untilMs === null ? rights.granted : lastingRights(rights, untilMs);
+  // A caller cannot give a right that outlasts its own.
+  const granted = untilMs === null ? rights.granted : rights.granted.lastingUntil(untilMs);
   const { role, namespace, names } = grant;
   const end = untilMs === null || untilMs === 0 ? '' : ` until ${new Date(untilMs).toISOString()}`;
   const scope = `${scopeText(grant)}${end}`;
@@ -34,12 +35,7 @@ function requireGrantRights(
   if (!isCovered) throw new Refused({ code: 'grant-exceeds', role, verb: 'mirror', scope: `the targets ${targets.join(', ')}` });
 }
 
-/** The rights that a caller has until a time, or for ever. A caller cannot give a right that outlasts its own. */
-export function lastingRights({ granted }: CallerRights, untilMs: number): Rights {
-  return new Rights(granted.grants.filter((own) => own.untilMs === 0 || (untilMs > 0 && own.untilMs >= untilMs)));
-}
-
-function scopeText(grant: GrantKey): string {
+export function scopeText(grant: GrantKey): string {
   if (isWholeCluster(grant)) return 'the whole cluster';
   return `${grant.names === '' ? 'all environments' : grant.names} in the namespace ${grant.namespace}`;
 }

@@ -8,7 +8,7 @@ import {
   AccessMode as ModeNumber,
 } from '@env-cli/wire';
 
-import { unreachable } from '@env-cli/support';
+import { storedSubject, unreachable } from '@env-cli/support';
 
 import { invalid } from '../errors/refusal.ts';
 import { defaultNamespace } from '../requests/requested-names.ts';
@@ -66,7 +66,7 @@ export function editOf({ edit }: EditMessage, field: string): AccessEdit {
 
 function keyOf({ subject, role, namespace, environments }: GrantMessage, field: string): GrantKey {
   return {
-    subject,
+    subject: storedSubject(subject),
     role: roleOf(role, field),
     namespace: namespace === '' ? defaultNamespace : namespace,
     names: environments,

@@ -1,7 +1,7 @@
 import type { Verb } from '@env-cli/access';
 import { DriftPolicy, type Mirror } from '@env-cli/wire';
 
-import { namespaceOf } from '../requests/requested-names.ts';
+import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forAll, forOne, forSome } from './demand.ts';
 
 interface InNamespace {
@@ -11,7 +11,8 @@ interface InNamespace {
 /** The rights for a definition, for all environments that the mirror can select. It can send all of their secrets to its target. */
 export function definesMirror({ mirror }: { readonly mirror?: Mirror | undefined }): readonly Demand[] {
   if (mirror === undefined) return [];
-  return verbsOfMirror(mirror.drift === DriftPolicy.IMPORT).map((verb) => forAll(verb, namespaceOf(mirror), mirror.prefix));
+  const prefix = namePrefix(mirror.prefix, 'mirror.prefix');
+  return verbsOfMirror(mirror.drift === DriftPolicy.IMPORT).map((verb) => forAll(verb, namespaceOf(mirror), prefix));
 }
 
 /** The rights that a mirror uses for its deliveries. */
@@ -45,5 +46,5 @@ export function importsStored(request: StoredRequest): readonly Demand[] {
 
 /** An environment of a store has the same name in the cluster, unless the request names another one. */
 export function environmentOf({ environment, name }: Pick<StoredRequest, 'name' | 'environment'>): string {
-  return environment || name;
+  return environmentName(environment || name, 'environment');
 }

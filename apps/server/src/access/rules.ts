@@ -1,8 +1,9 @@
 import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
-import { Access, Clouds, Cluster, Environments, Mirrors, Sessions } from '@env-cli/wire';
+import { everyNamespace } from '@env-cli/access';
+import { Access, type AccessTokensRequest, Clouds, Cluster, Environments, Mirrors, Sessions } from '@env-cli/wire';
 
 import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
-import { type Demand, forCluster, forOne, forSome } from './demand.ts';
+import { type Demand, forAll, forCluster, forOne, forSome } from './demand.ts';
 import { demandsOfWrite, listVerbOf, readsMany, readsOne } from './environment-demands.ts';
 import { comparesStored, controlsMirrors, definesMirror, importsStored, readsMirrors } from './mirror-demands.ts';
 import type { MirrorSelections } from './mirror-selections.ts';
@@ -156,6 +157,13 @@ const cluster = {
   removeKeyHolder: { requires: operate, fields: { name: 'harmless', force: 'harmless' } },
 } as const satisfies Rules<typeof Cluster>;
 
+function listsTokens(request: AccessTokensRequest): readonly Demand[] {
+  if (request.service !== '') return [forOne('grant', namespaceOf(request), environmentName(request.service, 'service'))];
+  return [
+    request.namespace === everyNamespace ? forAll('grant', everyNamespace, '') : forSome('grant', namespaceOf(request), ''),
+  ];
+}
+
 const access = {
   whoAmI: { requires: 'identity', fields: {} },
   canI: {
@@ -165,7 +173,7 @@ const access = {
   show: { requires: 'identity', fields: { subject: 'harmless', pageSize: 'harmless', pageToken: 'harmless' } },
   change: {
     requires: 'identity',
-    fields: { edits: 'checked', version: 'harmless', reason: 'harmless', dryRun: 'harmless' },
+    fields: { edits: 'checked', version: 'harmless', reason: 'harmless', dryRun: 'harmless', extendTokens: 'harmless' },
   },
   denials: { requires: () => forCluster('audit'), fields: {} },
   audit: {
@@ -187,10 +195,7 @@ const access = {
   },
   deleteToken: { requires: 'identity', fields: { id: 'checked', reason: 'harmless' } },
   tokens: {
-    requires: (request) =>
-      request.service === ''
-        ? [forSome('grant', namespaceOf(request), '')]
-        : [forOne('grant', namespaceOf(request), environmentName(request.service, 'service'))],
+    requires: listsTokens,
     fields: { namespace: 'checked', service: 'checked', pageSize: 'harmless', pageToken: 'harmless' },
   },
   issuers: { requires: administer, fields: {} },

@@ -1,5 +1,5 @@
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type AccessEdit, listTokens, readToken, readTokenUse, type ServiceToken, type Place } from '@env-cli/access';
+import { type AccessEdit, everyNamespace, listTokens, readToken, readTokenUse, type ServiceToken } from '@env-cli/access';
 import { createServiceToken, claimsOf, secretHashOf } from '@env-cli/identity';
 import {
   type AccessCreateTokenRequest,
@@ -24,13 +24,15 @@ import { pageSize } from '../requests/integers.ts';
 import { defaultNamespace, namespaceOf } from '../requests/requested-names.ts';
 import { timeMs } from '../requests/time.ts';
 import { responseOf } from '../responses/response.ts';
+import type { Header } from '../responses/response-header.ts';
 import type { CallContext } from '../rpc/call-context.ts';
 import type { Encoded } from '../rpc/service-definition.ts';
 import { API, type ApiServices } from '../services.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../tokens/page-token.ts';
-import { type Demand, forOne } from './demand.ts';
-import { lastingRights } from './edit-rights.ts';
+import type { CallerRights } from './caller-rights.ts';
+import type { Demand } from './demand.ts';
 import { idOfToken, issuerMessageOf, limitMessageOf, settingsOf } from './issuer-messages.ts';
+import { placeOfService, requireRightsOfService, whileRulesChange } from './token-rights.ts';
 
 const service = 'envcli.v1.Access';
 const listSize = { default: 1_000, max: 1_000 } as const;
@@ -53,7 +55,6 @@ export class TokensController {
     const untilMs = request.expireTime === undefined ? nowMs + tokenAgeDefaultMs : timeMs(request.expireTime, 'expire_time');
     if (untilMs <= nowMs || untilMs > nowMs + tokenAgeMaxDays * dayMs)
       throw invalid('expire_time', `must be in the future, and at most ${tokenAgeMaxDays} days from now`);
-    this.#requireLasting(context, { namespace: namespaceOf(request), name: request.service }, untilMs);
     const created = createServiceToken();
     const token = {
       id: created.id,
@@ -61,8 +62,25 @@ export class TokensController {
       secretHash: secretHashOf(created),
       untilMs,
     };
-    const header = await this.#change(context, { kind: 'create-token', token }, request.reason);
-    return responseOf(AccessCreateTokenResponseSchema, header.header, {
+    const { access } = this.#api;
+    const { header } = await whileRulesChange(async () => {
+      const rights = await this.#read(context, 'strong', (snapshot) => snapshot.rights);
+      const required = (): void => {
+        const newest = access.rightsOf(context.identity);
+        newest.require(() => [{ verb: 'grant', reach: 'one', ...placeOfService(token) }]);
+        requireCreation(newest, token);
+      };
+      requireCreation(rights, token);
+      const hasEveryRight = !rights.isLimited || rights.granted.lastingUntil(untilMs).allowsCluster('administer');
+      return await this.#change(
+        context,
+        { kind: 'create-token', token },
+        request.reason,
+        required,
+        hasEveryRight ? null : rights.version,
+      );
+    });
+    return responseOf(AccessCreateTokenResponseSchema, header, {
       id: created.id,
       token: created.text,
       expireTime: timestampFromMs(untilMs),
@@ -73,7 +91,7 @@ export class TokensController {
   async deleteToken(request: AccessDeleteTokenRequest, context: CallContext): Promise<Encoded> {
     const id = idOfToken(request.id);
     const found = await this.#read(context, 'strong', ({ tables }) => readToken(tables, id));
-    const demands = (): readonly Demand[] => (found === null ? [] : [demandOf(found)]);
+    const demands = (): readonly Demand[] => (found === null ? [] : [{ verb: 'grant', reach: 'one', ...placeOfService(found) }]);
     const required = (): void => this.#api.access.rightsOf(context.identity).require(demands);
     required();
     this.#api.access.limitRemovals(context.identity);
@@ -83,25 +101,31 @@ export class TokensController {
 
   @GrpcMethod(service, 'Tokens')
   tokens(request: AccessTokensRequest, context: CallContext): Promise<Encoded> {
-    const namespace = namespaceOf(request);
+    const namespace = request.namespace === everyNamespace ? everyNamespace : namespaceOf(request);
     const rowsMax = pageSize(request.pageSize, listSize.default, listSize.max);
     const scope: PageScope = { method: 'Access.Tokens', request: [namespace, request.service] };
     const issuer = issuerOf(this.#api.member);
     const after = request.pageToken === '' ? null : positionIn(decodePageToken(issuer, scope, request.pageToken).after);
     return this.#read(context, 'strong', ({ header, rights, tables }) => {
       // A page of other tokens would name their services in `nextPageToken`.
-      const services =
+      const paths =
         request.service === ''
           ? rights.rangesOf('grant', { namespace, name: '' })
           : [{ names: request.service, isPrefix: false }];
-      const page = listTokens(tables, { namespace, services }, { after, limit: rowsMax });
+      const services = paths.map(({ names, isPrefix }) => ({
+        names: namespace === everyNamespace ? names : `${namespace}/${names}`,
+        isPrefix,
+      }));
+      const page = listTokens(tables, services, { after, limit: rowsMax });
       const last = page.length === rowsMax ? page.at(-1) : undefined;
       return responseOf(AccessTokensResponseSchema, header, {
         tokens: page.map(({ id, service: path, untilMs, madeBy, madeAtMs, reason }) => {
           const usedMs = readTokenUse(tables, id);
+          const place = placeOfService({ service: path });
           return {
             id,
-            service: path.slice(namespace.length + 1),
+            namespace: place.namespace,
+            service: place.name,
             expireTime: timestampFromMs(untilMs),
             createdBy: madeBy,
             createTime: timestampFromMs(madeAtMs),
@@ -159,16 +183,15 @@ export class TokensController {
     );
   }
 
-  /** A token must not outlast the right of the caller to act as the service. */
-  #requireLasting(context: CallContext, place: Place, untilMs: number): void {
-    const rights = this.#api.access.rightsOf(context.identity);
-    if (!rights.isLimited || lastingRights(rights, untilMs).allows('grant', place)) return;
-    throw invalid('expire_time', 'must not be later than the end of your own right "grant" for the service');
-  }
-
-  async #change(context: CallContext, edit: AccessEdit, reason: string, required?: () => void) {
+  async #change(
+    context: CallContext,
+    edit: AccessEdit,
+    reason: string,
+    required: () => void,
+    version: number | null = null,
+  ): Promise<{ readonly header: Header; readonly changed: boolean }> {
     const { access, member, writes } = this.#api;
-    const body = { kind: 'change-access', version: null, edits: [edit] } as const;
+    const body = { kind: 'change-access', version, edits: [edit] } as const;
     const done = await writes.propose(context, body, { namespace: defaultNamespace, session: null, reason }, required);
     // The next request to this member is checked by the new rules.
     await access.refresh('any', done.appliedIndex);
@@ -180,10 +203,11 @@ export class TokensController {
   }
 }
 
-/** The right to create and delete tokens of a service. */
-function demandOf({ service: name }: ServiceToken): Demand {
-  const slash = name.indexOf('/');
-  return forOne('grant', name.slice(0, slash), name.slice(slash + 1));
+/** A token must neither outlast nor exceed the rights of its creator. */
+function requireCreation(rights: CallerRights, token: Pick<ServiceToken, 'service' | 'untilMs'>): void {
+  if (rights.isLimited && !rights.granted.lastingUntil(token.untilMs).allows('grant', placeOfService(token)))
+    throw invalid('expire_time', 'must not be later than the end of your own right "grant" for the service');
+  requireRightsOfService(rights, token);
 }
 
 function positionIn(after: string): { readonly service: string; readonly id: string } {

@@ -1,6 +1,6 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { anyUnpack } from '@bufbuild/protobuf/wkt';
-import { ErrorInfoSchema, StatusSchema } from '@env-cli/wire';
+import { clusterReasons, ErrorInfoSchema, StatusSchema } from '@env-cli/wire';
 
 import { Refused } from '../errors/refusal.ts';
 import { refusalRows } from '../errors/rows.ts';
@@ -19,4 +19,11 @@ function reasonIn({ status }: ForwardedStatus): string | null {
   const [bytes] = status.metadata.get('grpc-status-details-bin');
   const [info] = bytes instanceof Uint8Array ? fromBinary(StatusSchema, bytes).details : [];
   return info === undefined ? null : (anyUnpack(info, ErrorInfoSchema)?.reason ?? null);
+}
+
+/** Whether a caller was refused because it proves no identity or lacks a right. */
+export function isRefusal(error: unknown): error is Refused {
+  if (!(error instanceof Refused)) return false;
+  const { code } = clusterReasons[reasonOf(error) as keyof typeof clusterReasons];
+  return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED';
 }

@@ -1,9 +1,10 @@
-import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
+import { type DescMethod, type DescService, fromBinary, type MessageShape } from '@bufbuild/protobuf';
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import { accessEditsMax } from '@env-cli/access';
 import { unreachable } from '@env-cli/support';
 import {
   Access,
+  AccessCreateTokenResponseSchema,
   type AccessEdit,
   type AccessGrant,
   AccessMode,
@@ -18,8 +19,7 @@ import { idOfToken } from '../access/issuer-messages.ts';
 import type { CallContext } from '../rpc/call-context.ts';
 import type { Audit, AuditedEvent } from './audit.ts';
 import { callerIn } from './caller.ts';
-import { reasonOf } from './error-reason.ts';
-import { isRefusal } from './refused-calls.ts';
+import { isRefusal, reasonOf } from './error-reason.ts';
 
 /** What a call concerns. */
 type Subject = Pick<AuditedEvent, 'namespace' | 'environments' | 'object'>;
@@ -29,6 +29,8 @@ interface Recording<Request> {
   readonly verb: string;
   /** Several subjects have a record each. */
   readonly about?: (request: Request) => Subject | readonly Subject[];
+  /** The object of a call that succeeded, if only its response names it. */
+  readonly objectOf?: (request: Request, response: Uint8Array) => string;
   /** Whether a request is recorded. Defaults to all. */
   readonly applies?: (request: Request) => boolean;
 }
@@ -63,7 +65,7 @@ const cluster: Recordings<typeof Cluster> = {
   transferLeader: operateOnMember,
   level: null,
   raiseLevel: { ...operate, about: ({ level }) => ({ object: `level ${level}` }) },
-  holdLevel: operate,
+  holdLevel: { ...operate, about: ({ held }) => ({ object: held ? 'hold level' : 'release level' }) },
   compact: {
     ...operate,
     about: ({ revision, olderThan }) => ({
@@ -71,11 +73,14 @@ const cluster: Recordings<typeof Cluster> = {
     }),
   },
   setQuota: { ...operate, about: ({ quotaBytes }) => ({ object: `quota ${quotaBytes}` }) },
-  alarms: { ...operate, applies: ({ clear }) => clear.length > 0 },
+  alarms: { ...operate, about: () => ({ object: 'clear alarms' }), applies: ({ clear }) => clear.length > 0 },
   backup: { verb: 'backup' },
   keys: null,
-  rotateDataKey: operate,
-  rotateMasterKey: operate,
+  rotateDataKey: { ...operate, about: () => ({ object: 'rotate data key' }) },
+  rotateMasterKey: {
+    ...operate,
+    about: ({ to }) => ({ object: `rotate master key${to.length === 0 ? '' : ` to ${to.join(', ')}`}` }),
+  },
   addKeyHolder: { ...operate, about: ({ holder }) => ({ object: `add key holder ${holder?.name ?? ''}` }) },
   removeKeyHolder: { ...operate, about: ({ name }) => ({ object: `remove key holder ${name}` }) },
 };
@@ -143,7 +148,12 @@ const access: Recordings<typeof Access> = {
   audit: null,
   auditAnchors: null,
   change: { verb: 'grant', about: ({ edits }) => edits.slice(0, accessEditsMax).map(subjectOfEdit) },
-  createToken: { verb: 'grant', about: ({ namespace, service }) => ({ namespace, object: `create token of ${service}` }) },
+  createToken: {
+    verb: 'grant',
+    about: ({ namespace, service }) => ({ namespace, object: `create token of ${service}` }),
+    objectOf: ({ service }, response) =>
+      `create token of ${service} with the id ${fromBinary(AccessCreateTokenResponseSchema, response).id}`,
+  },
   deleteToken: { verb: 'grant', about: ({ id }) => ({ object: `delete token ${idOfToken(id)}` }) },
   tokens: null,
   issuers: null,
@@ -208,18 +218,32 @@ export function recorded<T>(audit: Audit, context: CallContext, request: unknown
   const call = { ...callerIn(context), verb: recording.verb };
   const subjects = [recording.about?.(request) ?? {}].flat();
   const events = subjects.map((subject) => ({ ...call, ...subject }));
-  return recordOutcome(audit, events, execute);
+  const { objectOf } = recording;
+  return recordOutcome(audit, events, execute, (result) =>
+    objectOf === undefined ? {} : { object: objectOf(request, result as Uint8Array) },
+  );
+}
+
+/** Length of the description of a refused request. Nothing has checked its fields. */
+const requestedLengthMax = 512;
+
+/** What a refused request asked for, such as `give admin mallory`. Empty if its method is not recorded. */
+export function requestedBy(path: string, request: unknown): string {
+  const subjects = [(recordings.get(path) as Recording<unknown> | undefined)?.about?.(request) ?? {}].flat();
+  const parts = subjects.map(({ object = '', environments = [] }) => [object, ...environments].join(' '));
+  return parts.join(', ').slice(0, requestedLengthMax);
 }
 
 async function recordOutcome<T>(
   audit: Audit,
   events: readonly Omit<AuditedEvent, 'outcome'>[],
   execute: () => Promise<T>,
+  detailsOf: (result: T) => Subject,
 ): Promise<T> {
   if (events.some(({ verb }) => verb === 'reveal' || verb === 'grant')) audit.require();
   try {
     const result = await execute();
-    for (const event of events) audit.record({ ...event, outcome: 'allowed' });
+    for (const event of events) audit.record({ ...event, ...detailsOf(result), outcome: 'allowed' });
     return result;
   } catch (error) {
     if (!isRefusal(error)) for (const event of events) audit.record({ ...event, outcome: 'failed', reason: reasonOf(error) });

@@ -53,11 +53,11 @@ import { decodePageToken, encodePageToken, type PageScope } from '../tokens/page
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
-import { definitionOfPlace, storedName } from './place.ts';
+import { definitionOfPlace, requireOwners, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
-import { assertImportable, storedContentOf } from './stored-content.ts';
+import { assertImportable, type StoredContent, storedContentOf } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
 
 const service = 'envcli.v1.Clouds';
@@ -116,7 +116,7 @@ export class CloudsController {
     const name = storedName(request.name, 'name');
     const { definition, snapshot } = await this.#placeOf(context, request);
     return withStore(this.#api.mirrorWorker, context, definition, async (objects, store) => {
-      const content = await storedContentOf(name, objects(name, true));
+      const content = await this.#contentOf(context, definition, name, objects);
       const changes = content.objects.flatMap(({ changedMs }) => changedMs ?? []);
       const changedMs = changes.length === 0 ? null : Math.max(...changes);
       const stamps = await content.objects[0]!.stamps();
@@ -142,11 +142,17 @@ export class CloudsController {
     const name = storedName(request.name, 'name');
     const { definition } = await this.#placeOf(context, request);
     const { result, ageMs } = await this.#recentReads.read(
-      readKeyOf(this.#api.member.view(), definition, ['environment', name]),
+      // The read checks the rights of its caller for the objects.
+      readKeyOf(this.#api.member.view(), definition, [
+        'environment',
+        name,
+        JSON.stringify(context.identity),
+        this.#api.access.rules.version,
+      ]),
       acceptedAgeMs(request),
       () =>
         withStore(this.#api.mirrorWorker, context, definition, async (objects, store) =>
-          comparableContentOf(await storedContentOf(name, objects(name, true)), store.context),
+          comparableContentOf(await this.#contentOf(context, definition, name, objects), store.context),
         ),
     );
     const { variables, unreadableKeys, version } = result;
@@ -171,7 +177,7 @@ export class CloudsController {
     const stored = storedName(request.name, 'name');
     const { definition } = await this.#placeOf(context, request);
     const content = await withStore(this.#api.mirrorWorker, context, definition, (objects) =>
-      storedContentOf(stored, objects(stored, true)),
+      this.#contentOf(context, definition, stored, objects),
     );
     assertImportable(content, stored);
     const { differences, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
@@ -271,6 +277,18 @@ export class CloudsController {
       this.#recentReads.clear();
     }
     return responseOf(schema, snapshot.header, {});
+  }
+
+  /** Reads an environment of a store with its values, if the caller can see them. */
+  async #contentOf(
+    context: CallContext,
+    definition: MirrorDefinition,
+    name: string,
+    objects: ReadObjects,
+  ): Promise<StoredContent> {
+    const content = await storedContentOf(name, objects(name, true));
+    await requireOwners({ rights: this.#api.access.rightsOf(context.identity), definition, clusterId: this.#clusterId }, content);
+    return content;
   }
 
   get #clusterId(): string {

@@ -1,14 +1,19 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
-import { InvalidTarget } from '@env-cli/provider-common';
+import { everyNamespace } from '@env-cli/access';
+import { type MirrorDefinition, readMirrors, targetsOverlap } from '@env-cli/mirroring';
+import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import type { CloudPlace } from '@env-cli/wire';
 
-import { forSome } from '../access/demand.ts';
-import { invalid } from '../errors/refusal.ts';
+import type { CallerRights } from '../access/caller-rights.ts';
+import { type Demand, forAll, forOne, forSome } from '../access/demand.ts';
+import { selectionOf } from '../access/mirror-selections.ts';
+import { invalid, Refused } from '../errors/refusal.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
 import type { Snapshot } from '../reads/snapshot.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
+import type { StoredContent } from './stored-content.ts';
+import { isMirrorStamp } from './stored-environments.ts';
 
 /** Maximum length of the name of an environment in a store. */
 const nameLengthMax = 1_024;
@@ -21,12 +26,55 @@ interface PlaceRequest {
 
 /**
  * The definition of a mirror to the place of a request. The cluster does not have to have such a mirror. Throws `access-denied` if the
- * caller could not create a mirror to this place, because the request uses the credentials of the members.
+ * caller could not create a mirror to this place, because the request uses the credentials of the members. If the place overlaps the
+ * target of a mirror, the caller must also be able to reveal all secrets of that mirror.
  */
 export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {
   const definition = requestedDefinition(snapshot, request, settings);
   snapshot.rights.require(() => [{ ...forSome('mirror', namespaceOf(request), ''), target: definition.targetKey }]);
+  // The stamps of objects are not enough: from an enclosing place, they can be invisible, and environments have other names.
+  for (const mirror of readMirrors(snapshot.tables, null)) {
+    if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey)) continue;
+    const { namespace, name } = selectionOf(mirror);
+    requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
+  }
   return definition;
+}
+
+/**
+ * Throws {@link Refused} if a mirror wrote one of the objects for an environment whose secrets the caller cannot reveal. A mirror that
+ * was deleted can leave such objects. Only an administrator can read those of another cluster or of an unknown mirror.
+ */
+export async function requireOwners(
+  {
+    rights,
+    definition,
+    clusterId,
+  }: { readonly rights: CallerRights; readonly definition: MirrorDefinition; readonly clusterId: string },
+  { objects }: StoredContent,
+): Promise<void> {
+  if (!rights.isLimited || rights.granted.allowsCluster('administer')) return;
+  await forEachConcurrently(objects, async (object) => {
+    const stamp = (await object.stamps()).at(-1);
+    if (stamp === undefined || !isMirrorStamp(stamp)) return;
+    const [namespace = ''] = stamp.mirror.split('/');
+    const isKnown = stamp.clusterId === clusterId && namespace !== '';
+    requireForPlace(
+      rights,
+      definition,
+      isKnown ? forOne('reveal', namespace, stamp.environment) : forAll('reveal', everyNamespace, ''),
+    );
+  });
+}
+
+/** The refusal names neither the mirror nor its environments, which can be hidden from the caller. */
+function requireForPlace(rights: CallerRights, { targetKey }: MirrorDefinition, demand: Demand): void {
+  try {
+    rights.require(() => [demand]);
+  } catch (error) {
+    if (!(error instanceof Refused) || error.refusal.code !== 'access-denied') throw error;
+    throw new Refused({ code: 'place-mirrored', principal: rights.identity.principal, target: targetKey });
+  }
 }
 
 function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {

@@ -132,6 +132,8 @@ export type ApiOnlyRefusal =
       readonly environments: readonly string[];
       /** The key of the target for which the caller lacks the right `mirror`. Empty if the request names none. */
       readonly target: string;
+      /** The right is needed for all names that start with the one in `environments`. Defaults to false. */
+      readonly isPrefix?: boolean;
     }
   /** Access control is on, and the call proves no identity that can have rights. */
   | { readonly code: 'certificate-expired'; readonly endMs: number }
@@ -140,6 +142,16 @@ export type ApiOnlyRefusal =
   | { readonly code: 'too-many-given'; readonly max: number }
   /** The caller gives a right that it does not have. */
   | { readonly code: 'grant-exceeds'; readonly role: string; readonly verb: Verb; readonly scope: string }
+  /** The service of a new token has a grant that the caller lacks. `grant` is empty if the caller cannot see it. */
+  | { readonly code: 'token-exceeds'; readonly service: string; readonly grant: string }
+  /** A grant would give a token a right that its creator lacks. `token` is null if the caller cannot see it. */
+  | {
+      readonly code: 'token-extended';
+      readonly subject: string;
+      readonly token: { readonly id: string; readonly service: string; readonly madeBy: string } | null;
+    }
+  /** A place in a store contains data of a mirror whose secrets the caller cannot reveal. */
+  | { readonly code: 'place-mirrored'; readonly principal: string; readonly target: string }
   | { readonly code: 'internal' };
 
 /** Refusals of the consensus layer. */

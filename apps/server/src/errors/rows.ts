@@ -283,8 +283,8 @@ export const refusalRows: Rows = {
   },
   'access-denied': {
     reason: 'ACCESS_DENIED',
-    problem: ({ principal, verb, namespace, environments, target }) =>
-      `${principal} does not have the right "${verb}"${placeOf(namespace, environments)}${target === '' ? '' : ` with the target ${target}`}`,
+    problem: ({ principal, verb, namespace, environments, target, isPrefix = false }) =>
+      `${principal} does not have the right "${verb}"${placeOf(namespace, isPrefix ? environments.map(namesWith) : environments)}${target === '' ? '' : ` with the target ${target}`}`,
     metadata: ({ principal, verb, namespace, environments, target }) => ({
       principal,
       verb,
@@ -308,6 +308,28 @@ export const refusalRows: Rows = {
     reason: 'GRANT_EXCEEDS',
     problem: ({ role, verb, scope }) => `to give or revoke the role ${role}, you need the right "${verb}" for ${scope}`,
     metadata: ({ role, verb, scope }) => ({ role, verb, scope }),
+  },
+  'token-exceeds': {
+    reason: 'GRANT_EXCEEDS',
+    problem: ({ service, grant }) =>
+      `a token has all rights of ${service}, which has ${grant === '' ? 'a grant' : `the role ${grant}`} that you do not have until the token ends. Ask a user with these rights to create the token`,
+    namesNextStep: true,
+    metadata: ({ service }) => ({ service }),
+  },
+  'token-extended': {
+    reason: 'GRANT_EXTENDS_TOKEN',
+    problem: ({ subject, token }) =>
+      token === null
+        ? `the grant to ${subject} would extend a token whose creator does not have these rights`
+        : `the grant to ${subject} would extend the token ${token.id} of ${token.service}, and its creator ${token.madeBy} is not known to have these rights`,
+    metadata: ({ subject, token }) => ({ subject, ...(token === null ? {} : { token: token.id, created_by: token.madeBy }) }),
+  },
+  'place-mirrored': {
+    reason: 'ACCESS_DENIED',
+    problem: ({ principal, target }) =>
+      `${target} contains data of a mirror, and ${principal} does not have the right "reveal" for all environments of this mirror. Name a place outside of its target`,
+    namesNextStep: true,
+    metadata: ({ principal, target }) => ({ principal, target }),
   },
   'rights-changed': { reason: 'RIGHTS_CHANGED', problem: () => 'a right was removed while the call was in progress' },
   'access-changed': {
@@ -582,6 +604,11 @@ function lastChangeOf({ revision, changedBy }: ShownEnvironment): string {
 
 function authorOf(changedBy: string | null): string {
   return changedBy === null ? '' : ` by ${changedBy}`;
+}
+
+/** A prefix without a final slash looks like the name of one environment. */
+function namesWith(prefix: string): string {
+  return prefix.endsWith('/') ? prefix : `all names that start with ${prefix} (such as ${prefix}2)`;
 }
 
 function placeOf(namespace: string, environments: readonly string[]): string {

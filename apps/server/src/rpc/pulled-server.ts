@@ -161,7 +161,7 @@ export class PulledServer extends ServerGrpc {
       respond(null, response);
     } catch (thrown) {
       error = thrown;
-      const failure = this.#statusOf(error, call);
+      const failure = this.#statusOf(error, call, request);
       respond(failure);
       code = failure.code;
     }
@@ -242,8 +242,8 @@ export class PulledServer extends ServerGrpc {
     });
   }
 
-  #statusOf(error: unknown, call: GrpcCall): ReturnType<typeof statusOf> {
-    recordRefusal(this.#options, call, error);
+  #statusOf(error: unknown, call: GrpcCall, request?: unknown): ReturnType<typeof statusOf> {
+    recordRefusal(this.#options, call, error, request);
     return statusOf(error, call.getPath(), this.#options.faults);
   }
 

@@ -78,6 +78,11 @@ export interface ChangeAccessOptions extends CallOptions {
   readonly version?: number;
   /** The reason that the grants show. */
   readonly reason?: string;
+  /**
+   * Allows grants to services that give their tokens rights which the creators of the tokens do not have. Defaults to false: such a
+   * change is refused with GRANT_EXTENDS_TOKEN.
+   */
+  readonly extendTokens?: boolean;
 }
 
 const read = { repeatable: 'repeatable', began: -1 } as const;
@@ -154,11 +159,12 @@ export class Access {
     /** The mirrors, as `NAMESPACE/NAME`, that deliver nothing from now on, because their owners lack a right. */
     readonly stoppedMirrors: readonly string[];
   }> {
-    const { version = 0, reason = '' } = options;
+    const { version = 0, reason = '', extendTokens = false } = options;
     const request = create(AccessChangeRequestSchema, {
       edits: edits.map(wireEdit),
       version: wireNumber(version, 'version'),
       reason,
+      extendTokens,
     });
     // After another change, the client may lack the right to repeat it, or the version may differ.
     const isRepeatable = version === 0 && edits.every((edit) => 'give' in edit);

@@ -57,6 +57,7 @@ export interface IssuerDefinition {
 /** A token of a service, without its secret. */
 export interface ServiceToken {
   readonly id: string;
+  readonly namespace: string;
   /** The path of the service. Its principal is `service:NAMESPACE/PATH`. */
   readonly service: string;
   readonly expireTime: Date;
@@ -154,15 +155,17 @@ export class Identities {
     return (await this.#calls.unary(Service.method.deleteToken, request, this.#calls.bounds(options), change)).deleted;
   }
 
-  /** Lists the tokens of a service, or of all services of the namespace. */
+  /** Lists the tokens of a service, or of all services of the namespace. The namespace `*` stands for all. */
   tokens(service = '', options: CallOptions = {}): Listing<ServiceToken, ServiceTokenPage> {
     return new Listing(() => async (pageToken) => {
       const request = create(AccessTokensRequestSchema, { namespace: this.#calls.namespace(options), service, pageToken });
       const response = await this.#calls.unary(Service.method.tokens, request, this.#calls.bounds(options), read);
       return {
         header: headerOf(response.header),
-        items: response.tokens.map(({ id, service: path, createdBy, reason, expireTime, createTime, lastUseDay }) => ({
+        items: response.tokens.map(({ id, namespace, service: path, createdBy, reason, expireTime, createTime, lastUseDay }) => ({
           id,
+          // Earlier members do not return it.
+          namespace: namespace || request.namespace || 'default',
           service: path,
           expireTime: timestampDate(expireTime!),
           createdBy,

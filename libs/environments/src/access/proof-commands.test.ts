@@ -34,11 +34,7 @@ const limit = (principal: string, blocked: boolean, issuedAfterMs = 0): AccessEd
 const rulesOf = ({ tables }: TestMember) => readAccessRules(tables, readProgress(tables).accessVersion);
 const floorOf = ({ tables }: TestMember) => readProgress(tables).accessFloor;
 const idsOf = ({ tables }: TestMember, path = '') =>
-  listTokens(
-    tables,
-    { namespace: 'default', services: [{ names: path, isPrefix: path === '' }] },
-    { after: null, limit: 10 },
-  ).map(({ id }) => id);
+  listTokens(tables, [{ names: `default/${path}`, isPrefix: path === '' }], { after: null, limit: 10 }).map(({ id }) => id);
 
 test('a token is found by its id and listed by its service, until it is deleted', () => {
   const member = bootstrapped();
@@ -46,7 +42,7 @@ test('a token is found by its id and listed by its service, until it is deleted'
   expect(readToken(member.tables, 'b')).toMatchObject({ ...tokenOf('b'), madeAtMs: member.stampMs });
   expect([idsOf(member), idsOf(member, 'shop'), idsOf(member, 'shop/api')]).toEqual([['a', 'b'], ['a'], ['b']]);
   expect(floorOf(member)).toBe(0);
-  const all = { namespace: 'default', services: [{ names: '', isPrefix: true }] };
+  const all = [{ names: 'default/', isPrefix: true }];
   const [first] = listTokens(member.tables, all, { after: null, limit: 1 });
   const next = listTokens(member.tables, all, { after: first!, limit: 10 });
   expect(next.map(({ id }) => id)).toEqual(['b']);
