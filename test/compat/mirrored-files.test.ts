@@ -7,7 +7,7 @@ import { connect, type Client } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
-import { packedBuilds, unpackBuild } from './packed-build.ts';
+import { releasedBuilds, unpackBuild } from './packed-build.ts';
 
 /** Waits until the mirror is up to date. Returns the content of the file of `shop/prod`. */
 async function mirrored(client: Client, directory: string): Promise<string> {
@@ -18,10 +18,10 @@ async function mirrored(client: Client, directory: string): Promise<string> {
   return readFileSync(join(directory, 'shop', 'prod.env'), 'utf8');
 }
 
-test('a mirror that reports drift accepts its files after an upgrade from the newest packed build, and after the return to that build', async () => {
+test.each(releasedBuilds())('a mirror that reports drift accepts its files after an upgrade from %s, and after the return to that build', async (build) => {
   const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
   const directory = join(folder, 'mirrored');
-  const earlier = unpackBuild(packedBuilds().at(-1)!, join(folder, 'build'));
+  const earlier = unpackBuild(build, join(folder, 'build'));
   let program = earlier;
   const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
   const client = await connect(cluster.addresses);

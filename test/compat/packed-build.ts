@@ -26,7 +26,17 @@ export function packedBuilds(): string[] {
   return readdirSync(folder)
     .filter((file) => file.endsWith(ending))
     .map((file) => file.slice(0, -ending.length))
-    .toSorted();
+    .toSorted((a, b) => levelOf(a) - levelOf(b) || a.localeCompare(b));
+}
+
+/** The names of the stored builds that users can run. A build counts as released unless it is listed here. */
+export function releasedBuilds(): string[] {
+  return packedBuilds().filter((name) => !['level-1-fff30fe'].includes(name));
+}
+
+/** The feature level of a build, from the start of its name. */
+export function levelOf(build: string): number {
+  return Number(/^level-(\d+)-/.exec(build)![1]);
 }
 
 /** Reads a stored build. */
@@ -37,7 +47,7 @@ export function readBuild(name: string): PackedBuild {
   return build;
 }
 
-/** Unpacks a build into a new directory. Returns the path of its server program. */
+/** Unpacks a build into a new directory. Returns the path of its server program. `sdk.js` and `cli.js` are next to it. */
 export function unpackBuild(name: string, target: string): string {
   const { files } = readBuild(name);
   for (const [path, text] of Object.entries(files)) {

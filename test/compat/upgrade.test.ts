@@ -6,26 +6,20 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { connect, type Client, type ClientOptions } from '@env-cli/client';
-import { featureLevelMax } from '@env-cli/environments';
+import { featureLevelMax, writeBufferLevel } from '@env-cli/environments';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
-import { packedBuilds, readBuild, unpackBuild } from './packed-build.ts';
+import { levelOf, packedBuilds, readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
 
 const execute = promisify(execFile);
 
 /** The version of a member: the packed build or the current sources. */
 type Version = 'earlier' | 'present';
 
-/** The feature level of a packed build, from the start of its name. */
-function levelOf(build: string): number {
-  return Number(/^level-(\d+)-/.exec(build)![1]);
-}
-
-const levelBefore = levelOf(packedBuilds().at(-1)!);
 const present = 'apps/server/dist/main.js';
-/** The time for which all members must be ready before the feature level rises. Earlier builds do not support this option. */
+/** The time for which all members must be ready before the feature level rises. Not all earlier builds support this option. */
 const raiseAfter = '--level-raise-after=1s';
 /** A member that buffered too early would have outdated rows after its downgrade. */
 const alwaysBuffered = '--write-buffer-threshold=0B';
@@ -111,7 +105,10 @@ const reasonOf = (call: Promise<unknown>): Promise<string> =>
     (error: { readonly reason: string; readonly message: string }) => `${error.reason}: ${error.message}`,
   );
 
-describe('a rolling upgrade from the newest packed build under load', () => {
+describe.each(releasedBuilds())('a rolling upgrade from the released build %s under load', (build) => {
+  const levelBefore = levelOf(build);
+  // After a release, the sources have the level of that release until a change needs the next one.
+  const testOfNewLevel = levelBefore < featureLevelMax ? test : test.skip;
   let mixed: MixedCluster;
   let client: Client;
   const ledger = new Ledger();
@@ -167,8 +164,8 @@ describe('a rolling upgrade from the newest packed build under load', () => {
   }
 
   beforeAll(async () => {
-    const earlier = unpackBuild(packedBuilds().at(-1)!, join(folder, 'build'));
-    certificates = join(folder, 'certificates');
+    const earlier = unpackBuild(build, join(folder, build));
+    certificates = join(folder, `${build}-certificates`);
     await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'create', certificates, '--user', 'alice']);
     await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'user', 'mallory', '--directory', certificates]);
     mixed = await MixedCluster.start(3, earlier, (memberId) => [
@@ -191,12 +188,12 @@ describe('a rolling upgrade from the newest packed build under load', () => {
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
     expect(await restarted(1, 'present')).toBe(0);
     expect(await restarted(2, 'present')).toBe(0);
-    expect(await mixed.bufferedBytes(1)).toBe(0);
+    if (levelBefore < writeBufferLevel) expect(await mixed.bufferedBytes(1)).toBe(0);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
   }, 120_000);
 
-  test('while one member runs the earlier build, every leader rejects commands that this build does not understand', async () => {
+  testOfNewLevel('while one member runs the earlier build, every leader rejects commands that this build does not understand', async () => {
     const unready = `member 3 supports only feature level ${levelBefore}, not ${featureLevelMax}: upgrade it`;
     // The leader handles this call. A leader with the earlier build knows no higher level than its own.
     for (const [leader, levelMax, raised] of [
@@ -220,7 +217,7 @@ describe('a rolling upgrade from the newest packed build under load', () => {
     expect(await mixed.cluster.isReady(3)).toBe(true);
   }, 90_000);
 
-  test('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
+  testOfNewLevel('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
     await restarted(3, 'present');
     await Promise.all(
       [1, 2, 3].map((memberId) =>
@@ -232,7 +229,7 @@ describe('a rolling upgrade from the newest packed build under load', () => {
     await mixed.cluster.until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
   }, 90_000);
 
-  test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
+  testOfNewLevel('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
     await mixed.change(3, 'earlier');
     await mixed.waitForLog(
       3,
@@ -314,6 +311,7 @@ describe.each(packedBuilds())('data of the packed build %s', (build) => {
         for await (const { variables } of reader.environments.history('a')) values.push(variables[0]?.after?.value);
         expect(values).toEqual(['3', '2', '1']);
       }
+      if (levelOf(build) === featureLevelMax) return;
       const raised = `from ${levelOf(build)} to ${featureLevelMax}`;
       await Promise.all([alone.waitForLog(1, raised), restored.until(() => member!.log.includes(raised), 30_000)]);
     } finally {

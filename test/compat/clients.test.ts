@@ -1,0 +1,141 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+
+import * as presentSdk from '@env-cli/client';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { LocalCluster } from '../support/cluster.ts';
+import { readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
+
+type Sdk = typeof presentSdk;
+
+/** The exit code and the standard output of a command. */
+interface Result {
+  readonly code: number;
+  readonly stdout: string;
+}
+
+const pairs = releasedBuilds()
+  .filter((build) => 'dist/sdk.js' in readBuild(build).files)
+  .flatMap((build) => [
+    { title: `the clients of ${build} with a current member`, build, released: 'clients' },
+    { title: `the current clients with a member of ${build}`, build, released: 'member' },
+  ]);
+
+async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const found: Item[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+describe.each(pairs)('$title', ({ build, released }) => {
+  let folder: string;
+  let cluster: LocalCluster;
+  let sdk: Sdk;
+  let client: presentSdk.Client;
+  let commandLine: string;
+
+  function cli(...args: readonly string[]): Promise<Result> {
+    const env = { PATH: process.env['PATH'], HOME: folder, ENV_CLI_ENDPOINT: cluster.addresses };
+    return new Promise((done) => {
+      execFile(process.execPath, [commandLine, ...args], { env, cwd: folder }, (error, stdout) =>
+        done({ code: Number(error?.code ?? 0), stdout }),
+      );
+    });
+  }
+
+  async function output(...args: readonly string[]): Promise<string> {
+    const { code, stdout } = await cli(...args);
+    expect({ args, code }).toEqual({ args, code: 0 });
+    return stdout;
+  }
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+    const server = unpackBuild(build, join(folder, 'build'));
+    const hasReleasedClients = released === 'clients';
+    sdk = hasReleasedClients ? ((await import(join(dirname(server), 'sdk.js'))) as Sdk) : presentSdk;
+    commandLine = hasReleasedClients ? join(dirname(server), 'cli.js') : resolve('apps/cli/bin/env-cli.js');
+    cluster = await LocalCluster.start({ memberCount: 1, ...(hasReleasedClients ? {} : { program: () => server }) });
+    client = await sdk.connect(cluster.addresses, { timeoutMs: 60_000 });
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster?.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('the SDK writes, reads and compares environments', async () => {
+    const { environments } = client;
+    const variables = { PORT: { value: '80', comment: 'public' }, KEY: { value: 'hush', secret: true }, OLD: '' };
+    const created = await environments.create('sdk/prod', { variables, labels: { team: 'shop' } });
+    const { publicKey } = await environments.sealingKey();
+    const sealed = sdk.seal({ publicKey, environment: 'sdk/prod', variable: 'SEALED', value: 'opened' });
+    await environments.set('sdk/prod', { PORT: '81', SEALED: { sealed } }, { ifRevision: created.revision });
+    await environments.unset('sdk/prod', ['OLD'], { reason: 'unused' });
+
+    expect((await environments.get('sdk/prod')).environment.variables).toMatchObject([
+      { name: 'KEY', value: null, secret: true },
+      { name: 'PORT', value: '81', comment: 'public' },
+      { name: 'SEALED', value: null, secret: true },
+    ]);
+    const { environments: found, missing } = await environments.batchGet(['sdk/prod', 'none'], { view: 'full' });
+    expect([found[0]?.variables.map(({ value }) => value), missing]).toEqual([['hush', '81', 'opened'], ['none']]);
+    expect(await all(environments.list({ selector: 'team=shop' }))).toMatchObject([{ name: 'sdk/prod' }]);
+    expect(await all(environments.history('sdk/prod'))).toMatchObject([{ reason: 'unused' }, {}, { kind: 'created' }]);
+    const { variables: changed } = await environments.diff('sdk/prod', { revision: created.revision });
+    expect(changed.map(({ name }) => name)).toEqual(['OLD', 'PORT', 'SEALED']);
+  });
+
+  test('the SDK reports refusals with their reasons', async () => {
+    const { environments } = client;
+    const { revision } = await environments.create('refusals');
+    await expect(environments.create('refusals')).rejects.toMatchObject({ reason: 'ENVIRONMENT_EXISTS' });
+    await expect(environments.get('none')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
+    const outdated = environments.set('refusals', { A: '1' }, { ifRevision: revision + 1 });
+    await expect(outdated).rejects.toMatchObject({ reason: 'CONDITION_FAILED' });
+  });
+
+  test('a watch and a live environment of the SDK get a change', async () => {
+    const { revision } = await client.environments.create('live', { variables: { PORT: '80' } });
+    const live = await client.live('live', { schema: { PORT: sdk.parse.integer } }).ready;
+    const changed = new Promise((done) => live.onChange(({ kind }) => kind === 'values' && done(live.get('PORT'))));
+    const watch = client.environments.watch({ name: 'live', startRevision: revision + 1 });
+    await client.environments.set('live', { PORT: '81' });
+    expect((await watch.next()).value).toMatchObject({ changes: [{ variables: [{ name: 'PORT', after: { value: '81' } }] }] });
+    expect(await changed).toBe(81);
+    await Promise.all([watch.return(), live.close()]);
+  });
+
+  test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {
+    const target = { provider: 'file', directory: join(folder, 'mirrored'), format: 'dotenv' } as const;
+    await client.mirrors.create({ name: 'files', target, prefix: 'mirrored/' });
+    const options = { createIfAbsent: true, awaitMirrors: { names: ['files'] } };
+    expect(await client.environments.set('mirrored/prod', { A: '1' }, options)).toMatchObject({ mirrorsBehind: [] });
+    expect(await all(client.mirrors.status('files'))).toMatchObject([{ environment: 'mirrored/prod', state: 'synced' }]);
+    const grant = { subject: 'erin', role: 'consumer', namespace: 'default', environments: 'mirrored/' } as const;
+    await client.access.change([{ give: grant }]);
+    expect(await all(client.access.show())).toMatchObject([grant]);
+    expect(await client.cluster.status()).toMatchObject({ leaderId: 1, alarms: [] });
+  });
+
+  test('the command line writes, imports, exports and runs an environment', async () => {
+    writeFileSync(join(folder, 'input.env'), 'MODE=fast\nOLD=1\n');
+    await output('set', 'cli/prod', '--create', '--secret', 'KEY=hush');
+    await output('import', 'input.env', 'cli/prod');
+    await output('unset', 'cli/prod', 'OLD');
+    expect(await output('get', 'cli/prod')).toMatch(/^NAME +VALUE +REVISION\nKEY +(?!.*hush).*\nMODE +fast +\d+\n$/);
+    expect(JSON.parse(await output('export', 'cli/prod', '-o', 'json', '--reveal'))).toEqual({ KEY: 'hush', MODE: 'fast' });
+    expect(await output('run', 'cli/prod', '--', process.execPath, '-p', 'process.env.KEY')).toBe('hush\n');
+    expect(await output('history', 'cli/prod')).toContain('OLD');
+    await output('grant', 'frank', 'viewer', 'cli/');
+    expect(await output('cluster', 'status')).toContain('leader');
+    await output('backup', 'cluster.backup');
+    expect([await cli('get', 'none'), await cli('create', 'cli/prod')]).toEqual([
+      { code: 3, stdout: '' },
+      { code: 4, stdout: '' },
+    ]);
+  }, 120_000);
+});
