@@ -115,6 +115,8 @@ export interface WatchRequest extends Pick<CallOptions, 'namespace' | 'signal'> 
   readonly resumeToken?: string;
   /** Defaults to `masked`. */
   readonly view?: View;
+  /** Delivers changes without their variables, which costs the member much less. Defaults to false. */
+  readonly namesOnly?: boolean;
   /** Also delivers `progress` events, which name the revision up to which all changes were delivered. Defaults to false. */
   readonly progress?: boolean;
   /**

@@ -275,6 +275,7 @@ export class Environments {
       startRevision: wireNumber(startRevision, 'startRevision'),
       resumeToken,
       view: wireViews[view],
+      namesOnly: request.namesOnly ?? false,
     });
     const { signal, timeoutMs: beginTimeoutMs = this.#calls.defaults.timeoutMs, onInterrupted, onResumed } = request;
     const limits = watchLimitsDefault;
