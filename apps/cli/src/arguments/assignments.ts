@@ -1,18 +1,25 @@
-import { readFile } from 'node:fs/promises';
+import { ReadStream } from 'node:tty';
 
-import type { Io } from '../output/io.ts';
 import { refusedError, usageError } from '../errors/cli-error.ts';
+import { inputLimits, inputName, readInput } from '../formats/bounded-input.ts';
+import { requestBytesMax, tooManyBytes, variablePattern } from '../formats/variable-limits.ts';
+import type { Io } from '../output/io.ts';
+import { promptHidden } from './hidden-prompt.ts';
 
 /**
  * Reads `NAME=value` arguments. `NAME=@file` reads the value from a file and `NAME=-` from standard input, so that it does not appear in the
  * list of processes. {@link withoutFinalLineBreak} removes the line break at the end. `NAME=@@text` is the value `@text`. `literal`: `@` and
- * `-` have no special meaning.
+ * `-` have no special meaning. `secret`: a terminal asks for the value of a single `NAME`.
  */
 export async function readAssignments(
   assignments: readonly string[],
   io: Io,
-  options: { readonly literal: boolean },
+  options: { readonly literal: boolean; readonly secret?: boolean },
 ): Promise<Readonly<Record<string, string>>> {
+  // Beside other arguments, a word without = can be a part of a value, which a prompt would show.
+  const [only] = assignments.length === 1 ? assignments : [];
+  if (options.secret === true && only !== undefined && variablePattern.test(only)) return { [only]: await askForValue(io, only) };
+  let bytes = 0;
   const values = new Map<string, string>();
   const fromStdin = assignments.filter(
     (text) => !options.literal && text.endsWith('=-') && text.indexOf('=') === text.length - 2,
@@ -28,19 +35,35 @@ export async function readAssignments(
       throw usageError(`${which} is not NAME=value. To read a value from a file, use NAME=@file; from standard input, NAME=-`);
     }
     if (values.has(name)) throw usageError(`${name} is set twice`);
-    values.set(name, await readValue(name, text.slice(equals + 1), io, options.literal));
+    const value = await readValue(name, text.slice(equals + 1), io, options.literal);
+    bytes += Buffer.byteLength(value);
+    if (bytes > requestBytesMax) throw refusedError(`${tooManyBytes}. Nothing was written.`);
+    values.set(name, value);
   }
   return Object.fromEntries(values);
 }
 
+async function askForValue(io: Io, name: string): Promise<string> {
+  // The message does not repeat the argument, because it may be a secret.
+  if (!(io.stdin instanceof ReadStream)) {
+    throw usageError(
+      'the variable has no value, and standard input is no terminal that could ask for it. To read the value from standard input, ' +
+        "write NAME=-. To keep the value and only mark it, run 'env-cli mark ENVIRONMENT NAME --secret'.",
+    );
+  }
+  const value = await promptHidden(io.stdin, io.stderr, `Value of ${name} (not shown): `);
+  if (value !== '') return value;
+  throw refusedError("the value is empty. Nothing was written. To keep the value and only mark it, use 'env-cli mark'.");
+}
+
 async function readValue(name: string, text: string, io: Io, literal: boolean): Promise<string> {
   if (literal) return text;
-  if (text === '-') return withoutFinalLineBreak(await readString('standard input', readStdin(io)));
+  if (text === '-') return await readValueFrom(io, '-');
   if (!text.startsWith('@')) return text;
   const path = text.slice(1);
   if (path.startsWith('@')) return path;
   if (path === '') throw usageError(`${name}=@ does not name a file. For the value @, write ${name}=@@`);
-  return withoutFinalLineBreak(await readString(path, readFile(path)));
+  return await readValueFrom(io, path === '-' ? './-' : path);
 }
 
 export async function readStdin(io: Io): Promise<Uint8Array> {
@@ -49,15 +72,13 @@ export async function readStdin(io: Io): Promise<Uint8Array> {
   return Buffer.concat(parts);
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell 5. The result has no byte order mark. */
-export async function readString(from: string, bytes: Promise<Uint8Array>): Promise<string> {
-  const read = await bytes.catch((error: unknown) => {
-    throw refusedError(`cannot read ${from}: ${(error as Error).message}`);
-  });
+/** Reads one value from a file, or from standard input for `-`. It is UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell 5. */
+export async function readValueFrom(io: Io, file: string): Promise<string> {
+  const bytes = await readInput(io, file, inputLimits.value);
   try {
-    return new TextDecoder(encodingOf(read), { fatal: true }).decode(read);
+    return withoutFinalLineBreak(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes));
   } catch {
-    throw refusedError(`${from} is not UTF-8 text. Encode binary data as base64, and use --type bytes`);
+    throw refusedError(`${inputName(file)} is not UTF-8 text. Encode binary data as base64, and use --type bytes`);
   }
 }
 

@@ -38,6 +38,12 @@ export function addWriteOptions(command: Command): Command {
     .option('--reason <text>', 'reason for the change, shown in the history');
 }
 
+/** Adds the option of a verb that changes environments. */
+export function addWaitOption(command: Command): Command {
+  const text = 'wait until all mirrors have delivered the change; stop after 30 s, or when a mirror needs an operator';
+  return command.addOption(new Option('--wait <for>', text).choices(['mirrored']));
+}
+
 /** Adds the option for the output format. `first` is the default. Every verb also supports JSON and YAML. */
 export function addOutputOption(command: Command, first = 'table', ...others: readonly string[]): Command {
   const formats = [first, 'json', 'yaml', ...others];

@@ -58,6 +58,25 @@ export async function readInput(io: Pick<Io, 'stdin'>, file: string, limit: Inpu
   return Buffer.concat(parts);
 }
 
+/** The limit for all files that one command keeps in memory. */
+const totalBytesMax = 256 * mebibyte;
+
+/** Adds the sizes of the files of one command, and refuses them past a common limit. */
+export class InputTotal {
+  readonly #advice: string;
+  #bytes = 0;
+
+  constructor(advice: string) {
+    this.#advice = advice;
+  }
+
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes > totalBytesMax)
+      throw tooLargeError('the input', { bytesMax: totalBytesMax, of: 'all files', advice: this.#advice });
+  }
+}
+
 const chunkBytes = 64 * 1024;
 
 /** `readFileSync` with a limit. Past the limit, it throws a {@link CliError}. Errors of the file system keep their `code`. */

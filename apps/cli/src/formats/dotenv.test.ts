@@ -62,7 +62,7 @@ describe('parseDotenv reports the line of an invalid assignment', () => {
     ['YAML', 'A: 1', 1, "there is no '='"],
   ])('parseDotenv reports the line with %s', (_why, text, line, problem) => {
     expect(() => parseDotenv(text)).toThrow(
-      expect.objectContaining({ name: 'DotenvError', line, message: expect.stringContaining(problem) }),
+      expect.objectContaining({ name: 'LineError', line, message: expect.stringContaining(problem) }),
     );
   });
 });

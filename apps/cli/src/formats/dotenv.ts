@@ -1,24 +1,26 @@
-import { lineCount } from './text-file.ts';
 import { LineError } from './line-error.ts';
 import { shellCarriageReturn } from './shell-assignment.ts';
+import { endOfLine, endsWithBackslash, lineCount } from './text-file.ts';
+import {
+  assertVariableName,
+  Assignments,
+  requestBytesMax,
+  tooManyBytes,
+  ValueBuilder,
+  type FileVariable,
+} from './variable-limits.ts';
 
-/** One variable of a dotenv file. */
-export interface DotenvVariable {
-  readonly name: string;
+interface ParsedValue {
   readonly value: string;
-  /** Line of the assignment, from 1. */
-  readonly line: number;
   /** Positions in the value of each `$` that is neither escaped nor in single quotes. A reference can start there. */
   readonly dollars: readonly number[];
+  /** A sign that the file has another format, in which a backslash of this value has a meaning. */
+  readonly doubt: 'continued line' | 'escape of properties' | null;
 }
 
-/** An error in a line of a dotenv file. */
-export class DotenvError extends LineError {
-  override readonly name = 'DotenvError';
-}
+/** One variable of a dotenv file. */
+export interface DotenvVariable extends FileVariable, ParsedValue {}
 
-/** What the cluster accepts as the name of a variable. */
-export const variablePattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 const doubleEscapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\', '"': '"', $: '$', '`': '`' };
 
 /** Single quotes cannot contain these characters. Shells close the quotes, write the character in another way, and open the quotes again. */
@@ -37,13 +39,13 @@ const singleQuoteJoins = [
  * - References such as `${NAME}` are not expanded. See `references.ts`.
  * - Lines end with LF, CRLF or CR. In quotes, CRLF becomes LF.
  *
- * Throws a {@link DotenvError} for the first invalid line, for a name that occurs twice, and for a `#` that could start the value or a
+ * Throws a {@link LineError} for the first invalid line, for a name that occurs twice, past a limit, and for a `#` that could start the value or a
  * comment, because other programs disagree on its meaning.
  */
 export function parseDotenv(text: string): readonly DotenvVariable[] {
   const source = withLineFeeds(text.replace(/^\uFEFF/, ''));
   const variables: DotenvVariable[] = [];
-  const lineOf = new Map<string, number>();
+  const assignments = new Assignments();
   let line = 1;
   let at = 0;
   while (at < source.length) {
@@ -55,11 +57,10 @@ export function parseDotenv(text: string): readonly DotenvVariable[] {
       continue;
     }
     const { name, from } = parseAssignment(source.slice(at, end), line);
-    const first = lineOf.get(name);
-    if (first !== undefined) throw new DotenvError(line, `${name} is already set in line ${first}`);
-    lineOf.set(name, line);
-    const { value, dollars, next } = parseValueAt(source, at + from, line);
-    variables.push({ name, value, line, dollars });
+    const { next, ...read } = parseValueAt(source, at + from, line);
+    assignments.add(name, read.value, line);
+    // `formatDotenvAssignment` writes this comment after a value that really ends with a backslash.
+    variables.push({ name, line, ...read, doubt: source.startsWith(`#;${name}=`, next) ? null : read.doubt });
     line += lineCount(source.slice(at, next)) - 1;
     at = next;
   }
@@ -72,32 +73,16 @@ function withLineFeeds(text: string): string {
   return source.includes('\n') ? source : source.replaceAll('\r', '\n');
 }
 
-function endOfLine(source: string, at: number): number {
-  const length = source.slice(at).search(/[\r\n]/);
-  return length === -1 ? source.length : at + length;
-}
-
 /** Returns the name of an assignment, and the position of the value in the line. */
 function parseAssignment(text: string, line: number): { name: string; from: number } {
   const equals = text.indexOf('=');
-  if (equals === -1) throw new DotenvError(line, "expected NAME=value: there is no '='");
+  if (equals === -1) throw new LineError(line, "expected NAME=value: there is no '='");
   const name = text
     .slice(0, equals)
     .trim()
     .replace(/^(?:export|declare -x)\s+/, '');
-  if (!variablePattern.test(name)) {
-    // The message does not contain the name, because it may be a line of a private key without quotes.
-    throw new DotenvError(
-      line,
-      "the text before the '=' is not a valid variable name. A name starts with a letter or _ and contains letters, digits and _ . -",
-    );
-  }
+  assertVariableName(name, line, "the text before the '='");
   return { name, from: equals + 1 };
-}
-
-interface ParsedValue {
-  readonly value: string;
-  readonly dollars: readonly number[];
 }
 
 /** Returns the value after a `=`, and the start of the next line. */
@@ -115,53 +100,61 @@ function parseValueAt(source: string, after: number, line: number): ParsedValue 
   const rest = source.slice(end, restEnd).trim();
   if (rest !== '' && !rest.startsWith('#')) {
     const endLine = line + lineCount(source.slice(at, end)) - 1;
-    throw new DotenvError(endLine, `unexpected text after the closing ${quote}`);
+    throw new LineError(endLine, `unexpected text after the closing ${quote}`);
   }
   return { ...assertNoZeroByte(read, line), next: restEnd + 1 };
 }
 
 function parseBareValue(rawValue: string, line: number): ParsedValue {
   if (/^\s+#\S|^#\s+\S/.test(rawValue)) {
-    throw new DotenvError(
-      line,
-      'the # can start the value or a comment. Quote the value, or write the comment on a separate line',
-    );
+    throw new LineError(line, 'the # can start the value or a comment. Quote the value, or write the comment on a separate line');
   }
-  const value = rawValue.replace(/\s#.*$/, '').trim();
-  if (/^\$'.*'$/.test(value)) throw new DotenvError(line, `only bash supports $'…'. Use "…"`);
-  return { value, dollars: [...value.matchAll(/(?<!\\)\$/g)].map(({ index }) => index) };
+  const comment = rawValue.search(/\s#/);
+  const value = (comment === -1 ? rawValue : rawValue.slice(0, comment)).trim();
+  if (/^\$'.*'$/.test(value)) throw new LineError(line, `only bash supports $'…'. Use "…"`);
+  if (value.length > requestBytesMax) throw new LineError(line, tooManyBytes);
+  const dollars: number[] = [];
+  for (let at = value.indexOf('$'); at !== -1; at = value.indexOf('$', at + 1)) if (value[at - 1] !== '\\') dollars.push(at);
+  const hasEscape = /\\(?:[:=]|u[0-9a-f]{4})/i.test(value);
+  return {
+    value,
+    dollars,
+    doubt: hasEscape ? 'escape of properties' : endsWithBackslash(rawValue) && comment === -1 ? 'continued line' : null,
+  };
 }
 
 function parseLiteralQuoted(source: string, from: number, quote: string, line: number): ParsedValue & { readonly end: number } {
-  let value = '';
+  const value = new ValueBuilder(line);
   for (let at = from; ;) {
     const close = source.indexOf(quote, at);
-    if (close === -1) throw new DotenvError(line, `the quote ${quote} is not closed`);
-    value += source.slice(at, close);
+    if (close === -1) throw new LineError(line, `the quote ${quote} is not closed`);
+    value.add(source.slice(at, close));
     const join = quote === "'" ? singleQuoteJoins.find(([rawValue]) => source.startsWith(rawValue, close + 1)) : undefined;
-    if (join === undefined) return { value, dollars: [], end: close + 1 };
-    value += join[1];
+    if (join === undefined) return { value: value.text, dollars: [], doubt: null, end: close + 1 };
+    value.add(join[1]);
     at = close + 1 + join[0].length;
   }
 }
 
 function parseDoubleQuoted(source: string, from: number, line: number): ParsedValue & { readonly end: number } {
-  let value = '';
+  const value = new ValueBuilder(line);
   const dollars: number[] = [];
+  let doubt: ParsedValue['doubt'] = null;
   for (let at = from; at < source.length; at++) {
     const character = source[at]!;
-    if (character === '"') return { value, dollars, end: at + 1 };
+    if (character === '"') return { value: value.text, dollars, doubt, end: at + 1 };
     const escaped = character === '\\' ? doubleEscapes[source[at + 1] ?? ''] : undefined;
     if (escaped !== undefined) at++;
     else if (character === '$') dollars.push(value.length);
-    value += escaped ?? character;
+    else if (character === '\\' && source[at + 1] === '\n') doubt = 'continued line';
+    value.add(escaped ?? character);
   }
-  throw new DotenvError(line, 'the quote " is not closed');
+  throw new LineError(line, 'the quote " is not closed');
 }
 
 function assertNoZeroByte(read: ParsedValue, line: number): ParsedValue {
   if (read.value.includes('\0'))
-    throw new DotenvError(line, 'the value contains a zero byte, which environment variables do not support');
+    throw new LineError(line, 'the value contains a zero byte, which environment variables do not support');
   return read;
 }
 

@@ -1,8 +1,9 @@
 import type { Updates, VariableType, VariableUpdate } from '@env-cli/client';
 
-import { duplicateName } from './duplicate-name.ts';
 import { parseJson } from './json-file.ts';
+import { checkJsonLimits, duplicateName } from './json-text.ts';
 import { LineError } from './line-error.ts';
+import { Assignments } from './variable-limits.ts';
 
 /** An environment in one line of JSON. */
 export interface EnvironmentLine {
@@ -39,15 +40,21 @@ const variableFields: Readonly<Record<string, boolean>> = {
 
 const types: ReadonlySet<unknown> = new Set<VariableType>(['string', 'number', 'boolean', 'json', 'url', 'duration', 'bytes']);
 
+/** A line of this length cannot exceed a limit or the stack, so most lines need no checks. */
+const shortLineCharactersMax = 2000;
+
 /**
  * Parses an environment: `{"name": "shop/prod", "variables": {"A": "1"}}`. It also accepts the form of `env-cli list -o jsonl`, whose variables
  * are a list, and the response of `env-cli get -o json` on one line. `line`: the number of the line, for errors. Throws a {@link LineError}.
  */
 export function parseEnvironmentLine(text: string, line: number): EnvironmentLine {
   try {
+    const isLong = text.length > shortLineCharactersMax;
+    if (isLong) checkJsonLimits(text);
     const parsed = parseFast(text);
     const fields = unwrap(parsed);
     const environment = environmentOf(fields);
+    if (isLong || text.includes('\\u')) checkVariables(environment.variables);
     const duplicate = duplicateName(text, parsed);
     if (duplicate !== null) throw problem(`${duplicate} is set twice`);
     // Most lines contain no number as a value. For the others, the slower `parseJson` keeps the digits. It turns all numbers into strings, so
@@ -56,6 +63,12 @@ export function parseEnvironmentLine(text: string, line: number): EnvironmentLin
   } catch (error) {
     throw error instanceof LineError ? new LineError(line, error.message) : error;
   }
+}
+
+function checkVariables(variables: Updates): void {
+  const assignments = new Assignments();
+  for (const [name, update] of Object.entries(variables))
+    assignments.add(name, typeof update === 'string' ? update : 'value' in update ? (update.value ?? '') : '', 1);
 }
 
 function parseFast(text: string): unknown {

@@ -1,5 +1,7 @@
-import { lineCount } from './text-file.ts';
+import { checkJsonLimits, namesIn } from './json-text.ts';
 import { LineError } from './line-error.ts';
+import { lineCount } from './text-file.ts';
+import { Assignments, type FileVariable } from './variable-limits.ts';
 
 /** Parses JSON. Numbers become strings as the text writes them, because a long one would lose digits. Throws a {@link LineError}. */
 export function parseJson(text: string): unknown {
@@ -13,40 +15,30 @@ export function parseJson(text: string): unknown {
 }
 
 /** Parses one object of names and strings. Numbers and booleans become strings as the file writes them. Throws a {@link LineError}. */
-export function parseJsonFile(text: string): Readonly<Record<string, string>> {
+export function parseJsonFile(text: string): readonly FileVariable[] {
+  checkJsonLimits(text);
   const parsed = parseJson(text);
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new LineError(lineCount(text.slice(0, text.search(/\S/))), 'expected one object with names and values');
   }
-  const lineOf = linesOfNames(text);
-  return Object.fromEntries(
-    Object.entries(parsed).map(([name, value]: [string, unknown]) => {
-      if (typeof value === 'string' || typeof value === 'boolean') return [name, String(value)];
-      const kind = value === null ? 'null' : Array.isArray(value) ? 'a list' : 'an object';
-      throw new LineError(lineOf.get(name) ?? 1, `${name} is ${kind}, not a string`);
-    }),
-  );
-}
-
-/** Returns the line of each name of an object in valid JSON. Rejects a duplicate name, for which the parser would keep the last value. */
-function linesOfNames(text: string): ReadonlyMap<string, number> {
-  const lineOf = new Map<string, number>();
-  let depth = 0;
+  const values = new Map<string, unknown>(Object.entries(parsed));
+  const assignments = new Assignments();
   let line = 1;
   let countedUpTo = 0;
-  for (const { 0: token, index } of text.matchAll(/[{}[\]]|"[^"\\]*(?:\\.[^"\\]*)*"(?:\s*:)?/g)) {
-    if (token === '{' || token === '[') depth++;
-    else if (token === '}' || token === ']') depth--;
-    else if (depth === 1 && token.endsWith(':')) {
-      line += lineCount(text.slice(countedUpTo, index)) - 1;
-      countedUpTo = index;
-      const name = JSON.parse(token.slice(0, -1)) as string;
-      const first = lineOf.get(name);
-      if (first !== undefined) throw new LineError(line, `${name} is already set in line ${first}`);
-      lineOf.set(name, line);
-    }
+  for (const { name, position, depth } of namesIn(text)) {
+    if (depth > 1) continue;
+    line += lineCount(text.slice(countedUpTo, position)) - 1;
+    countedUpTo = position;
+    const value = values.get(name);
+    assignments.add(name, typeof value === 'string' || typeof value === 'boolean' ? String(value) : '', line);
   }
-  return lineOf;
+  for (const variable of assignments.variables) {
+    const value = values.get(variable.name);
+    if (typeof value !== 'object') continue;
+    const kind = value === null ? 'null' : Array.isArray(value) ? 'a list' : 'an object';
+    throw new LineError(variable.line, `${variable.name} is ${kind}, not a string`);
+  }
+  return assignments.variables;
 }
 
 /** Causes by the start of the parser message. The rest of that message can contain a part of the file. */

@@ -1,3 +1,8 @@
+import { oneLine } from '../output/text.ts';
+
+/** A message can contain a name from the file, which can have any length. */
+const messageCharactersMax = 600;
+
 /** An error in a line of a file. The message does not quote the file, because it can contain a secret. */
 export class LineError extends Error {
   override readonly name: string = 'LineError';
@@ -5,7 +10,8 @@ export class LineError extends Error {
   readonly line: number;
 
   constructor(line: number, problem: string) {
-    super(problem);
+    const half = messageCharactersMax / 2;
+    super(oneLine(problem.length > messageCharactersMax ? `${problem.slice(0, half)}…${problem.slice(-half)}` : problem));
     this.line = line;
   }
 }

@@ -1,4 +1,6 @@
-import { DotenvError, type DotenvVariable } from './dotenv.ts';
+import type { DotenvVariable } from './dotenv.ts';
+import { LineError } from './line-error.ts';
+import { Assignments, ValueBuilder } from './variable-limits.ts';
 
 /** A `${NAME}`, `${NAME:-default}`, `${NAME-default}` or `$NAME` in a value. */
 interface Reference {
@@ -12,29 +14,38 @@ interface Reference {
 /** A `${…}` that is not a {@link Reference}. */
 type Unknown = 'unknown';
 
+/** Maximum number of defaults that contain each other. */
+const defaultsDepthMax = 16;
+
 /** Returns the variables whose values contain references. docker compose and sh would replace the references. */
 export function findUnresolved(variables: readonly DotenvVariable[]): readonly DotenvVariable[] {
   const names = new Set(variables.map(({ name }) => name));
-  return variables.filter(({ value, dollars }) =>
-    dollars.some((at) => {
-      const found = referenceAt(value, at);
+  return variables.filter(({ value, dollars }) => {
+    const referenceAt = referencesIn(value);
+    return dollars.some((at) => {
+      const found = referenceAt(at);
       // `$word` is usually a part of a password, unless a variable has that name.
       return found !== null && (value[at + 1] === '{' || found === 'unknown' || names.has(found.name));
-    }),
-  );
+    });
+  });
 }
 
 /**
  * Replaces references by the values of earlier lines. `$NAME` without braces remains unchanged if no earlier line sets the variable. Throws a
- * {@link DotenvError} for a `${NAME}` that has neither a value nor a default. The variables of this process are not used.
+ * {@link LineError} for a `${NAME}` that has neither a value nor a default, and if the result exceeds the limit of a request. The variables of
+ * this process are not used.
  */
 export function resolveReferences(variables: readonly DotenvVariable[]): readonly DotenvVariable[] {
   const values = new Map<string, string>();
+  const assignments = new Assignments();
   return variables.map((variable) => {
     const { name, value, line, dollars } = variable;
-    const result = expandReferences(value, new Set(dollars), { values, name, line });
-    values.set(name, result);
-    return { ...variable, value: result, dollars: [] };
+    const result = new ValueBuilder(line);
+    expandReferences(value, dollars, { values, name, line, result, depth: 0 });
+    const { text } = result;
+    assignments.add(name, text, line);
+    values.set(name, text);
+    return { ...variable, value: text, dollars: [] };
   });
 }
 
@@ -42,59 +53,66 @@ interface Scope {
   readonly values: ReadonlyMap<string, string>;
   readonly name: string;
   readonly line: number;
+  readonly result: ValueBuilder;
+  readonly depth: number;
 }
 
-function expandReferences(text: string, dollars: ReadonlySet<number>, scope: Scope): string {
-  let result = '';
-  for (let at = 0; at < text.length;) {
-    const reference = dollars.has(at) ? referenceAt(text, at) : null;
-    if (reference === null) {
-      result += text[at++];
-      continue;
-    }
+function expandReferences(text: string, dollars: Iterable<number>, scope: Scope): void {
+  const { result, depth, line } = scope;
+  if (depth > defaultsDepthMax) throw new LineError(line, `${scope.name} has more than ${defaultsDepthMax} nested defaults`);
+  const referenceAt = referencesIn(text);
+  let copiedUpTo = 0;
+  for (const at of dollars) {
+    const reference = at < copiedUpTo ? null : referenceAt(at);
+    if (reference === null) continue;
     // The message does not contain the reference, because it may be a part of a password.
     if (reference === 'unknown') {
-      throw new DotenvError(
-        scope.line,
+      throw new LineError(
+        line,
         `${scope.name} contains a \${…} that is neither \${NAME} nor \${NAME:-default}. Quote the value with '…'`,
       );
     }
     const { name, end, fallback } = reference;
     const value = scope.values.get(name);
-    if (value !== undefined && !(value === '' && fallback?.alsoIfEmpty === true)) result += value;
-    else if (fallback !== null) result += expandReferences(fallback.text, allDollars(fallback.text), scope);
-    else if (text[at + 1] !== '{') result += text.slice(at, end);
-    else
-      throw new DotenvError(scope.line, `${scope.name} refers to a variable that no earlier line sets. Write \${NAME:-default}`);
-    at = end;
+    result.add(text.slice(copiedUpTo, at));
+    if (value !== undefined && !(value === '' && fallback?.alsoIfEmpty === true)) result.add(value);
+    else if (fallback !== null) expandReferences(fallback.text, allDollars(fallback.text), { ...scope, depth: depth + 1 });
+    else if (text[at + 1] !== '{') result.add(text.slice(at, end));
+    else throw new LineError(line, `${scope.name} refers to a variable that no earlier line sets. Write \${NAME:-default}`);
+    copiedUpTo = end;
   }
-  return result;
+  result.add(text.slice(copiedUpTo));
 }
 
-function allDollars(text: string): ReadonlySet<number> {
-  return new Set([...text.matchAll(/\$/g)].map(({ index }) => index));
+function* allDollars(text: string): Generator<number> {
+  for (let at = text.indexOf('$'); at !== -1; at = text.indexOf('$', at + 1)) yield at;
 }
 
-/** Returns null if the `$` is an ordinary character. */
-function referenceAt(text: string, at: number): Reference | Unknown | null {
-  if (text[at + 1] !== '{') {
-    const name = /^[A-Za-z_][A-Za-z0-9_]*/.exec(text.slice(at + 1))?.[0];
-    return name === undefined ? null : { name, end: at + 1 + name.length, fallback: null };
-  }
-  const close = closingBrace(text, at + 1);
-  if (close === null) return null;
-  const [, name, operator, rest] = /^([A-Za-z_][A-Za-z0-9_]*)(?:(:?-)(.*))?$/s.exec(text.slice(at + 2, close)) ?? [];
-  if (name === undefined) return 'unknown';
-  const fallback = operator === undefined ? null : { text: rest ?? '', alsoIfEmpty: operator === ':-' };
-  return { name, end: close + 1, fallback };
+/** Returns a function that reads the reference at a `$`. That returns null if the `$` is an ordinary character. */
+function referencesIn(text: string): (at: number) => Reference | Unknown | null {
+  let closings: Int32Array | null = null;
+  return (at) => {
+    if (text[at + 1] !== '{') {
+      const name = /^[A-Za-z_][A-Za-z0-9_]*/.exec(text.slice(at + 1))?.[0];
+      return name === undefined ? null : { name, end: at + 1 + name.length, fallback: null };
+    }
+    const close = (closings ??= closingBraces(text))[at + 1]!;
+    if (close === 0) return null;
+    const inner = text.slice(at + 2, close);
+    const [head, name, operator] = /^([A-Za-z_][A-Za-z0-9_]*)(?:(:?-)|$)/.exec(inner) ?? [];
+    if (name === undefined) return 'unknown';
+    const fallback = operator === undefined ? null : { text: inner.slice(head!.length), alsoIfEmpty: operator === ':-' };
+    return { name, end: close + 1, fallback };
+  };
 }
 
-/** Returns the position of the matching brace, or null. */
-function closingBrace(text: string, open: number): number | null {
-  let depth = 0;
-  for (let at = open; at < text.length; at++) {
-    if (text[at] === '{') depth++;
-    else if (text[at] === '}' && --depth === 0) return at;
+/** For each `{`, the position of the matching brace, or 0. A search for each of them would take quadratic time. */
+function closingBraces(text: string): Int32Array {
+  const closings = new Int32Array(text.length);
+  const open: number[] = [];
+  for (let at = 0; at < text.length; at++) {
+    if (text[at] === '{') open.push(at);
+    else if (text[at] === '}' && open.length > 0) closings[open.pop()!] = at;
   }
-  return null;
+  return closings;
 }

@@ -3,10 +3,13 @@ import { isUtf8 } from 'node:buffer';
 import { refusedError } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
 import { inputName, readInput, type InputLimit } from './bounded-input.ts';
+import { assertNotEncoded } from './encoded-file.ts';
 
-/** Reads a file, or standard input for `-`, with {@link decodeText}. All errors are refusals. */
-export async function readText(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit): Promise<string> {
-  return decodeText(inputName(file), await readInput(io, file, limit));
+/** Reads a file, or standard input for `-`, with {@link decodeText}. All errors are refusals. `command`: the verb as it reads standard input. */
+export async function readText(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit, command = 'env-cli … -'): Promise<string> {
+  const bytes = await readInput(io, file, limit);
+  assertNotEncoded(inputName(file), bytes, command);
+  return decodeText(inputName(file), bytes);
 }
 
 export async function readTextFile(from: string, bytes: Promise<Uint8Array>): Promise<string> {
@@ -64,4 +67,27 @@ export function lineAt(text: string, position: number): number {
 /** Number of lines. */
 export function lineCount(text: string): number {
   return lineAt(text, text.length);
+}
+
+/** Returns the position of the next line break, or the length of the text. */
+export function endOfLine(text: string, from: number): number {
+  let at = from;
+  while (at < text.length && text[at] !== '\n' && text[at] !== '\r') at++;
+  return at;
+}
+
+/** Returns one line at a time, because a list of many short lines needs much more memory than their text. */
+export function* textLinesOf(file: string): Generator<{ readonly text: string; readonly line: number }> {
+  for (let at = 0, line = 1; at < file.length; line++) {
+    const end = endOfLine(file, at);
+    yield { text: file.slice(at, end), line };
+    at = end + (file.startsWith('\r\n', end) ? 2 : 1);
+  }
+}
+
+/** Whether a text ends with a backslash that is not itself escaped. */
+export function endsWithBackslash(text: string): boolean {
+  let count = 0;
+  while (text[text.length - 1 - count] === '\\') count++;
+  return count % 2 === 1;
 }

@@ -1,11 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 
-import { readTextFile } from './text-file.ts';
 import { parseVariables, type ImportFormat } from './variables-file.ts';
 
 async function read(bytes: Uint8Array | string, format: ImportFormat): Promise<Readonly<Record<string, string>>> {
-  const text = await readTextFile('a.file', Promise.resolve(typeof bytes === 'string' ? Buffer.from(bytes) : bytes));
-  return (await parseVariables('a.file', text, { format, resolveReferences: false })).values;
+  return (await parseVariables('a.file', Buffer.from(bytes), { format, resolveReferences: false })).values;
 }
 
 function utf16(text: string, { bigEndian = false, mark = true } = {}): Buffer {

@@ -1,63 +1,114 @@
+import { isUtf8 } from 'node:buffer';
+
 import { unreachable } from '@env-cli/support';
 
 import { refusedError } from '../errors/cli-error.ts';
 import { parseDotenv } from './dotenv.ts';
+import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './encoded-file.ts';
 import { parseEnvFile } from './env-file.ts';
+import { formatByEnding } from './file-endings.ts';
+import { dotenvWarnings, formatAdvice, warning, type FileWarning } from './file-warnings.ts';
 import { parseJsonFile } from './json-file.ts';
 import { LineError } from './line-error.ts';
-import { resolveReferences, findUnresolved } from './references.ts';
+import { parseProperties } from './properties.ts';
+import { resolveReferences } from './references.ts';
+import { parseSystemd } from './systemd.ts';
+import { decodeText, detectUtf16 } from './text-file.ts';
+import { Assignments, type FileVariable } from './variable-limits.ts';
 
-export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file';
+export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties' | 'systemd';
 
 export interface FileVariables {
   readonly values: Readonly<Record<string, string>>;
-  /** Variables whose values contain references that were not replaced. */
-  readonly unresolved: readonly { readonly name: string; readonly line: number }[];
+  /** Values that the author of the file probably meant in another way. */
+  readonly warnings: readonly FileWarning[];
 }
 
 export interface FileOptions {
-  readonly format: ImportFormat;
+  /** Null: the ending of the name decides. Without a known ending, a file that starts with `{` is JSON, and any other is dotenv. */
+  readonly format: ImportFormat | null;
   /** Whether references in a dotenv file are replaced by the values of earlier lines. */
   readonly resolveReferences: boolean;
 }
 
+/** Returns the format for the ending of a file name, or null. */
+export function importFormatOf(path: string): ImportFormat | 'jsonl' | null {
+  const format = formatByEnding(path);
+  return format === 'shell' ? 'dotenv' : format;
+}
+
 /** Parses all variables of a file. An error names the line. */
-export async function parseVariables(
-  path: string,
-  text: string,
-  { format, resolveReferences: resolved }: FileOptions,
-): Promise<FileVariables> {
+export async function parseVariables(from: string, bytes: Uint8Array, options: FileOptions): Promise<FileVariables> {
+  const named = options.format ?? importFormatOf(from.replace(/\.(?:age|gpg|asc|enc|sops|gz|zst|xz|bz2)$/i, ''));
+  const command = `env-cli import - ENVIRONMENT${named === null ? '' : ` --format ${named}`}`;
+  assertNotEncoded(from, bytes, command);
+  const text = named === 'properties' && isLatin1(bytes) ? Buffer.from(bytes).toString('latin1') : decodeText(from, bytes);
+  const format = named === null || named === 'jsonl' ? (/^\s*\{/.test(text) ? 'json' : 'dotenv') : named;
   try {
-    switch (format) {
-      case 'dotenv':
-        return fromDotenv(text, resolved);
-      case 'json':
-        return { values: parseJsonFile(text), unresolved: [] };
-      case 'yaml':
-        return { values: await fromYaml(text), unresolved: [] };
-      case 'env-file':
-        return { values: parseEnvFile(text), unresolved: [] };
-      default:
-        return unreachable(format);
-    }
+    const { variables, warnings = [] } = await parse(text, format, options.resolveReferences);
+    if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
+    return {
+      values: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
+      warnings: [...warnings, ...variables.flatMap(warningIfEncrypted)],
+    };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
-    throw refusedError(`${path}, line ${error.line}: ${error.message}. Nothing was written.`);
+    if (hasSopsChecksum(text)) throw sopsError(from, command);
+    const advice = formatAdvice(text, format, { line: error.line, isAssumed: named === null });
+    throw refusedError(
+      `${from}, line ${error.line}: ${error.message}. ${advice === null ? '' : `${advice} `}Nothing was written.`,
+    );
   }
 }
 
-function fromDotenv(text: string, resolved: boolean): FileVariables {
-  const assignments = parseDotenv(text);
-  const variables = resolved ? resolveReferences(assignments) : assignments;
-  return { values: Object.fromEntries(variables.map(({ name, value }) => [name, value])), unresolved: findUnresolved(variables) };
+/** Java reads properties as UTF-8, and else as ISO 8859-1, which was their only encoding before Java 9. */
+function isLatin1(bytes: Uint8Array): boolean {
+  return !isUtf8(bytes) && detectUtf16(bytes) === null && !bytes.includes(0);
 }
 
-async function fromYaml(text: string): Promise<Readonly<Record<string, string>>> {
+function warningIfEncrypted(variable: FileVariable): readonly FileWarning[] {
+  const program = encrypterOf(variable.value);
+  if (program === null) return [];
+  return [
+    warning(variable, `the value is encrypted by ${program}, and was stored as it is. Decrypt the file, and import it again.`),
+  ];
+}
+
+interface Parsed {
+  readonly variables: readonly FileVariable[];
+  readonly warnings?: readonly FileWarning[];
+}
+
+async function parse(text: string, format: ImportFormat, resolved: boolean): Promise<Parsed> {
+  switch (format) {
+    case 'dotenv': {
+      const variables = resolved ? resolveReferences(parseDotenv(text)) : parseDotenv(text);
+      return { variables, warnings: dotenvWarnings(variables) };
+    }
+    case 'json':
+      return { variables: parseJsonFile(text) };
+    case 'yaml':
+      return { variables: await fromYaml(text) };
+    case 'env-file':
+      return { variables: parseEnvFile(text) };
+    case 'properties':
+      return { variables: parseProperties(text) };
+    case 'systemd': {
+      const variables = parseSystemd(text);
+      const problem = 'the text after # is a part of the value, as in systemd. Write a comment on a separate line.';
+      return { variables, warnings: variables.filter(({ hasComment }) => hasComment).map((each) => warning(each, problem)) };
+    }
+    default:
+      return unreachable(format);
+  }
+}
+
+async function fromYaml(text: string): Promise<readonly FileVariable[]> {
   const { parseYaml } = await import('./yaml.ts');
-  return Object.fromEntries(
-    parseYaml(text).map(({ name, value, line }) => {
-      if (typeof value !== 'string') throw new LineError(line, `${name} is a mapping, not a string`);
-      return [name, value];
-    }),
-  );
+  const assignments = new Assignments();
+  for (const { name, value, line } of parseYaml(text)) {
+    if (typeof value !== 'string') throw new LineError(line, `${name} is a mapping, not a string`);
+    assignments.add(name, value, line);
+  }
+  return assignments.variables;
 }

@@ -135,6 +135,7 @@ const stringTags = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|timestamp))$/
 export function stringProblem({ value, tag, anchor, type, source, range }: Scalar, text: string): string | null {
   if (anchor !== undefined) return 'starts with &, which is an anchor in YAML. Quote the value';
   if (value instanceof Uint8Array) return isUtf8(value) ? null : 'contains binary data';
+  if (tag === '!vault') return 'is encrypted by Ansible Vault. Decrypt the value';
   if (tag !== undefined && !stringTags.test(tag)) return 'starts with !, which is a tag in YAML. Quote the value';
   if (type !== 'PLAIN') return null;
   if (/^(?:~|null|Null|NULL)$/.test(source ?? ''))

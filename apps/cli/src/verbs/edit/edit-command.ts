@@ -1,12 +1,12 @@
 import { Option, type Command } from 'commander';
 
-import { addExamples, addOutputOption, addRevealOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRevealOption, addWaitOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { EditFlags } from './edit.ts';
 
 export function addEditVerb(program: Command, state: ProgramState): void {
   const edit = program.command('edit <environment>').description('Change an environment in your editor');
-  addOutputOption(addRevealOption(edit))
+  addOutputOption(addWaitOption(addRevealOption(edit)))
     .addOption(
       new Option('--format <format>', 'dotenv: only the variables; yaml: also labels, description, types and comments')
         .choices(['dotenv', 'yaml'])

@@ -162,7 +162,7 @@ function updateOf(entry: YamlEntry): Partial<VariableUpdate> {
 
 /** Returns the operations that apply the edit in one write, or none if nothing was changed. */
 export function editOperations(name: string, before: Environment | null, edited: EditedEnvironment): readonly Operation[] {
-  const set: Record<string, VariableUpdate> = {};
+  const set: Record<string, Updates[string]> = {};
   const known = new Map((before?.variables ?? []).map((variable) => [variable.name, variable]));
   for (const [variable, update] of edited.variables) {
     const change = changeOf(variable, known.get(variable) ?? null, update);
@@ -184,7 +184,7 @@ export function editOperations(name: string, before: Environment | null, edited:
 }
 
 /** Returns null if nothing changes. Fields that the update does not contain keep their values. */
-function changeOf(name: string, before: Variable | null, update: Partial<VariableUpdate>): VariableUpdate | null {
+function changeOf(name: string, before: Variable | null, update: Partial<VariableUpdate>): Updates[string] | null {
   const { value = before?.value ?? undefined, ...marks } = update;
   const changed =
     before === null ||
@@ -193,12 +193,11 @@ function changeOf(name: string, before: Variable | null, update: Partial<Variabl
     (update.type !== undefined && update.type !== before.type) ||
     (update.comment !== undefined && update.comment !== before.comment);
   if (!changed) return null;
-  if (value === undefined)
-    throw new EditError(
-      null,
-      `${name} needs a value: ${before === null ? 'the variable is new' : 'the current value is hidden. To show it, add --reveal'}`,
-    );
-  return { value, ...marks };
+  if (value !== undefined) return { value, ...marks };
+  if (before === null) throw new EditError(null, `${name} needs a value: the variable is new`);
+  // An unchanged type would need the right `reveal`.
+  const { type, ...others } = marks;
+  return { keepValue: true, ...others, ...(type === undefined || type === before.type ? {} : { type }) };
 }
 
 function labelOperations(

@@ -302,7 +302,6 @@ variables:
       "line 3: A: invalid field 'valeu'. Fields are value, secret (true or false), type and comment.",
     ],
     ['variables:\n  A: {secret: true}', 'A needs a value: the variable is new.'],
-    ['variables:\n  API_KEY: {comment: x}', 'API_KEY needs a value: the current value is hidden. To show it, add --reveal.'],
     ['variables:\n  A: *hunter2', 'line 3: A is a list or an alias, not a string. Quote a value that starts with * or &.'],
   ])('edit --format yaml shows the problem in %j', async (text, problem) => {
     writeFileSync(join(folder, 'wanted'), text);

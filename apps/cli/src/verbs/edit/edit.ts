@@ -13,13 +13,14 @@ import {
   withoutErrors,
   type EditFormat,
 } from './edit-document.ts';
+import { assertMirrored, waitOptions, type WaitFlags } from '../environments/mirror-wait.ts';
 import { editInEditor } from './editor.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 
-export interface EditFlags {
+export interface EditFlags extends WaitFlags {
   readonly format: EditFormat;
   readonly create?: boolean;
   readonly reason?: string;
@@ -57,9 +58,10 @@ export async function edit(invocation: Invocation, environment: string, flags: E
   const written = await editUntilWritten({ invocation, environment, flags, before });
   if (written === null) return await printMessage(invocation.io, 'Nothing was changed.');
   const { response, merged } = written;
-  if (await printAsData(invocation, response)) return;
   const others = merged ? ' Concurrent changes of other clients were kept.' : '';
-  await printMessage(invocation.io, `${environment} is at revision ${response.revision}.${others}`);
+  if (!(await printAsData(invocation, response)))
+    await printMessage(invocation.io, `${environment} is at revision ${response.revision}.${others}`);
+  assertMirrored(response);
 }
 
 /** Returns null if the environment does not exist and `mayBeAbsent` is set. */
@@ -126,7 +128,7 @@ async function write({ invocation, environment, flags, before: first }: EditSess
   let before = first;
   let operations: readonly Operation[] = editOperations(environment, before, parseEditDocument(text, flags.format));
   if (operations.length === 0) return null;
-  const options = flags.reason === undefined ? {} : { reason: flags.reason };
+  const options = { ...(flags.reason === undefined ? {} : { reason: flags.reason }), ...waitOptions(flags) };
   return await withClient(invocation, async (client) => {
     for (let merges = 0; ; merges++) {
       const revision = before?.modifyRevision ?? 0;

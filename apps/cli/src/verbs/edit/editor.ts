@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
-import { accessSync, constants as access, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants as access, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { refusedError } from '../../errors/cli-error.ts';
+import { CliError, refusedError } from '../../errors/cli-error.ts';
+import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import type { Io } from '../../output/io.ts';
 
 /** Exit codes of a shell: 126 if it cannot start a command, 127 if the command does not exist. */
@@ -118,8 +119,9 @@ async function run(io: Io, command: string, path: string): Promise<number | null
 
 function readEditedFile(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
-  } catch {
+    return readFileWithin(path, inputLimits.variables).toString();
+  } catch (error) {
+    if (error instanceof CliError) throw error;
     throw refusedError('the editor removed the file. Nothing was written.');
   }
 }

@@ -1,9 +1,11 @@
 import type { Condition, Environment, EnvCliError, Operation, Updates, VariableUpdate } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { copiedLabels } from '../manifests/owner-labels.ts';
 import { oneLine } from '../../output/text.ts';
+import { waitOptions } from './mirror-wait.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
 export interface CopyFlags extends WriteFlags {
@@ -14,8 +16,9 @@ export interface CopyFlags extends WriteFlags {
 /** `env-cli copy SOURCE TARGET`. Copies variables with all their attributes, labels and the description in one write. */
 export async function copy(invocation: Invocation, source: string, target: string, flags: CopyFlags): Promise<void> {
   if (source === target) {
-    const name = oneLine(source);
-    throw usageError(`cannot copy ${name} to itself. To restore an earlier revision, run 'env-cli rollback ${name} REVISION'.`);
+    throw usageError(
+      `cannot copy ${oneLine(source)} to itself. To restore an earlier revision, run 'env-cli rollback ${shellWord(source)} REVISION'.`,
+    );
   }
   const { replace = false, ifRevision } = flags;
   invocation.attempt = { environment: source, atRevision: invocation.settings.revision };
@@ -29,7 +32,7 @@ export async function copy(invocation: Invocation, source: string, target: strin
     const reason = flags.reason ?? `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
     return await client.environments.write(
       { operations: copyOperations(target, sourceEnvironment, before), conditions },
-      { reason },
+      { reason, ...waitOptions(flags) },
     );
   });
   await confirm(invocation, response, `${oneLine(target)} is a copy of ${oneLine(source)}, at revision ${response.revision}`);

@@ -6,7 +6,15 @@ import { addImportVerb } from '../import/import-command.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addRunVerb } from '../run/run-command.ts';
 import { addDiffVerb, addExportVerb, addGetVerb, addHistoryVerb, addListVerb, addWatchVerb } from './read-commands.ts';
-import { addCopyVerb, addCreateVerb, addDeleteVerb, addRollbackVerb, addSetVerb, addUnsetVerb } from './write-commands.ts';
+import {
+  addCopyVerb,
+  addCreateVerb,
+  addDeleteVerb,
+  addMarkVerb,
+  addRollbackVerb,
+  addSetVerb,
+  addUnsetVerb,
+} from './write-commands.ts';
 
 /** Registers the verbs for environments, in the order of the help. */
 export function addEnvironmentVerbs(program: Command, state: ProgramState): void {
@@ -17,6 +25,7 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addDiffVerb,
     addWatchVerb,
     addSetVerb,
+    addMarkVerb,
     addUnsetVerb,
     addCreateVerb,
     addCopyVerb,

@@ -2,8 +2,9 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printDiff } from './diff.ts';
+import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
 
-export interface RollbackFlags {
+export interface RollbackFlags extends WaitFlags {
   readonly dryRun?: boolean;
   readonly ifRevision?: number;
   readonly reason?: string;
@@ -34,14 +35,15 @@ export async function rollback(
         operations: [{ kind: 'restore', environment, revision }],
         conditions: ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }],
       },
-      { reason },
+      { reason, ...waitOptions(flags) },
     ),
   );
-  if (await printAsData(invocation, response)) return;
-  await printMessage(
-    invocation.io,
-    response.changed
-      ? `${environment} has the state of revision ${revision} again. Its new revision is ${response.revision}.`
-      : `${environment} already has the state of revision ${revision}. Nothing was changed.`,
-  );
+  if (!(await printAsData(invocation, response)))
+    await printMessage(
+      invocation.io,
+      response.changed
+        ? `${environment} has the state of revision ${revision} again. Its new revision is ${response.revision}.`
+        : `${environment} already has the state of revision ${revision}. Nothing was changed.`,
+    );
+  assertMirrored(response);
 }

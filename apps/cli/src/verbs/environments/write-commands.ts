@@ -6,10 +6,12 @@ import {
   addOutputOption,
   addReadOptions,
   addRevealOption,
+  addWaitOption,
   addWriteOptions,
 } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
+import type { MarkFlags } from './mark.ts';
 import type { RollbackFlags } from './rollback.ts';
 import type { SetFlags, WriteFlags } from './write.ts';
 
@@ -20,19 +22,16 @@ See 'env-cli help values'.`;
 
 export function addSetVerb(program: Command, state: ProgramState): void {
   const set = program.command('set <environment> <assignments...>').description('Set variables; other variables do not change');
-  addOutputOption(addWriteOptions(addValueOptions(set)))
-    .option('--create', 'create the environment if it does not exist')
-    .addOption(
-      new Option(
-        '--wait <for>',
-        'wait until all mirrors have delivered the change; stop after 30 s, or when a mirror needs an operator',
-      ).choices(['mirrored']),
-    );
+  addOutputOption(addWaitOption(addWriteOptions(addValueOptions(set)))).option(
+    '--create',
+    'create the environment if it does not exist',
+  );
   addExamples(
     set,
     [
       'env-cli set payments/prod DB_URL=postgres://db/payments --create',
       'env-cli set payments/prod --secret API_KEY=@key.txt',
+      'env-cli set payments/prod --secret API_KEY      # asks for the value',
       'pass show token | env-cli set payments/prod --secret TOKEN=-',
       'env-cli set payments/prod RETRIES=3 --if-revision 12',
       'env-cli set payments/prod RETRIES=3 --wait mirrored',
@@ -44,10 +43,29 @@ export function addSetVerb(program: Command, state: ProgramState): void {
   });
 }
 
+export function addMarkVerb(program: Command, state: ProgramState): void {
+  const mark = program
+    .command('mark <environment> <names...>')
+    .description('Change the secret mark, comment or type of variables; their values do not change');
+  addOutputOption(addWaitOption(addWriteOptions(addPropertyOptions(mark))));
+  addExamples(
+    mark,
+    [
+      'env-cli mark payments/prod API_KEY DB_PASSWORD --secret',
+      "env-cli mark payments/prod RETRIES --type number --comment 'attempts for each payment'",
+    ],
+    `--secret also masks the earlier values of the variables in the history. Anyone who has read a value before still
+knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. The cluster needs feature level 4.`,
+  );
+  setAction<MarkFlags>(mark, state, async (invocation, { one, many }, flags) => {
+    await (await import('./mark.ts')).mark(invocation, one(0), many(1), flags);
+  });
+}
+
 export function addUnsetVerb(program: Command, state: ProgramState): void {
   const unset = program.command('unset <environment> <names...>').description('Remove variables');
-  addOutputOption(addWriteOptions(unset));
-  addExamples(unset, ['env-cli unset payments/prod OLD_URL OLD_KEY']);
+  addOutputOption(addWaitOption(addWriteOptions(unset)));
+  addExamples(unset, ['env-cli unset payments/prod OLD_URL OLD_KEY', 'env-cli unset payments/prod OLD_KEY --wait mirrored']);
   setAction<WriteFlags>(unset, state, async (invocation, { one, many }, flags) => {
     await (await import('./write.ts')).unset(invocation, one(0), many(1), flags);
   });
@@ -55,7 +73,7 @@ export function addUnsetVerb(program: Command, state: ProgramState): void {
 
 export function addCreateVerb(program: Command, state: ProgramState): void {
   const create = program.command('create <environment> [assignments...]').description('Create an environment');
-  addOutputOption(addValueOptions(create))
+  addOutputOption(addWaitOption(addValueOptions(create)))
     .option('--label <key=value>', 'label of the environment; can be repeated', labelArgument)
     .option('--description <text>', 'description of the environment')
     .option('--reason <text>', 'reason for the change, shown in the history');
@@ -79,7 +97,7 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
     .argument('<source>', 'environment to copy')
     .argument('<target>', 'name of the copy')
     .description('Copy an environment with its labels and description; secrets remain secrets');
-  addOutputOption(addWriteOptions(addReadOptions(copy)))
+  addOutputOption(addWaitOption(addWriteOptions(addReadOptions(copy))))
     .option('--replace', 'replace the target if it exists')
     .option('--create', 'with --replace: create the target if it does not exist');
   addExamples(
@@ -103,7 +121,10 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
     .argument('<environment>')
     .argument('<revision>', 'revision to restore', requiredRevisionArgument)
     .description('Restore an environment to its state at an earlier revision; this creates a new revision');
-  addOutputOption(addRevealOption(addWriteOptions(rollback))).option('--dry-run', 'show the changes, and write nothing');
+  addOutputOption(addRevealOption(addWaitOption(addWriteOptions(rollback)))).option(
+    '--dry-run',
+    'show the changes, and write nothing',
+  );
   addExamples(rollback, [
     'env-cli rollback payments/prod 12 --dry-run',
     "env-cli rollback payments/prod 12 --if-revision 14 --reason 'the new URL is wrong'",
@@ -120,7 +141,7 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
 
 export function addDeleteVerb(program: Command, state: ProgramState): void {
   const remove = program.command('delete <environment>').description('Delete an environment; its history remains');
-  addOutputOption(addWriteOptions(remove));
+  addOutputOption(addWaitOption(addWriteOptions(remove)));
   addExamples(remove, ['env-cli delete payments/old', 'env-cli delete payments/old --if-revision 12']);
   setAction<WriteFlags>(remove, state, async (invocation, { one }, flags) => {
     await (await import('./write.ts')).remove(invocation, one(0), flags);
@@ -128,10 +149,13 @@ export function addDeleteVerb(program: Command, state: ProgramState): void {
 }
 
 function addValueOptions(command: Command): Command {
+  return addPropertyOptions(command).option('--literal', 'give @ and - no special meaning in values');
+}
+
+function addPropertyOptions(command: Command): Command {
   return command
     .option('--secret', 'mark the variables as secrets')
     .option('--no-secret', 'remove the secret mark from the variables')
     .addOption(new Option('--type <type>', 'type that the values must match').choices(typeNames))
-    .option('--comment <text>', 'comment on the variables')
-    .option('--literal', 'give @ and - no special meaning in values');
+    .option('--comment <text>', 'comment on the variables');
 }

@@ -4,21 +4,25 @@ import { readAssignments } from '../../arguments/assignments.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { formatStuckMirrors } from '../mirrors/stuck-mirrors.ts';
-import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { usageError } from '../../errors/cli-error.ts';
+import { oneLine } from '../../output/text.ts';
+import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
+import { SecretMarksHint } from './secret-marks-hint.ts';
 
-export interface WriteFlags {
+export interface WriteFlags extends WaitFlags {
   readonly ifRevision?: number;
   readonly reason?: string;
 }
 
-export interface SetFlags extends WriteFlags {
-  readonly create?: boolean;
+export interface PropertyFlags {
   readonly secret?: boolean;
   readonly type?: VariableType;
   readonly comment?: string;
+}
+
+export interface SetFlags extends WriteFlags, PropertyFlags {
+  readonly create?: boolean;
   readonly literal?: boolean;
-  readonly wait?: 'mirrored';
 }
 
 /** `env-cli set ENVIRONMENT NAME=value…`. */
@@ -28,24 +32,14 @@ export async function set(
   assignments: readonly string[],
   flags: SetFlags,
 ): Promise<void> {
-  const values = await readAssignments(assignments, invocation.io, { literal: flags.literal === true });
-  invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(values) };
-  const variables = updatesOf(values, flags);
-  const options = { ...setOptions(flags), ...(flags.wait === undefined ? {} : { awaitMirrors: {} }) };
-  const response = await withClient(invocation, (client) => client.environments.set(environment, variables, options));
-  await confirm(invocation, response, `${environment} is at revision ${response.revision}`);
-  if (response.mirrorsBehind.length === 0) return;
-  if (response.mirrorsStuck.length > 0) {
-    throw new CliError(
-      exitCodes.refused,
-      `the change was written, but not delivered to all mirrors. ${formatStuckMirrors(response.mirrorsStuck)}`,
-    );
-  }
-  const statusCommands = response.mirrorsBehind.map((name) => `'env-cli mirror status ${name}'`).join(' and ');
-  throw new CliError(
-    exitCodes.unavailable,
-    `the change was written, but not delivered to all mirrors within 30 s. To see the reason, run ${statusCommands}.`,
-  );
+  const variables = await readUpdates(invocation, assignments, flags);
+  invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(variables) };
+  const hint = new SecretMarksHint(invocation);
+  hint.add(environment, variables);
+  await withClient(invocation, async (client) => {
+    const response = await client.environments.set(environment, variables, setOptions(flags));
+    await confirm(invocation, response, `${environment} is at revision ${response.revision}`, () => hint.print(client));
+  });
 }
 
 /** `env-cli unset ENVIRONMENT NAME…`. */
@@ -55,15 +49,18 @@ export async function unset(
   names: readonly string[],
   flags: WriteFlags,
 ): Promise<void> {
-  const assignment = names.find((name) => name.includes('='));
-  // The message does not contain the value, because it may be a secret.
-  if (assignment !== undefined)
-    throw usageError(
-      `'${assignment.slice(0, assignment.indexOf('='))}=…' is not a name. unset accepts only names, without values`,
-    );
+  assertOnlyNames('unset', names);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
   const response = await withClient(invocation, (client) => client.environments.unset(environment, names, setOptions(flags)));
   await confirm(invocation, response, `${environment} is at revision ${response.revision}`);
+}
+
+/** The message does not contain the value, because it may be a secret. */
+export function assertOnlyNames(verb: string, names: readonly string[]): void {
+  const assignment = names.find((name) => name.includes('='));
+  if (assignment === undefined) return;
+  const name = oneLine(assignment.slice(0, assignment.indexOf('=')));
+  throw usageError(`'${name}=…' is not a name. ${verb} accepts only names, without values`);
 }
 
 /** `env-cli create ENVIRONMENT [NAME=value…]`. */
@@ -73,13 +70,21 @@ export async function create(
   assignments: readonly string[],
   flags: SetFlags & { readonly label?: Readonly<Record<string, string>>; readonly description?: string },
 ): Promise<void> {
-  const values = await readAssignments(assignments, invocation.io, { literal: flags.literal === true });
-  invocation.attempt = { environment, variables: Object.keys(values) };
-  const { label = {}, description = '', reason = '' } = flags;
-  const response = await withClient(invocation, (client) =>
-    client.environments.create(environment, { variables: updatesOf(values, flags), labels: label, description, reason }),
-  );
-  await confirm(invocation, response, `${environment} was created at revision ${response.revision}`);
+  const variables = await readUpdates(invocation, assignments, flags);
+  invocation.attempt = { environment, variables: Object.keys(variables) };
+  const { label: labels = {}, description = '', reason = '' } = flags;
+  const hint = new SecretMarksHint(invocation);
+  hint.add(environment, variables);
+  await withClient(invocation, async (client) => {
+    const response = await client.environments.create(environment, {
+      variables,
+      labels,
+      description,
+      reason,
+      ...waitOptions(flags),
+    });
+    await confirm(invocation, response, `${environment} was created at revision ${response.revision}`, () => hint.print(client));
+  });
 }
 
 /** `env-cli delete ENVIRONMENT`. */
@@ -93,32 +98,41 @@ export async function remove(invocation: Invocation, environment: string, flags:
   );
 }
 
-function updatesOf(values: Readonly<Record<string, string>>, { secret, type, comment }: SetFlags): Updates {
-  const attributes: Omit<VariableUpdate, 'value'> = {
+async function readUpdates({ io }: Invocation, assignments: readonly string[], flags: SetFlags): Promise<Updates> {
+  const values = await readAssignments(assignments, io, { literal: flags.literal === true, secret: flags.secret === true });
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, ...propertiesOf(flags) }]));
+}
+
+export function propertiesOf({ secret, type, comment }: PropertyFlags): Omit<VariableUpdate, 'value'> {
+  return {
     ...(secret === undefined ? {} : { secret }),
     ...(type === undefined ? {} : { type }),
     ...(comment === undefined ? {} : { comment }),
   };
-  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, ...attributes }]));
 }
 
-export function setOptions({
-  ifRevision,
-  reason,
-  create: createIfAbsent,
-}: WriteFlags & { readonly create?: boolean }): SetOptions & WriteOptions {
+export function setOptions(flags: WriteFlags & { readonly create?: boolean }): SetOptions & WriteOptions {
+  const { ifRevision, reason, create: createIfAbsent } = flags;
   return {
     ...(ifRevision === undefined ? {} : { ifRevision }),
     ...(reason === undefined ? {} : { reason }),
     ...(createIfAbsent === undefined ? {} : { createIfAbsent }),
+    ...waitOptions(flags),
   };
 }
 
-/** Prints the response of a write as data, or `sentence` for a user. */
-export async function confirm(invocation: Invocation, response: WriteAnswer, sentence: string): Promise<void> {
+/** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited for mirrors in vain. */
+export async function confirm(
+  invocation: Invocation,
+  response: WriteAnswer,
+  sentence: string,
+  printNotes?: () => Promise<void>,
+): Promise<void> {
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
       response.changed ? `${sentence}.` : 'Nothing was changed, because the environment already has these values.',
     );
+  await printNotes?.();
+  assertMirrored(response);
 }

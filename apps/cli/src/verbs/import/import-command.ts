@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 
 import { namesArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addWriteOptions } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addWaitOption, addWriteOptions } from '../../arguments/command-options.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ImportFlags } from './import-flags.ts';
@@ -9,8 +9,10 @@ import type { ImportFlags } from './import-flags.ts';
 export function addImportVerb(program: Command, state: ProgramState): void {
   const importVerb = program
     .command('import <file> [environment]')
-    .description('Set the variables of a dotenv, JSON or YAML file in one write, or import many environments from JSON Lines');
-  addOutputOption(addWriteOptions(importVerb))
+    .description(
+      'Set the variables of a dotenv, JSON, YAML or properties file in one write, or import many environments from JSON Lines',
+    );
+  addOutputOption(addWaitOption(addWriteOptions(importVerb)))
     .option('--create', 'create the environment if it does not exist')
     .option('--replace', 'remove the variables that the file does not contain')
     .option('--allow-empty', 'with --replace: accept a file without variables, which removes all variables')
@@ -26,6 +28,8 @@ export function addImportVerb(program: Command, state: ProgramState): void {
         'json',
         'yaml',
         'env-file',
+        'properties',
+        'systemd',
         'jsonl',
       ]),
     )
@@ -40,13 +44,18 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       'env-cli import ./web shop/web/ --create       # ./web/.env.production becomes shop/web/production',
       'env-cli import all.jsonl --create             # one environment per line',
     ],
-    `Each file of a directory becomes an environment.
+    `Each file of a directory becomes an environment; .properties files need --format properties. The prefix / stands for no prefix.
+Without a known extension, a file that starts with { is JSON, and any other is dotenv. Encrypted and compressed files are refused.
+The verb names values that look like secrets. 'env-cli mark' marks them.
 
 A dotenv file has lines of the form NAME=value:
   "…"         supports the escapes \\n \\r \\t \\\\ \\" \\$, and can contain line breaks
   '…'         has no escapes, and can contain line breaks
   #           starts a comment at the start of a line or after a space
   \${NAME}     is kept as it is, unless --resolve-references is given
+
+properties is the format of Java. systemd is the format of EnvironmentFile=, in which a backslash joins the next line.
+env-file is the format of docker run --env-file, which has no quotes. A file has at most 16 MiB and 4,096 variables.
 
 A file of JSON Lines (.jsonl, .ndjson) has one environment per line, in the form of 'env-cli list --reveal -o jsonl':
   {"name": "shop/prod", "variables": {"PORT": "8080", "KEY": {"value": "s3cret", "secret": true}}}

@@ -1,9 +1,10 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { refusedError } from '../../errors/cli-error.ts';
+import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { formatByEnding } from '../../formats/file-endings.ts';
 import type { ImportFormat } from '../../formats/variables-file.ts';
+import { oneLine } from '../../output/text.ts';
 
 /** A file of a folder that becomes an environment. */
 export interface FolderFile {
@@ -38,13 +39,15 @@ const environmentPattern = /^[a-z0-9][a-z0-9._-]*(?:\/[a-z0-9][a-z0-9._-]*)*$/;
 export async function readFolder(folder: string, prefix: string, only: ImportFormat | undefined): Promise<FolderContent> {
   const files: FolderFile[] = [];
   const skipped: string[] = [];
-  for (const path of (await filesBelow(folder, '', skipped)).toSorted()) {
-    const format = formatOfName(path);
+  if (only === 'systemd') throw usageError('--format systemd requires a file, because no extension marks such files in a folder');
+  const paths: string[] = [];
+  await collectFiles(folder, '', { paths, skipped });
+  for (const path of paths.toSorted()) {
+    const format = formatOfName(path, only);
     if (format === null || (only !== undefined && format !== only)) skipped.push(path);
     else files.push({ path: join(folder, path), format, environment: environmentOf(prefix, path) });
   }
-  const ending =
-    only === undefined ? '.env, .json or .yaml' : { dotenv: '.env', json: '.json', yaml: '.yaml', 'env-file': '.env-file' }[only];
+  const ending = only === undefined ? '.env, .json or .yaml' : only === 'dotenv' ? '.env' : `.${only}`;
   if (files.length === 0) throw refusedError(`${folder} contains no file with the extension ${ending}. Nothing was written.`);
   if (files.length > filesMax)
     throw refusedError(`${folder} contains ${files.length} files; the limit is ${filesMax}. Import its subfolders separately`);
@@ -52,15 +55,16 @@ export async function readFolder(folder: string, prefix: string, only: ImportFor
   return { files, skipped };
 }
 
-async function filesBelow(folder: string, below: string, skipped: string[]): Promise<string[]> {
-  const paths: string[] = [];
-  for (const entry of await readdir(join(folder, below), { withFileTypes: true })) {
+async function collectFiles(folder: string, below: string, found: { paths: string[]; skipped: string[] }): Promise<void> {
+  const entries = await readdir(join(folder, below), { withFileTypes: true }).catch((error: unknown) => {
+    throw refusedError(oneLine(`cannot read ${join(folder, below)}: ${(error as Error).message}`));
+  });
+  for (const entry of entries) {
     const path = below === '' ? entry.name : `${below}/${entry.name}`;
-    if (entry.isDirectory() && !skippedFolders.has(entry.name)) paths.push(...(await filesBelow(folder, path, skipped)));
-    else if (entry.isFile() || (entry.isSymbolicLink() && (await isLinkToFile(join(folder, path))))) paths.push(path);
-    else skipped.push(path);
+    if (entry.isDirectory() && !skippedFolders.has(entry.name)) await collectFiles(folder, path, found);
+    else if (entry.isFile() || (entry.isSymbolicLink() && (await isLinkToFile(join(folder, path))))) found.paths.push(path);
+    else found.skipped.push(path);
   }
-  return paths;
 }
 
 async function isLinkToFile(path: string): Promise<boolean> {
@@ -71,14 +75,16 @@ async function isLinkToFile(path: string): Promise<boolean> {
 }
 
 /** A name such as `.env.production` ends with the name of a mode, and its format is dotenv. */
-function formatOfName(path: string): ImportFormat | null {
+function formatOfName(path: string, only: ImportFormat | undefined): ImportFormat | null {
   const format = formatByEnding(path);
+  // Projects in Java have such files for builds, logs and translations, so they are imported only on request.
+  if (format === 'properties' && only === format) return format;
   if (format !== null && format !== 'shell' && format !== 'jsonl' && format !== 'properties') return format;
   return /(?:^|\/)\.env\.[^/]+$/.test(path) ? 'dotenv' : null;
 }
 
 function environmentOf(prefix: string, path: string): string {
-  const stem = path.replace(/\.(?:json|ya?ml)$/i, '');
+  const stem = path.replace(/\.(?:json|ya?ml|properties)$/i, '');
   const name = stem.replace(/(^|\/)\.env(?:\.([^/]+))?$/, (_all, before: string, mode = '') => before + mode);
   return (folderOfPrefix(prefix) + (name === stem ? name.replace(/\.env(?:-file)?$/i, '') : name)).replace(/\/$/, '');
 }
@@ -107,6 +113,6 @@ function assertValidNames(files: readonly FolderFile[]): void {
 
 /** Lists at most {@link namesShownMax} names, and the number of the others. */
 export function summarizeNames(names: readonly string[]): string {
-  const shown = names.slice(0, namesShownMax).join(', ');
+  const shown = oneLine(names.slice(0, namesShownMax).join(', '));
   return names.length > namesShownMax ? `${shown} and ${names.length - namesShownMax} more` : shown;
 }

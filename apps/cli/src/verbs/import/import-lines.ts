@@ -5,6 +5,8 @@ import type { Client, Updates } from '@env-cli/client';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { failureOf, type Failure } from '../../errors/failure.ts';
+import { inputName } from '../../formats/bounded-input.ts';
+import { assertNotEncoded } from '../../formats/encoded-file.ts';
 import { parseEnvironmentLine } from '../../formats/environment-line.ts';
 import { LineError } from '../../formats/line-error.ts';
 import { linesOf } from '../../formats/text-lines.ts';
@@ -15,6 +17,8 @@ import { formatDuration, inputBytesOf, RateProgress } from '../../output/progres
 import { formatCount } from '../../output/text.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../backup/interruption.ts';
+import { MirrorWait } from '../environments/mirror-wait.ts';
+import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { folderOfPrefix } from './import-folder.ts';
 import { LineWriter, type FailedLine } from './line-writer.ts';
@@ -31,8 +35,10 @@ const canRepeat = 'You can import the same file again: equal values change nothi
 export async function importLines(invocation: Invocation, file: string, prefix: string, flags: ImportFlags): Promise<void> {
   checkFlags(flags);
   const { io } = invocation;
-  const from = file === '-' ? 'standard input' : file;
+  const from = inputName(file);
   const progress = new RateProgress(io, 'environment', file === '-' ? null : await sizeOf(file));
+  const wait = new MirrorWait(flags);
+  const hint = new SecretMarksHint(invocation);
   let readBytes = 0;
   let lastLine = 0;
   let isInterrupted = false;
@@ -49,7 +55,9 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         if (flags.replace === true && flags.allowEmpty !== true && Object.keys(environment.variables).length === 0)
           throw new LineError(line, `${environment.name} has no variables. To remove all its variables, add --allow-empty`);
         const variables = flags.secret === false ? declaredPlain(environment.variables) : environment.variables;
-        await writer.add(line, { ...environment, name: folderOfPrefix(prefix) + environment.name, variables }, text.length);
+        const name = folderOfPrefix(prefix) + environment.name;
+        hint.add(name, variables);
+        await writer.add(line, { ...environment, name, variables }, text.length);
         lastLine = line;
       }
       await writer.sendIfIdle();
@@ -65,6 +73,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         timeoutMs: flags.timeout === undefined ? writeTimeoutMs : invocation.settings.timeoutMs,
         ...(flags.reason === undefined ? {} : { reason: flags.reason }),
       },
+      wait,
       onWritten: () => progress.reached(writer.written, readBytes),
       onFailed: () => failure.abort(),
     });
@@ -75,6 +84,8 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
       else if (!isAbortOf(failure.signal, error)) fileError = error;
     }
     await writer.end();
+    progress.end();
+    if (!isInterrupted) await hint.print(client);
     return writer;
   };
 
@@ -103,12 +114,13 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   }
   if (isInterrupted) throw interruptedError(lastLine);
   if (lastLine === 0) throw refusedError(`${from} contains no environments. Nothing was written.`);
-  if (await printAsData(invocation, { written, changed })) return;
   const took = `in ${formatDuration(progress.seconds)}`;
-  await printMessage(
-    io,
-    `Imported ${formatCount(written, 'environment')} from ${from} ${took}${changed ? '' : '; none of them changed'}.`,
-  );
+  if (!(await printAsData(invocation, { written, changed })))
+    await printMessage(
+      io,
+      `Imported ${formatCount(written, 'environment')} from ${from} ${took}${changed ? '' : '; none of them changed'}.`,
+    );
+  wait.assertMirrored();
 }
 
 function checkFlags(flags: ImportFlags): void {
@@ -174,9 +186,10 @@ async function* chunksOf(
       throw unreadableError(from, error);
     }
   };
-  for (;;) {
+  for (let isFirst = true; ; isFirst = false) {
     const next = await untilAborted(read(), signal);
     if (next.done === true) return;
+    if (isFirst) assertNotEncoded(from, Buffer.from(next.value), 'env-cli import - --format jsonl');
     onRead(next.value.length);
     yield next.value;
   }

@@ -1,22 +1,23 @@
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 
-import type { Client, Updates, WriteAnswer } from '@env-cli/client';
+import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
-import { readStdin } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
-import { variablePattern } from '../../formats/dotenv.ts';
-import { formatByEnding } from '../../formats/file-endings.ts';
-import { readTextFile } from '../../formats/text-file.ts';
-import { parseVariables, type FileVariables, type ImportFormat } from '../../formats/variables-file.ts';
-import type { ImportFlags } from './import-flags.ts';
-import { summarizeNames, readFolder } from './import-folder.ts';
+import { inputLimits, inputName, InputTotal, readInput } from '../../formats/bounded-input.ts';
+import { foreignFormatOf } from '../../formats/file-endings.ts';
+import { variablePattern } from '../../formats/variable-limits.ts';
+import { importFormatOf, parseVariables, type FileVariables, type ImportFormat } from '../../formats/variables-file.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { Progress } from '../../output/progress.ts';
-import { secretMarksHint } from './secret-marks-hint.ts';
-import { printAsData } from '../../output/data-output.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { MirrorWait, waitOptions } from '../environments/mirror-wait.ts';
+import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
+import type { ImportFlags } from './import-flags.ts';
+import { summarizeNames, readFolder } from './import-folder.ts';
 
 /** Maximum number of concurrent writes. */
 const concurrentWritesMax = 16;
@@ -27,8 +28,7 @@ interface Import {
   /** Name of the file, or `standard input`. */
   readonly from: string;
   readonly variables: Updates;
-  /** Variables with references that were not replaced. */
-  readonly unresolved: FileVariables['unresolved'];
+  readonly warnings: FileVariables['warnings'];
 }
 
 /**
@@ -42,53 +42,53 @@ export async function importFile(
   flags: ImportFlags,
 ): Promise<void> {
   if (flags.allowEmpty === true && flags.replace !== true) throw usageError('--allow-empty requires --replace');
-  if (file !== '-' && (await isFolder(file))) return await importFolder(invocation, file, required(environment, file), flags);
-  const format = flags.format ?? formatOf(file);
-  if (format === 'jsonl')
-    return await (await import('./import-lines.ts')).importLines(invocation, file, environment ?? '', flags);
+  if (environment === '' && flags.replace === true) {
+    const advice = 'For a folder or JSON Lines without a prefix, write /';
+    throw usageError(`the environment is empty, so --replace could remove variables of the wrong environments. ${advice}`);
+  }
+  const prefix = environment === '/' ? '' : environment;
+  if (file !== '-' && (await isFolder(file))) return await importFolder(invocation, file, required(prefix, file), flags);
+  const format = flags.format ?? importFormatOf(file);
+  if (format === 'jsonl') return await (await import('./import-lines.ts')).importLines(invocation, file, prefix ?? '', flags);
   await importVariables(invocation, { file, format, environment: required(environment, file) }, flags);
 }
 
 function required(environment: string | undefined, file: string): string {
   if (environment !== undefined) return environment;
-  throw usageError(`name the environment, or a prefix for the files of a folder: 'env-cli import ${oneLine(file)} ENVIRONMENT'`);
+  const lines = file === '-' ? '. For one environment per line, add --format jsonl' : '';
+  throw usageError(
+    `name the environment, or a prefix for the files of a folder: 'env-cli import ${shellWord(file)} ENVIRONMENT'${lines}`,
+  );
 }
 
 interface VariablesFile {
   readonly file: string;
-  readonly format: ImportFormat;
+  /** Null: neither an option nor the name gives it. */
+  readonly format: ImportFormat | null;
   readonly environment: string;
 }
 
-async function importVariables(
-  invocation: Invocation,
-  { file, format, environment }: VariablesFile,
-  flags: ImportFlags,
-): Promise<void> {
-  const from = file === '-' ? 'standard input' : file;
-  if (flags.resolveReferences === true && format !== 'dotenv') throw usageError('--resolve-references requires a dotenv file');
-  const text = await readTextFile(from, file === '-' ? readStdin(invocation.io) : readFile(file));
-  const read = await parseImport({ environment, from, text, format }, flags);
-  const names = Object.keys(read.variables);
+async function importVariables(invocation: Invocation, source: VariablesFile, flags: ImportFlags): Promise<void> {
+  const { io } = invocation;
+  const { file, format, environment } = source;
+  if (flags.resolveReferences === true && format !== null && format !== 'dotenv')
+    throw usageError('--resolve-references requires a dotenv file');
+  const read = await parseImport(source, await readInput(io, file, inputLimits.variables), flags);
+  const { from, variables } = read;
+  const names = Object.keys(variables);
   if (names.length === 0) assertMayBeEmpty(from, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: names };
-  const mayMissMarks = invocation.output === 'table' && flags.secret === undefined && flags.secretNames === undefined;
-  const [response, hint] = await withClient(invocation, async (client) => {
-    const done = await write(client, read, flags);
-    return [done, mayMissMarks ? await secretMarksHint(client, environment, names) : null];
+  const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
+  hint.add(environment, variables);
+  await withClient(invocation, async (client) => {
+    const response = await write(client, read, flags, waitOptions(flags));
+    const foreign = format === null ? foreignFormatOf(file) : null;
+    if (foreign !== null)
+      await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
+    await printWarnings(invocation, [read]);
+    const sentence = `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${response.revision}`;
+    await confirm(invocation, response, sentence, () => hint.print(client));
   });
-  await warnAboutReferences(invocation, [read]);
-  await confirm(
-    invocation,
-    response,
-    `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${response.revision}`,
-  );
-  if (hint !== null) await printMessage(invocation.io, hint);
-}
-
-function formatOf(path: string): ImportFormat | 'jsonl' {
-  const format = formatByEnding(path);
-  return format === null || format === 'shell' || format === 'properties' ? 'dotenv' : format;
 }
 
 async function isFolder(path: string): Promise<boolean> {
@@ -107,8 +107,11 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   if (only === 'jsonl') throw usageError('--format jsonl requires a file, not a folder');
   const { files, skipped } = await readFolder(folder, prefix, only);
   const all: Import[] = [];
-  for (const { path, format, environment } of files) {
-    all.push(await parseImport({ environment, from: path, text: await readTextFile(path, readFile(path)), format }, flags));
+  const total = new InputTotal('Import the subfolders separately, or use JSON Lines.');
+  for (const { path: file, format, environment } of files) {
+    const bytes = await readInput(invocation.io, file, inputLimits.variables);
+    total.add(bytes.length);
+    all.push(await parseImport({ file, format, environment }, bytes, flags));
   }
   const imports = withVariables(all, flags);
   for (const { from, variables } of imports) assertValidVariables(from, Object.keys(variables));
@@ -119,8 +122,15 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     await printMessage(invocation.io, `Not imported, because the file contains no variables: ${summarizeNames(empty)}.`);
   const progress = new Progress(invocation.io, 'environments', imports.length);
   const written: WriteAnswer[] = [];
+  const wait = new MirrorWait(flags);
+  const hint = new SecretMarksHint(invocation);
+  for (const { environment, variables } of imports) hint.add(environment, variables);
   try {
-    await withClient(invocation, (client) => writeAll(invocation, client, { imports, flags, written, progress }));
+    await withClient(invocation, async (client) => {
+      await writeAll(invocation, client, { imports, flags, written, progress, wait });
+      progress.end();
+      await hint.print(client);
+    });
   } catch (error) {
     progress.end();
     await printMessage(
@@ -131,13 +141,14 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   } finally {
     progress.end();
   }
-  await warnAboutReferences(invocation, imports);
+  await printWarnings(invocation, imports);
   const changed = written.filter((response) => response.changed).length;
-  if (await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })) return;
-  await printMessage(
-    invocation.io,
-    `Imported ${formatCount(imports.length, 'environment')} from ${folder}; ${changed === 0 ? 'none' : changed} of them changed.`,
-  );
+  if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })))
+    await printMessage(
+      invocation.io,
+      `Imported ${formatCount(imports.length, 'environment')} from ${folder}; ${changed === 0 ? 'none' : changed} of them changed.`,
+    );
+  wait.assertMirrored();
 }
 
 /** Returns the files to write. A file without variables, such as a `.env.local` with only comments, is skipped without `--replace`. */
@@ -171,17 +182,22 @@ interface Writing {
   /** Grows as writes are acknowledged. */
   readonly written: WriteAnswer[];
   readonly progress: Progress;
+  readonly wait: MirrorWait;
 }
 
 /** Writes several environments at a time. After the first error, it starts no further write. */
-async function writeAll(invocation: Invocation, client: Client, { imports, flags, written, progress }: Writing): Promise<void> {
+async function writeAll(
+  invocation: Invocation,
+  client: Client,
+  { imports, flags, written, progress, wait }: Writing,
+): Promise<void> {
   const rest = imports.values();
   let failed = false;
   const worker = async (): Promise<void> => {
     for (const each of rest) {
       if (failed) return;
       try {
-        written.push(await write(client, each, flags));
+        written.push(await wait.write((options) => write(client, each, flags, options)));
         progress.add(1);
       } catch (error) {
         if (!failed)
@@ -197,16 +213,9 @@ async function writeAll(invocation: Invocation, client: Client, { imports, flags
   if (refused !== undefined) throw refused.reason;
 }
 
-async function parseImport(
-  {
-    environment,
-    from,
-    text,
-    format,
-  }: { readonly environment: string; readonly from: string; readonly text: string; readonly format: ImportFormat },
-  flags: ImportFlags,
-): Promise<Import> {
-  const { values, unresolved } = await parseVariables(from, text, {
+async function parseImport({ file, format, environment }: VariablesFile, bytes: Uint8Array, flags: ImportFlags): Promise<Import> {
+  const from = inputName(file);
+  const { values, warnings } = await parseVariables(from, bytes, {
     format,
     resolveReferences: flags.resolveReferences === true,
   });
@@ -220,18 +229,15 @@ async function parseImport(
       secretNames.includes(name) ? { value, secret: true } : flags.secret === undefined ? value : { value, secret: flags.secret },
     ]),
   );
-  return { environment, from, variables, unresolved };
+  return { environment, from, variables, warnings };
 }
 
-/** Warns about references that were kept, because other programs would replace them by values. */
-async function warnAboutReferences(invocation: Invocation, imports: readonly Import[]): Promise<void> {
-  for (const { from, unresolved } of imports) {
-    if (unresolved.length === 0) continue;
-    const names = summarizeNames(unresolved.map(({ name, line }) => `line ${line} (${name})`));
-    await printMessage(
-      invocation.io,
-      `${from}, ${names}: references such as \${NAME} were not replaced. To replace them with their values, add --resolve-references.`,
-    );
+async function printWarnings({ io }: Invocation, imports: readonly Import[]): Promise<void> {
+  for (const { from, warnings } of imports) {
+    for (const problem of new Set(warnings.map((each) => each.problem))) {
+      const places = warnings.filter((each) => each.problem === problem).map(({ name, line }) => `line ${line} (${name})`);
+      await printMessage(io, `${from}, ${summarizeNames(places)}: ${problem}`);
+    }
   }
 }
 
@@ -243,8 +249,13 @@ function assertMayBeEmpty(from: string, { replace, allowEmpty }: ImportFlags): v
   throw refusedError(`${from} contains no variables. Nothing was written. ${advice}`);
 }
 
-function write({ environments }: Client, { environment, variables }: Import, flags: ImportFlags): Promise<WriteAnswer> {
-  const options = setOptions(flags);
+function write(
+  { environments }: Client,
+  { environment, variables }: Import,
+  { wait: _wait, ...flags }: ImportFlags,
+  wait: WriteOptions,
+): Promise<WriteAnswer> {
+  const options = { ...setOptions(flags), ...wait };
   return flags.replace === true
     ? environments.replace(environment, variables, options)
     : environments.set(environment, variables, options);

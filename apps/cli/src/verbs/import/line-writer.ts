@@ -1,6 +1,7 @@
-import type { Client, EnvCliError, Operation, WriteOptions } from '@env-cli/client';
+import type { Client, EnvCliError, Operation, WriteAnswer, WriteOptions } from '@env-cli/client';
 
 import type { EnvironmentLine } from '../../formats/environment-line.ts';
+import type { MirrorWait } from '../environments/mirror-wait.ts';
 
 export const lineWriterLimits = {
   /** Maximum number of environments in one write. Measured: 10 need a quarter less processor time than 1, and 100 not less than 10. */
@@ -17,6 +18,7 @@ export interface LineWriterOptions {
   readonly replace: boolean;
   readonly createIfAbsent: boolean;
   readonly write: WriteOptions;
+  readonly wait?: MirrorWait;
   /** Called when environments are written. */
   readonly onWritten: (count: number) => void;
   /** Called when a line was not written. */
@@ -115,7 +117,9 @@ export class LineWriter {
     const [first] = entries;
     try {
       const operations = entries.flatMap(({ environment }) => this.#operationsOf(environment));
-      const { changed } = await this.#client.environments.write({ operations }, this.#options.write);
+      const send = (wait: WriteOptions): Promise<WriteAnswer> =>
+        this.#client.environments.write({ operations }, { ...this.#options.write, ...wait });
+      const { changed } = await (this.#options.wait?.write(send) ?? send({}));
       this.changed ||= changed;
       this.written += entries.length;
       this.#options.onWritten(entries.length);

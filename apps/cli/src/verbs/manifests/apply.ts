@@ -47,12 +47,10 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
         ignoreClosedPipe,
       );
     }
-    if (invocation.output !== 'table') return;
     const isPending = dryRun && items.length > 0;
-    await printMessage(
-      io,
-      isPending ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.` : outcomeOf(writer),
-    );
+    const outcome = isPending ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.` : outcomeOf(writer);
+    if (invocation.output === 'table') await printMessage(io, outcome);
+    writer.wait.assertMirrored();
   });
 }
 

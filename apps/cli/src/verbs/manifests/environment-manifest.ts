@@ -1,3 +1,4 @@
+import { tooManyVariables, variablesMax } from '../../formats/variable-limits.ts';
 import type { Field } from './field.ts';
 import { type DeclaredVariable, type EnvironmentManifest, refusedAt, sealedPrefix, sopsPrefix } from './manifest.ts';
 import { environmentRule, labelPartRule, variableRule } from './name-rules.ts';
@@ -30,6 +31,7 @@ function variablesOf(list: Field): readonly DeclaredVariable[] {
   const variables = new Map<string, DeclaredVariable>();
   for (const item of list.items()) {
     const name = item.only('name', 'value', 'secret', 'valueFrom').required('name').name(variableRule);
+    if (variables.size === variablesMax) throw refusedAt(item.source, tooManyVariables);
     const first = variables.get(name);
     if (first !== undefined)
       throw refusedAt(item.source, `${name} is already declared in line ${first.source.line}. Remove one of them`);

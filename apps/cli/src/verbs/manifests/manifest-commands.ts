@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 
 import { percentArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addWaitOption } from '../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import type { ApplyFlags } from './apply.ts';
 import type { SealFlags } from './seal.ts';
@@ -15,7 +15,7 @@ export function fileOption(): Option {
 
 export function addApplyVerb(program: Command, state: ProgramState): void {
   const apply = program.command('apply').description('Create and change environments and mirrors from manifests');
-  addOutputOption(apply)
+  addOutputOption(addWaitOption(apply))
     .addOption(fileOption().makeOptionMandatory())
     .option('--dry-run', 'only show the plan')
     .option('--set <name>', 'mark the environments as parts of this set')

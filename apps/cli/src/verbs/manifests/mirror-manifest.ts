@@ -18,6 +18,7 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
   const name = object.required('metadata').required('name').name(mirrorRule);
   const spec = object.required('spec').only('target', ...mirrorFields);
   const brake = spec.optional('deleteBrakePercent')?.name(percentRule);
+  assertNotAllByMistake(spec);
   const definition: MirrorDefinition = {
     name,
     prefix: spec.optional('prefix')?.string() ?? '',
@@ -28,6 +29,13 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
     ...(brake === undefined ? {} : { deleteBrakePercent: Number(brake) }),
   };
   return { kind: 'Mirror', name, source: object.source, definition };
+}
+
+/** A template with an unset variable writes an empty string. Only a mirror without both fields selects all environments. */
+function assertNotAllByMistake(spec: Field): void {
+  const given = [spec.optional('prefix'), spec.optional('selector')].filter((field) => field !== undefined);
+  if (given.length > 0 && given.every((field) => field.string().trim() === ''))
+    throw given[0]!.refused('is empty. To mirror all environments, omit prefix and selector');
 }
 
 function targetOf(target: Field): MirrorTarget {

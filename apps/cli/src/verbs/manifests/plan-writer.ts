@@ -2,11 +2,12 @@ import { type Client, EnvCliError } from '@env-cli/client';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { formatCount } from '../../output/text.ts';
+import { MirrorWait, type WaitFlags } from '../environments/mirror-wait.ts';
 import { changedSincePlan, locatedError, locatedWriteError } from './located-error.ts';
 import { mirrorDifferences } from './mirror-step.ts';
 import type { EnvironmentStep, MirrorStep, Plan } from './plan.ts';
 
-export interface WriteFlags {
+export interface WriteFlags extends WaitFlags {
   /** Allows several writes for environments that do not fit into one. */
   readonly split?: boolean;
   readonly reason?: string;
@@ -18,12 +19,14 @@ export class PlanWriter {
   readonly revisions: number[] = [];
   /** The names of the mirrors that were created or changed. */
   readonly mirrors: string[] = [];
+  readonly wait: MirrorWait;
   readonly #client: Client;
   readonly #flags: WriteFlags;
   readonly #now: () => Date;
   #writtenObjects = 0;
 
   constructor(client: Client, flags: WriteFlags, now: () => Date) {
+    this.wait = new MirrorWait(flags);
     this.#client = client;
     this.#flags = flags;
     this.#now = now;
@@ -58,7 +61,9 @@ export class PlanWriter {
       conditions: steps.map(({ condition }) => condition),
     };
     try {
-      const { changed, revision } = await this.#client.environments.write(request, { reason });
+      const { changed, revision } = await this.wait.write((wait) =>
+        this.#client.environments.write(request, { reason, ...wait }),
+      );
       if (changed) this.revisions.push(revision);
       this.#writtenObjects += steps.length;
     } catch (error) {

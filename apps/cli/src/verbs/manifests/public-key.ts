@@ -1,9 +1,8 @@
-import { readFile } from 'node:fs/promises';
-
 import { EnvCliError, seal } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import { readTextFile } from '../../formats/text-file.ts';
+import { inputLimits } from '../../formats/bounded-input.ts';
+import { readText } from '../../formats/text-file.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 
 export interface KeyFlags {
@@ -19,7 +18,7 @@ export async function publicKeyOf(
 ): Promise<string> {
   if (file === undefined)
     return (await withClient(invocation, ({ environments }) => environments.sealingKey({ first }))).publicKey;
-  const publicKey = (await readTextFile(file, readFile(file))).trim();
+  const publicKey = (await readText(invocation.io, file === '-' ? './-' : file, inputLimits.credential)).trim();
   try {
     // Check the key before the user types a value.
     seal({ publicKey, environment: '', variable: '', value: '' });

@@ -1,16 +1,15 @@
-import { readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { readStdin } from '../../arguments/assignments.ts';
 import { refusedError } from '../../errors/cli-error.ts';
-import { readTextFile } from '../../formats/text-file.ts';
+import { inputLimits, InputTotal } from '../../formats/bounded-input.ts';
+import { readText } from '../../formats/text-file.ts';
 import type { Io } from '../../output/io.ts';
 import { declaresNothing, formatSource, type Manifest, refusedAt } from './manifest.ts';
 import { parseManifests } from './parse-manifests.ts';
 
 /** Encrypted manifests are included, so that they are refused and not pruned. */
 const manifestName = /(?<!^kustomization)\.(?:ya?ml|json)(?:\.age|\.enc|\.sops)?$/i;
-const ageHeaders = ['age-encryption.org/', '-----BEGIN AGE ENCRYPTED FILE-----'];
 
 /** Reads files, directories and `-`. Each of them must contain an object, because a program that fails in a pipe prints nothing. */
 export async function readManifests(
@@ -19,14 +18,15 @@ export async function readManifests(
   { prune }: { readonly prune: boolean },
 ): Promise<readonly Manifest[]> {
   const manifests = new Map<string, Manifest>();
+  const total = new InputTotal('Apply them in several parts, each with its own --set.');
   for (const path of new Set(paths)) {
     let isEmpty = true;
     const from = path === '-' ? 'standard input' : path;
     for (const file of path === '-' ? [from] : await filesOf(path).catch(cannotRead(path))) {
-      const bytes = await (path === '-' ? readStdin(io) : readFile(file)).catch(cannotRead(file));
-      const text = await textOf(file, bytes);
+      const text = await readText(io, path === '-' ? path : file, inputLimits.manifests, 'env-cli apply -f -');
+      total.add(text.length);
       // `PROGRAM > FILE` leaves an empty file if the program fails.
-      if (prune && file !== from && text.trim() === '')
+      if (prune && file !== from && ['', '{}'].includes(text.trim()))
         throw refusedAt(
           { file, line: 1 },
           'the file is empty, so --prune would delete its environments. Restore or remove the file',
@@ -52,13 +52,6 @@ function addOnce(manifests: Map<string, Manifest>, manifest: Manifest): void {
   if (first !== undefined && !declaresNothing(first))
     throw refusedAt(manifest.source, `${key} is already declared in ${formatSource(first.source)}. Remove one of them`);
   manifests.set(key, manifest);
-}
-
-function textOf(file: string, bytes: Uint8Array): Promise<string> {
-  if (ageHeaders.some((header) => Buffer.from(header).equals(bytes.subarray(0, header.length)))) {
-    throw refusedAt({ file, line: 1 }, "the file is encrypted by age. Run 'age -d -i KEY FILE | env-cli apply -f -'");
-  }
-  return readTextFile(file, Promise.resolve(bytes));
 }
 
 async function filesOf(path: string): Promise<readonly string[]> {

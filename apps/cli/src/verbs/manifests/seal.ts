@@ -1,15 +1,14 @@
-import { readFile } from 'node:fs/promises';
 import { ReadStream } from 'node:tty';
 
 import { seal } from '@env-cli/client';
 
-import { readStdin, readString, withoutFinalLineBreak } from '../../arguments/assignments.ts';
+import { readValueFrom } from '../../arguments/assignments.ts';
+import { promptHidden } from '../../arguments/hidden-prompt.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { type Io, printData } from '../../output/io.ts';
 import { formatCount } from '../../output/text.ts';
-import { promptHidden } from './hidden-prompt.ts';
 import { environmentRule, variableRule } from './name-rules.ts';
 import { type KeyFlags, publicKeyOf } from './public-key.ts';
 
@@ -53,7 +52,6 @@ export async function sealValue(invocation: Invocation, operands: readonly strin
 }
 
 async function valueOf(io: Io, variable: string, file = '-'): Promise<string> {
-  if (file !== '-') return withoutFinalLineBreak(await readString(file, readFile(file)));
-  if (io.stdin instanceof ReadStream) return await promptHidden(io.stdin, io.stderr, `Value of ${variable} (not shown): `);
-  return withoutFinalLineBreak(await readString('standard input', readStdin(io)));
+  if (file !== '-' || !(io.stdin instanceof ReadStream)) return await readValueFrom(io, file);
+  return await promptHidden(io.stdin, io.stderr, `Value of ${variable} (not shown): `);
 }

@@ -1,0 +1,37 @@
+import type { Updates } from '@env-cli/client';
+
+import { usageError } from '../../errors/cli-error.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printMessage } from '../../output/io.ts';
+import { assertMirrored } from './mirror-wait.ts';
+import { assertOnlyNames, propertiesOf, setOptions, type PropertyFlags, type WriteFlags } from './write.ts';
+
+export type MarkFlags = PropertyFlags & WriteFlags;
+
+const earlierReaders =
+  'Anyone who has read a value before still knows it, and mirrors may have copied it as a plain value. If that matters, replace the value.';
+
+/** `env-cli mark ENVIRONMENT NAME…`. Changes the properties of variables, and neither reads nor sends their values. */
+export async function mark(
+  invocation: Invocation,
+  environment: string,
+  names: readonly string[],
+  flags: MarkFlags,
+): Promise<void> {
+  assertOnlyNames('mark', names);
+  const properties = propertiesOf(flags);
+  if (Object.keys(properties).length === 0) throw usageError('mark needs --secret, --no-secret, --comment or --type');
+  const variables: Updates = Object.fromEntries(names.map((name) => [name, { keepValue: true, ...properties }]));
+  invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: Object.keys(variables) };
+  const response = await withClient(invocation, ({ environments }) =>
+    environments.set(environment, variables, setOptions(flags)),
+  );
+  if (!(await printAsData(invocation, response))) {
+    const { io } = invocation;
+    if (!response.changed) await printMessage(io, 'Nothing was changed, because the variables already have these properties.');
+    else await printMessage(io, `${environment} is at revision ${response.revision}.`);
+    if (response.changed && flags.secret === true) await printMessage(io, earlierReaders);
+  }
+  assertMirrored(response);
+}

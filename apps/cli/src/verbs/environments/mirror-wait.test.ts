@@ -1,0 +1,51 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { FakeMember } from '../../testing/fake-member.ts';
+import { run } from '../../testing/run-program.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-wait-'));
+const manifest = '{apiVersion: env-cli.io/v1, kind: Environment, spec: {name: a, variables: [{name: A, value: x}]}}';
+let member: FakeMember;
+
+beforeAll(async () => {
+  mkdirSync(join(folder, 'all'));
+  writeFileSync(join(folder, 'all', 'a.env'), 'A=1\n');
+  member = await FakeMember.start({
+    'Environments.Get': () => ({ environment: { name: 'a', modifyRevision: 3n } }),
+    'Environments.BatchGet': () => ({}),
+    'Environments.Write': ({ awaitMirrors }) => ({ revision: 4n, changed: true, mirrorsBehind: awaitMirrors ? ['files'] : [] }),
+  });
+});
+afterAll(() => {
+  member.stop();
+  rmSync(folder, { recursive: true });
+});
+
+test.each([
+  ['set a A=1', ''],
+  ['unset a A', ''],
+  ['mark a A --secret', ''],
+  ['create a', ''],
+  ['copy a b', ''],
+  ['rollback a 2', ''],
+  ['delete a', ''],
+  ['edit a', ''],
+  ['import - a', 'A=1'],
+  ['import - --format jsonl', '{"name":"a","variables":{}}'],
+  ['import FOLDER shop --create', ''],
+  ['apply -f -', manifest],
+])('%s --wait mirrored ends with exit code 5 if a mirror has not delivered the change', async (line, stdin) => {
+  const args = line.split(' ').map((word) => (word === 'FOLDER' ? join(folder, 'all') : word));
+  const options = { env: { ENV_CLI_ENDPOINT: member.address, EDITOR: 'echo A=1 >', PATH: process.env['PATH']! }, stdin };
+  expect(await run(args, options)).toMatchObject({ exitCode: 0 });
+  expect(await run([...args, '--wait', 'mirrored'], options)).toMatchObject({
+    exitCode: 5,
+    stderr: expect.stringContaining(
+      "the change was written, but not delivered to all mirrors within 30 s. To see the reason, run 'env-cli mirror status files'",
+    ),
+  });
+});

@@ -1,0 +1,40 @@
+/** Words that make a name that of a secret. */
+const secretWord = /_(?:\w*PASSWORDS?|PASSWD|PASS|PASSPHRASE|PWD|\w*SECRETS?|TOKENS?|APIKEYS?|KEYS?|CREDENTIALS?|SALT|PEPPER)_/;
+
+/** Words of names whose values are public, or are keys of data structures. */
+const harmlessWord = /_(?:PUBLIC|PUBLISHABLE|SITE|CACHE|SORT|PARTITION|PRIMARY|FOREIGN|ROUTING|PROXY_PASS|MAX|MIN)_|^_PWD_$/;
+
+/** Last words of names that describe a secret: `TOKEN_URL`, `KEY_FILE`. */
+const descriptionWord =
+  /_(?:URL|URI|ENDPOINT|HOST|FILE|PATH|DIR|ID|NAME|ARN|REF|TYPE|ALGORITHM|HEADER|PREFIX|ISSUER|AUDIENCE|REGION|POLICY|PROVIDER|MODE|VERSION|TTL|LIFETIME|TIMEOUT|EXPIRY|EXPIRES_IN|LENGTH|SIZE|ROUNDS|SECONDS|DAYS|ENABLED)_$/;
+
+/** Switches, small numbers, durations, paths and references. */
+const harmlessValue =
+  /^(?:|true|false|yes|no|on|off|null|none|\d{1,3}|\d+(?:ms|[smhd])|\.{0,2}\/[\w./-]+\.\w+|\/run\/\S+|\$\{[^}]*\})$/i;
+
+const secretForms = [
+  /-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY/,
+  // An address with a password.
+  /:\/\/[^\s/:@]{0,256}:(?!\$\{)[^\s/@]{1,256}@/,
+  // Connection strings and parameters of addresses.
+  /(?:^|[;?& ])(?:password|pwd|accountkey|sharedaccesskey|sig)=[^;&\s]/i,
+  // Stripe, GitHub, GitLab, Slack, npm, PyPI, Vault, Doppler, Google, SendGrid, OpenAI and Anthropic, age.
+  /^(?:[sr]k_(?:live|test)_|whsec_|gh[pousr]_|github_pat_|glpat-|xox[abprs]-|npm_|pypi-|hvs\.|dp\.(?:st|pt)\.|AIza|GOCSPX-|SG\.|sk-|AGE-SECRET-KEY-)[\w.-]{16}/,
+  /^https:\/\/hooks\.slack\.com\/services\//,
+  // A JSON Web Token.
+  /^(?:Bearer )?eyJ[\w-]+\.eyJ[\w-]+\.[\w-]/,
+];
+
+/** Only this start of a value is searched, in characters. */
+const searchedCharactersMax = 4096;
+
+/** Whether the name or the form of a value is usual for a secret. It is a guess, so use it only for hints. */
+export function looksLikeSecret(name: string, value: string): boolean {
+  const start = value.slice(0, searchedCharactersMax);
+  if (secretForms.some((form) => form.test(start))) return true;
+  const words = `_${name
+    .replace(/([a-z])([A-Z])/g, '$1_$2')
+    .replace(/[.\d-]/g, '_')
+    .toUpperCase()}_`;
+  return secretWord.test(words) && !harmlessWord.test(words) && !descriptionWord.test(words) && !harmlessValue.test(start);
+}

@@ -1,0 +1,121 @@
+import type { Client, Environment, Updates } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { oneLine } from '../../output/text.ts';
+import { looksLikeSecret } from './secret-likeness.ts';
+
+/** Number of environments to search, in one page. */
+const environmentsMax = 100;
+
+/** Time limit of each request of the search, in milliseconds. */
+const timeoutMs = 2000;
+
+/** Maximum number of environments with a hint. */
+const hintsMax = 5;
+
+/** Number of environments of a large import whose values are examined. More would slow it down. */
+const examinedMax = 1000;
+
+interface Written {
+  readonly environment: string;
+  /** The variables for which the user said nothing about a secret mark. */
+  readonly names: ReadonlySet<string>;
+  /** Those of them that look like secrets. */
+  readonly suspects: ReadonlySet<string>;
+}
+
+/** Names written variables that should probably be secrets, with the command that marks them. It keeps and prints no values. */
+export class SecretMarksHint {
+  readonly #invocation: Invocation;
+  readonly #comparesFolder: boolean;
+  readonly #written: Written[] = [];
+  #examined = 0;
+  #hasMore = false;
+
+  /** `comparesFolder`: also name variables that are secrets in another environment of the same folder. */
+  constructor(invocation: Invocation, { comparesFolder = false } = {}) {
+    this.#invocation = invocation;
+    this.#comparesFolder = comparesFolder;
+  }
+
+  add(environment: string, variables: Updates): void {
+    if (this.#invocation.output !== 'table' || this.#hasMore || this.#examined++ >= examinedMax) return;
+    const undeclared = Object.entries(variables).flatMap(([name, update]) => {
+      if (typeof update === 'string') return [{ name, value: update }];
+      return update.secret === undefined && update.value !== undefined ? [{ name, value: update.value }] : [];
+    });
+    const suspects = new Set(undeclared.filter(({ name, value }) => looksLikeSecret(name, value)).map(({ name }) => name));
+    if ((this.#comparesFolder ? undeclared.length : suspects.size) === 0) return;
+    if (this.#written.length === hintsMax) this.#hasMore = true;
+    else this.#written.push({ environment, names: new Set(undeclared.map(({ name }) => name)), suspects });
+  }
+
+  /** Call it after the writes. Errors of the cluster are ignored, because the writes have succeeded. */
+  async print(client: Client): Promise<void> {
+    const hints = (await Promise.all(this.#written.map((each) => this.#hintsOf(client, each)))).flat();
+    if (hints.length > 0 && this.#hasMore) hints.push('More environments have values that look like secrets.');
+    for (const hint of hints) await printMessage(this.#invocation.io, oneLine(hint));
+  }
+
+  async #hintsOf({ environments }: Client, { environment, names, suspects }: Written): Promise<readonly string[]> {
+    // A variable that was a secret before the write is still one.
+    const stored = await environments.get(environment, { timeoutMs }).catch(() => null);
+    const unmarked = (stored?.environment.variables ?? [])
+      .filter(({ name, secret }) => !secret && names.has(name))
+      .map(({ name }) => name);
+    if (unmarked.length === 0) return [];
+    const model = this.#comparesFolder ? modelOf(unmarked, await folderOf({ environments }, environment)) : null;
+    const hints: string[] = [];
+    if (model !== null) {
+      const are = model.secrets.length === 1 ? 'is a secret' : 'are secrets';
+      const problem = `${model.secrets.join(', ')} ${are} in ${model.name}, but not in ${environment}.`;
+      hints.push(`${problem} ${this.#advice(environment, model.secrets)} 'env-cli copy' keeps secret marks.`);
+    }
+    const others = unmarked.filter((name) => suspects.has(name) && model?.secrets.includes(name) !== true);
+    if (others.length > 0) {
+      const [look, them] = others.length === 1 ? ['looks like a secret', 'it'] : ['look like secrets', 'them'];
+      hints.push(
+        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${this.#advice(environment, others)}`,
+      );
+    }
+    return hints;
+  }
+
+  #advice(environment: string, names: readonly string[]): string {
+    const { namespace } = this.#invocation.settings;
+    const words = [environment, ...names, '--secret', ...(namespace === 'default' ? [] : ['--namespace', namespace])];
+    return `To mark ${names.length === 1 ? 'it' : 'them'}, run 'env-cli mark ${words.map(shellWord).join(' ')}'.`;
+  }
+}
+
+async function folderOf({ environments }: Pick<Client, 'environments'>, environment: string): Promise<readonly Environment[]> {
+  const prefix = environment.slice(0, environment.lastIndexOf('/') + 1);
+  try {
+    for await (const { items } of environments.list({ prefix, pageSize: environmentsMax, timeoutMs }).pages()) return items;
+    return [];
+  } catch {
+    return [];
+  }
+}
+
+/** Returns the environment in which most of `unmarked` are secrets, or null. */
+function modelOf(
+  unmarked: readonly string[],
+  others: readonly Environment[],
+): { readonly name: string; readonly secrets: readonly string[] } | null {
+  const wanted = new Set(unmarked);
+  const found = others
+    .map(({ name, variables }) => ({
+      name,
+      secrets: variables.filter((variable) => variable.secret && wanted.has(variable.name)).map((variable) => variable.name),
+    }))
+    // At the top level, the page also contains environments of subfolders. They are less likely to be the source of the file.
+    .toSorted((a, b) => b.secrets.length - a.secrets.length || depthOf(a.name) - depthOf(b.name))[0];
+  return found === undefined || found.secrets.length === 0 ? null : found;
+}
+
+function depthOf(environment: string): number {
+  return environment.split('/').length;
+}
