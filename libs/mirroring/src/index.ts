@@ -1,5 +1,6 @@
 export { readDefinition, targetsOverlap, writeDefinition } from './definition-codec.ts';
 export { applyDeleteBrake, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
+export { type ChangedVariable, deliveredVariablesOf } from './delivered-variables.ts';
 export type { DriftPolicy, LeavePolicy, MirrorDefinition, MirrorLayout, MirrorOption } from './definition.ts';
 export {
   type Delivered,

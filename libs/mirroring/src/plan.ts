@@ -88,9 +88,11 @@ export interface PlanRequest {
   readonly observed: ObservedTarget;
   /**
    * What happens to keys that other programs changed. With `import` they are kept, because the import follows. Removed keys are
-   * written again.
+   * written again, except with `report`.
    */
   readonly drift: DriftPolicy;
+  /** Variables that the mirror has delivered and that did not change since. Another program deleted their missing keys. Defaults to none. */
+  readonly delivered?: ReadonlySet<string>;
   /** What happens to the keys of an environment that left the mirror. Keys of removed variables are always deleted. */
   readonly onLeave: 'delete' | 'leave';
 }
@@ -191,6 +193,9 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
     if (ownership === 'ours' && found.landed) return { ...item, action: 'unchanged', step: null, hold };
     return { ...item, action: 'adopt', step: { kind: 'mark', key, variables, stamp, found }, hold };
   }
+  if (ownership === 'absent' && drift === 'report' && variables.some((name) => request.delivered?.has(name))) {
+    return { ...item, action: 'foreign-changed', step: null, hold: deletedByOthers };
+  }
   if (ownership === 'changed' && drift === 'report') return { ...item, action, step: null, hold: changedByOthers };
   if (ownership === 'changed' && drift === 'import' && found?.valueHash != null) {
     return { ...item, action, step: null, hold: toBeImported };
@@ -227,6 +232,15 @@ function planOrphan(request: PlanRequest, found: ObservedKey, left: boolean, com
 const changedByOthers: Hold = {
   state: 'UNSYNCED',
   reason: 'another program changed it at the target, and the drift policy of the mirror is report',
+  refusals: [],
+  skipped: false,
+};
+
+const deletedByOthers: Hold = {
+  state: 'UNSYNCED',
+  reason:
+    'another program deleted it at the target, and the drift policy of the mirror is report. ' +
+    'To write it again, change all of its variables or choose the policy overwrite',
   refusals: [],
   skipped: false,
 };

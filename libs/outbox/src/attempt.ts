@@ -67,6 +67,8 @@ export interface Job {
   /** The last revision that was reported as delivered. Null: there is none. */
   readonly deliveredRevision: number | null;
   readonly source: Source;
+  /** Variables whose keys must exist at the target, because the mirror has delivered them. */
+  readonly delivered: ReadonlySet<string>;
   /** The keys that can only be written in part, by name. See `RenderedKey`. */
   readonly partial: ReadonlyMap<string, (calls: ReadCalls) => Promise<PartiallyRendered>>;
   /** The revision that last changed the environment; 0 if it does not exist. */
@@ -115,6 +117,7 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
 }
 
 const nonePartial: Job['partial'] = new Map();
+const noneDelivered: Job['delivered'] = new Set();
 
 type JobHead = Pick<Job, 'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'deliveredRevision'>;
 
@@ -131,6 +134,7 @@ function withdrawal(head: JobHead): Job {
     ...head,
     kind: 'withdraw',
     source: { kind: 'left' },
+    delivered: noneDelivered,
     partial: nonePartial,
     modifyRevision: 0,
     valueBytes: 0,
@@ -139,7 +143,15 @@ function withdrawal(head: JobHead): Job {
 }
 
 function delivery({ provider, hash }: DeliveryContext, environment: string, content: EnvironmentContent, head: JobHead): Job {
-  const job = { ...head, kind: 'deliver', modifyRevision: 0, partial: nonePartial, valueBytes: 0, hasSecrets: false } as const;
+  const job = {
+    ...head,
+    kind: 'deliver',
+    modifyRevision: 0,
+    delivered: noneDelivered,
+    partial: nonePartial,
+    valueBytes: 0,
+    hasSecrets: false,
+  } as const;
   switch (content.kind) {
     case 'failed':
       return { ...job, source: content };
@@ -166,6 +178,8 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
       return {
         ...job,
         source: { kind: 'wanted', keys },
+        // The reports can describe the target of another member. Such a provider knows itself which keys it has written.
+        delivered: provider.limits.perMember ? noneDelivered : (content.delivered ?? noneDelivered),
         partial,
         modifyRevision: content.modifyRevision,
         valueBytes,
@@ -261,6 +275,7 @@ function compareWithTarget(
     source: job.source,
     observed,
     drift,
+    delivered: job.delivered,
     onLeave: definition.onLeave,
   });
 }

@@ -22,6 +22,11 @@ export interface TargetUnderTest {
   /** Changes variables of an environment as another program would. Other variables and all stamps stay. */
   changeExternally(environment: string, variables: Readonly<Record<string, string>>): Promise<void>;
   /**
+   * Deletes the keys of an environment as an operator would. Absent: a second instance of the provider deletes them. That is not
+   * enough for a provider that records its own deletions.
+   */
+  deleteExternally?(environment: string): Promise<void>;
+  /**
    * Whether the target never shows its values to the provider, and nothing can change them. The provider then trusts the hash in the stamp.
    * Defaults to false.
    */
@@ -37,6 +42,8 @@ export interface ConformanceCase {
   /** Rejects if the target does not follow the rule. */
   readonly run: (target: TargetUnderTest) => Promise<void>;
 }
+
+const clusterId = 'c0ffee';
 
 /** A secret value. It must not appear outside of the target. */
 const secret = 's3cret-of-the-conformance-suite';
@@ -87,7 +94,7 @@ class Harness {
   async startLeader(epoch = this.#epoch): Promise<Leader> {
     this.cluster.term++;
     const worker = new OutboxWorker({
-      cluster: { clusterId: 'c0ffee', epoch },
+      cluster: { clusterId, epoch },
       source: this.cluster,
       reports: this.cluster,
       imports: this.cluster,
@@ -135,6 +142,34 @@ class Harness {
         .map(([name, variables]) => [name, { ...variables }]),
     );
     deepEqual(await this.target.contents(environments), wanted);
+  }
+
+  /** Deletes the keys of an environment without the knowledge of the leader. */
+  async deleteExternally(environment: string): Promise<void> {
+    if (this.target.deleteExternally !== undefined) return this.target.deleteExternally(environment);
+    const [mirror] = await this.cluster.mirrors();
+    const owner = { clusterId, mirror: `${mirror!.namespace}/${mirror!.definition.name}` };
+    const provider = this.target.open(mirror!.definition, { owner, hash });
+    const call = <T>(made: (signal: AbortSignal) => Promise<T>) => this.#timeless(() => made(new AbortController().signal));
+    const calls = { read: call, write: call };
+    try {
+      // A workload restarts after the deletion, and the provider reports that until it runs again.
+      for (let isDone = false; !isDone;) {
+        const { keys } = await provider.read(environment, [], calls);
+        const results = await provider.apply(
+          keys.map((found) => ({ kind: 'delete', key: found.key, found })),
+          calls,
+        );
+        const failures = results.flatMap(({ failure }) => failure ?? []);
+        deepEqual(
+          failures.filter((failure) => failure.class !== 'in-progress'),
+          [],
+        );
+        isDone = failures.length === 0;
+      }
+    } finally {
+      await provider.close();
+    }
   }
 
   async close(): Promise<void> {
@@ -324,6 +359,24 @@ const allCases: readonly Rule[] = [
     await harness.advance(scanMs);
     equal((await harness.target.contents(['shop']))['shop']?.['AA'], 'edited');
     equal(worker.status(1, 'shop', null)?.status.state, 'UNSYNCED');
+  }),
+  rule('the policy report reports a key that another program deleted, and does not write it again', async (harness) => {
+    harness.define({ onDrift: 'report' });
+    const first = await harness.startLeader();
+    harness.cluster.write('shop', { AA: '1' });
+    await harness.settled();
+    await harness.deleteExternally('shop');
+    await harness.advance(scanMs);
+    deepEqual(await harness.target.contents(['shop']), {});
+    // A store that keeps deleted keys for some time blocks their names.
+    ok(['UNSYNCED', 'BLOCKED_BY_POLICY'].includes(first.worker.status(1, 'shop', null)?.status.state ?? 'SYNCED'));
+    first.kill();
+    harness.cluster.write('shop', { AA: '1', BB: '2' });
+    harness.cluster.compact();
+    await harness.startLeader();
+    await harness.settled();
+    equal((await harness.target.contents(['shop']))['shop']?.['AA'], undefined);
+    ok(harness.cluster.heldOf(1)[0]?.failed, 'the deletion is no longer reported');
   }),
   shownRule('the policy import writes the change of another program to the cluster', async (harness) => {
     harness.define({ onDrift: 'import' });

@@ -1,4 +1,10 @@
-import type { MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
+import {
+  deliveredVariablesOf,
+  type DeliveryRow,
+  encodeStatus,
+  type MirrorDefinition,
+  type VariableRefusal,
+} from '@env-cli/mirroring';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import type {
@@ -43,6 +49,10 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   readonly #due = new Map<number, Map<string, DueRow>>();
   readonly #held = new Map<number, Map<string, HeldRow>>();
   readonly #deliveredMs = new Map<string, number>();
+  /** The last reports by mirror and environment, as the state machine stores them. */
+  readonly #rows = new Map<string, DeliveryRow>();
+  /** The revision of the last change of each variable, by environment. */
+  readonly #changedRevisions = new Map<string, ReadonlyMap<string, number>>();
   #index = 0;
   readonly #listeners = new Set<() => void>();
 
@@ -83,6 +93,12 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   write(environment: string, variables: Readonly<Record<string, string>>): number {
     this.revision++;
     this.#index++;
+    const before = this.#environments.get(environment);
+    const changed = this.#changedRevisions.get(environment);
+    const revisions = Object.entries(variables).map(
+      ([name, value]) => [name, before?.[name] === value ? changed!.get(name)! : this.revision] as const,
+    );
+    this.#changedRevisions.set(environment, new Map(revisions));
     this.#environments.set(environment, variables);
     this.#revisions.set(environment, this.revision);
     this.#history.set(environment, new Map([...(this.#history.get(environment) ?? []), [this.revision, variables]]));
@@ -149,11 +165,18 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     if (unreadable !== undefined) return { revision: this.revision, due, held, content: { kind: 'failed', ...unreadable } };
     const variables = this.#selects(mirror, environment) ? this.#environments.get(environment) : undefined;
     if (variables === undefined) return { revision: this.revision, due, held, content: { kind: 'absent' } };
+    const changed = [...this.#changedRevisions.get(environment)!].map(([name, changedRevision]) => ({ name, changedRevision }));
+    const delivered = deliveredVariablesOf(this.#rows.get(`${mirror}/${environment}`) ?? null, changed);
     return {
       revision: this.revision,
       due,
       held,
-      content: { kind: 'present', variables: plainOf(variables), modifyRevision: this.#revisions.get(environment) ?? 0 },
+      content: {
+        kind: 'present',
+        variables: plainOf(variables),
+        modifyRevision: this.#revisions.get(environment) ?? 0,
+        delivered,
+      },
     };
   }
 
@@ -204,12 +227,22 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     const { mirror, environment, revision, enqueuedIndex } = report;
     const row = this.#due.get(mirror)?.get(environment);
     const before = this.#held.get(mirror)?.get(environment);
+    this.#store(report);
     if (report.kind === 'withdrawn') this.#deliveredMs.delete(`${mirror}/${environment}`);
     if (report.kind === 'delivered') this.#deliveredMs.set(`${mirror}/${environment}`, this.nowMs());
     if (report.kind === 'withdrawn') this.#held.get(mirror)?.delete(environment);
     else if ((before?.revision ?? 0) <= revision)
       this.#held.get(mirror)?.set(environment, { environment, revision, failed: report.kind === 'failed' });
     if (row !== undefined && row.enqueuedIndex <= enqueuedIndex) this.#due.get(mirror)?.delete(environment);
+  }
+
+  #store({ kind, mirror, environment, revision, contentHash, status }: DeliveryReport): void {
+    const key = `${mirror}/${environment}`;
+    const common = { revision, timeMs: this.nowMs(), detail: encodeStatus(status) };
+    if (kind === 'withdrawn') this.#rows.delete(key);
+    else if (kind === 'failed') {
+      this.#rows.set(key, { delivered: this.#rows.get(key)?.delivered ?? null, failed: { ...common, status: status.state } });
+    } else this.#rows.set(key, { delivered: { ...common, contentHash, remoteVersion: new Uint8Array() }, failed: null });
   }
 
   #selects(id: number, environment: string): boolean {

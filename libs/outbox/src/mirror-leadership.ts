@@ -214,7 +214,11 @@ export class MirrorLeadership {
       const deliveredMs: ProviderContext['deliveredMs'] = (environment) => source.deliveredMs(id, environment).catch(unavailable);
       const deliveryOf: ProviderContext['deliveryOf'] = (other, environment) =>
         source.deliveryOf(id, other, environment).catch(unavailable);
-      const provider = open(definition, { owner, hash, earlier, deliveredMs, deliveryOf });
+      const definitionOf: ProviderContext['definitionOf'] = async (other) => {
+        const mirrors = await source.mirrors().catch(unavailable);
+        return mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition ?? null;
+      };
+      const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf });
       const schedule = () => this.#startDeliveries();
       const shared = {
         snapshots: new SnapshotQueue((environments) => source.snapshots(id, environments)),

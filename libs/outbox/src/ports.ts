@@ -78,6 +78,8 @@ export type EnvironmentContent =
       readonly variables: readonly PlainVariable[];
       /** The revision that last changed the environment. */
       readonly modifyRevision: number;
+      /** The result of `deliveredVariablesOf`. Only the drift policy `report` needs it. */
+      readonly delivered?: ReadonlySet<string>;
     }
   /** The environment does not exist, the mirror does not select it, or the mirror is being deleted. */
   | { readonly kind: 'absent' }

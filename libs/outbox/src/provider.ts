@@ -97,6 +97,8 @@ export interface ProviderContext {
   readonly earlier?: (environment: string, revision: number) => Promise<readonly PlainVariable[] | null>;
   /** The time of the last complete delivery of an environment by this mirror, in milliseconds since 1970. Null: there was none. */
   readonly deliveredMs?: (environment: string) => Promise<number | null>;
+  /** The definition of another mirror of the namespace. Null: there is none with this name. */
+  readonly definitionOf?: (mirror: string) => Promise<MirrorDefinition | null>;
   /** What another mirror of the namespace has done with the newest revision of an environment. */
   readonly deliveryOf?: (mirror: string, environment: string) => Promise<OtherDelivery>;
 }

@@ -1,0 +1,30 @@
+import type { DeliveryRow } from './delivery-rows.ts';
+import { decodeStatus, type DeliveryState, synced } from './status.ts';
+
+/** A variable, and the revision of its last change. */
+export interface ChangedVariable {
+  readonly name: string;
+  readonly changedRevision: number;
+}
+
+/** The states of a variable whose key the mirror has written. `UNSYNCED`: another program changed or deleted the key afterwards. */
+const writtenStates: readonly DeliveryState[] = ['SYNCED', 'UNSYNCED'];
+
+/**
+ * The variables that a mirror has delivered and that did not change since. If the target lacks the key of such a variable, another
+ * program deleted it. The result does not depend on the history, which can be compacted while a deletion stays reported.
+ */
+export function deliveredVariablesOf(row: DeliveryRow | null, variables: readonly ChangedVariable[]): ReadonlySet<string> {
+  const delivered = new Set<string>();
+  // A failed delivery can have written all keys but one.
+  for (const report of [row?.delivered, row?.failed]) {
+    if (report == null) continue;
+    const status = report.detail.length === 0 ? synced : decodeStatus(report.detail);
+    const states = new Map(status.variables.map(({ variable, state }) => [variable, state]));
+    for (const { name, changedRevision } of variables) {
+      const state = states.get(name) ?? status.others.state;
+      if (changedRevision <= report.revision && writtenStates.includes(state)) delivered.add(name);
+    }
+  }
+  return delivered;
+}
