@@ -23,6 +23,8 @@ interface Setting {
   locked: boolean;
 }
 
+/** Versions that the emulator of Microsoft knows. It lacks those of 2025 and later. */
+const apiVersions = ['1.0', '2023-10-01', '2023-11-01', '2024-09-01'];
 const pageMax = 100;
 const settingBytesMax = 10_240;
 
@@ -59,6 +61,8 @@ export class AppConfigurationFake {
   }
 
   handle(request: FakeRequest): FakeResponse {
+    if (!apiVersions.includes(request.query.get('api-version') ?? ''))
+      return { status: 400, body: { type: 'https://azconfig.io/errors/invalid-argument', name: 'api-version', status: 400 } };
     const key = decodeURIComponent(request.path.slice('/kv/'.length));
     if (request.method === 'GET' && request.path === '/kv') return this.#list(request);
     const label = request.query.get('label') ?? '';

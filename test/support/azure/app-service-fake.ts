@@ -26,6 +26,7 @@ export class AppServiceFake implements FakeResource {
   readonly #changes = new EventEmitter();
   /** The settings that stay in their slot during a swap. */
   slotConfigNames: readonly string[] = [];
+  isLinux = false;
   /** Whether the program starts with these settings. */
   runsWith: (settings: Readonly<Record<string, string>>) => boolean = () => true;
 
@@ -67,7 +68,10 @@ export class AppServiceFake implements FakeResource {
     if (slot === undefined) return azureError(404, 'ResourceNotFound', `The Resource ${this.name}/${slotName} was not found.`);
     switch (`${method} ${action}`) {
       case 'GET ':
-        return { status: 200, body: { name: this.name, properties: { state: slot.state, siteConfig: null } } };
+        return {
+          status: 200,
+          body: { name: this.name, properties: { state: slot.state, reserved: this.isLinux, siteConfig: null } },
+        };
       case 'POST config/appsettings/list':
         return { status: 200, body: { name: 'appsettings', properties: slot.settings } };
       case 'PUT config/appsettings': {

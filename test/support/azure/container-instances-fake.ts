@@ -9,6 +9,7 @@
  * - `provisioningState` and the states of groups and containers: "Azure Container Instances states"
  * - 409 during another operation: "Container group remains in transitioning state"
  * - names of variables: Azure/azure-rest-api-specs#19173
+ * - properties that Azure returns and refuses in a write: Azure/terraform-provider-azapi#993
  * - a list has no `instanceView`: cloud-custodian/cloud-custodian#4533
  */
 import { azureError, type FakeRequest, type FakeResource, type FakeResponse } from './fake-http.ts';
@@ -41,6 +42,9 @@ export interface GroupDefinition {
 
 /** The properties that a write cannot change. */
 const fixed = ['osType', 'restartPolicy'] as const;
+
+/** Properties in every response that a write must not contain. */
+const returnedOnly = { provisioningTimeoutInSeconds: 1_800, isCustomProvisioningTimeout: false, isCreatedFromStandbyPool: false };
 
 export class ContainerInstancesFake implements FakeResource {
   readonly kind = 'Microsoft.ContainerInstance/containerGroups';
@@ -89,6 +93,8 @@ export class ContainerInstancesFake implements FakeResource {
     if (this.#pending > 0)
       return azureError(409, 'ContainerGroupTransitioning', `The container group ${body} is still transitioning.`);
     const definition = JSON.parse(body) as GroupDefinition;
+    if (Object.keys(returnedOnly).some((name) => name in definition.properties))
+      return azureError(400, 'CustomProvisioningTimeoutInSecondsNotSuppported', `The container group ${body} is invalid.`);
     const before = this.definition.properties;
     if (fixed.some((field) => definition.properties[field] !== before[field]))
       return azureError(400, 'InvalidContainerGroupUpdate', `The updates on container group ${body} are invalid.`);
@@ -119,6 +125,7 @@ export class ContainerInstancesFake implements FakeResource {
       type: this.kind,
       properties: {
         ...properties,
+        ...returnedOnly,
         provisioningState: isPending ? 'Creating' : 'Succeeded',
         ...(imageRegistryCredentials === undefined
           ? {}

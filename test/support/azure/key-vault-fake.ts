@@ -2,7 +2,7 @@
  * Our own fake of the secrets of Azure Key Vault. It is written from the documentation of Microsoft and from the types of
  * `@azure/keyvault-secrets`. Nothing here was compared with a real vault. The sources of its rules:
  *
- * - paths, fields, times in seconds, `previousVersion`: types and requests of `@azure/keyvault-secrets` 4.12
+ * - paths, fields, times in seconds, no `previousVersion` except for certificates: types and requests of `@azure/keyvault-secrets` 4.12
  * - names, 25,000 bytes, tags, reads of versions outside of their time: "About Azure Key Vault secrets" and "About keys, secrets, and certificates"
  * - 25 entries in a page: "Get Secrets" in the REST reference
  * - soft delete, the three codes of 409, names that stay reserved: "Soft-delete overview", azure-sdk-for-net#26027
@@ -18,7 +18,6 @@ import { VaultKeysFake } from './vault-keys-fake.ts';
 interface Version {
   readonly id: string;
   readonly value: string;
-  readonly previous: string | null;
   created: number;
   updated: number;
   enabled: boolean;
@@ -34,6 +33,8 @@ interface Secret {
   pendingReads: number;
 }
 
+/** The versions of a cloud that gets new ones late (Azure/azure-sdk-for-js#21152). */
+const apiVersions = ['7.2', '7.3', '7.4', '7.5'];
 const pageMax = 25;
 const retentionDays = 90;
 
@@ -45,8 +46,6 @@ export class KeyVaultFake {
   readonly #changes = new EventEmitter();
   /** Number of reads for which each deletion and recovery stays incomplete. */
   pendingReads = 0;
-  /** Whether responses name the previous version, as the newest versions of the API do. */
-  namesPreviousVersion = true;
 
   constructor(host: string) {
     this.#host = host;
@@ -78,6 +77,11 @@ export class KeyVaultFake {
     this.#secrets.get(name.toLowerCase())!.deletedAtMs = Date.now();
   }
 
+  /** Recovers a deleted secret as an operator does. */
+  recover(name: string): void {
+    this.#recover(this.#secrets.get(name.toLowerCase()));
+  }
+
   /** Makes the versions of a secret an hour older. Key Vault knows their time only to the second. */
   age(name: string): void {
     for (const version of this.#secrets.get(name.toLowerCase())!.versions) {
@@ -91,7 +95,8 @@ export class KeyVaultFake {
   }
 
   handle(request: FakeRequest): FakeResponse {
-    if (!request.query.has('api-version')) return azureError(400, 'BadParameter', 'The api-version query parameter is required.');
+    if (!apiVersions.includes(request.query.get('api-version') ?? ''))
+      return azureError(400, 'BadParameter', 'The specified version is not recognized.');
     const [, collection = '', name = '', version = ''] = request.path.split('/');
     if (collection === 'keys') return this.keys.handle(request);
     if (name !== '' && !/^[0-9a-zA-Z-]{1,127}$/.test(name))
@@ -198,10 +203,8 @@ export class KeyVaultFake {
 
   #add(name: string, parts: Pick<Version, 'value' | 'tags' | 'contentType'>): Version {
     const secret = this.#secrets.get(name.toLowerCase()) ?? { name, versions: [], deletedAtMs: null, pendingReads: 0 };
-    const previous = secret.versions.at(-1)?.id ?? null;
     const version = {
       id: randomBytes(16).toString('hex'),
-      previous,
       created: seconds(),
       updated: seconds(),
       enabled: true,
@@ -214,8 +217,7 @@ export class KeyVaultFake {
   }
 
   #bundle(secret: Secret, version: Version) {
-    const previousVersion = this.namesPreviousVersion && version.previous !== null ? { previousVersion: version.previous } : {};
-    return { ...this.#item(version), value: version.value, id: this.#id('secrets', secret.name, version.id), ...previousVersion };
+    return { ...this.#item(version), value: version.value, id: this.#id('secrets', secret.name, version.id) };
   }
 
   #deletedBundle(secret: Secret) {

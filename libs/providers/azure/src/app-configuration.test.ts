@@ -263,3 +263,13 @@ describe('a requested target', () => {
     expect([targetsOverlap(app!, within!), targetsOverlap(app!, beside!)]).toEqual([true, false]);
   });
 });
+
+test.each([
+  ['ip-address-rejected', 'the network rules of the store do not allow the address of this member'],
+  ['nsp-rejected', 'the network security perimeter of the store'],
+])('the refusal %s is reported as a network rule, and not as a missing role', async (type, problem) => {
+  const body = { type: `https://azconfig.io/errors/${type}`, status: 403 };
+  fake.fate = () => ({ status: 403, headers: { 'content-type': 'application/problem+json; charset=utf-8' }, body });
+  const worker = await delivered({ A: '1' });
+  expect(worker.status(1, 'shop', null)?.status.reason).toContain(problem);
+});

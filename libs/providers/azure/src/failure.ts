@@ -28,6 +28,11 @@ const failuresByCode: Readonly<Record<string, Row>> = {
   InvalidContainerGroupUpdate: ['refused', 'Azure would have to delete the container group and create it again'],
   ScopeLocked: ['refused', 'a lock at Azure protects it: remove the lock'],
   ForbiddenByFirewall: ['refused', 'the firewall of the vault does not allow the address of this member'],
+  'ip-address-rejected': [
+    'refused',
+    'the network rules of the store do not allow the address of this member: allow it, or use a private endpoint',
+  ],
+  'nsp-rejected': ['refused', 'the network security perimeter of the store does not allow this member: add an inbound rule'],
   ForbiddenByConnection: ['refused', 'the vault accepts only private endpoints, and this member does not use one'],
 };
 

@@ -28,13 +28,13 @@ import {
   storedVariablesOf,
   variablesOf,
 } from '@env-cli/provider-common';
-import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
+import { decodeUtf8, encodeUtf8, shellWord } from '@env-cli/support';
 
 import type { KeyVaultTarget } from './key-vault-target.ts';
 import { finished } from './poll.ts';
 import type { RenewedClient } from './renewed-client.ts';
 import { writeCall } from './sdk-call.ts';
-import { marks, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
+import { deletionTag, marks, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
 import { createdMsOf, disabled, VaultReader } from './vault-reader.ts';
 
 /** Stands for the hash of a secret that another program deleted. Its name is not free until Key Vault purges it. */
@@ -221,10 +221,11 @@ export class KeyVaultCalls implements StoreCalls {
     if (value === null)
       return { key, stamps, landed: true, valueHash: disabled, version, remark: 'its newest version is disabled' };
     const valueHash = contentHash(hash, value, '');
-    if (Date.now() - updatedMs > settledMs && !this.#overwritten.has(key))
+    const isMarked = written !== null && properties.tags?.[deletionTag] === undefined;
+    if (isMarked && Date.now() - updatedMs > settledMs && !this.#overwritten.has(key))
       this.#known.set(key, { updatedMs, version, valueHash });
-    // Another program wrote the value of the mirror again, without its tags. The mirror adds them.
-    const landed = written !== null || stamp?.valueHash !== valueHash;
+    // Another program wrote the value of the mirror again without its tags, or a deletion did not happen. The mirror corrects the tags.
+    const landed = isMarked || stamp?.valueHash !== valueHash;
     return { key, stamps, landed, valueHash, version };
   }
 
@@ -233,13 +234,16 @@ export class KeyVaultCalls implements StoreCalls {
     const found = await this.#vault.deleted(key, calls);
     if (found === null) return null;
     const stamp = stampOf(found.properties.tags);
-    if (stamp?.clusterId === this.#context.owner.clusterId) {
+    const isOfCluster = stamp?.clusterId === this.#context.owner.clusterId;
+    if (isOfCluster && found.properties.tags?.[deletionTag] !== undefined) {
       // The mirror recovers the secret. Another mirror of this cluster can have deleted it.
       return { key, stamps: isOurs(stamp) ? [stamp] : [], landed: false, valueHash: null, version: '' };
     }
     const day = found.scheduledPurgeDate?.toISOString().slice(0, 10);
     const when = day === undefined ? 'when the vault purges it' : `on ${day}, or earlier if you purge or recover it`;
-    const remark = `it deleted the secret, and the name is free ${when}`;
+    const id = shellWord(`https://${this.#target.host}/deletedsecrets/${key}`);
+    const next = isOfCluster ? `. To get it back with all its versions, run 'az keyvault secret recover --id ${id}'` : '';
+    const remark = `it deleted the secret, and the name is free ${when}${next}`;
     return { key, stamps: [], landed: true, valueHash: deletedByOthers, version: '', remark };
   }
 
@@ -305,25 +309,23 @@ export class KeyVaultCalls implements StoreCalls {
     throw new TargetError('conflict', problem);
   }
 
-  /** The version that a write replaced, if it is not the expected one. */
+  /**
+   * The version that a write replaced, if it is not the expected one. Azure names the previous version only for secrets of certificates,
+   * so this needs the list of all versions: one call for 25.
+   */
   async #replacedVersion(
     key: string,
-    { version, previousVersion }: SecretProperties,
+    { version }: SecretProperties,
     expected: Current | null,
     calls: ReadCalls,
   ): Promise<string | null> {
-    // Only the newest versions of the API name the previous version.
-    const previous = previousVersion?.slice(previousVersion.lastIndexOf('/') + 1);
-    if (previous === '' || (previous !== undefined && previous === expected?.version)) return null;
     const expectedMs = expected === null ? Number.NEGATIVE_INFINITY : createdMsOf(expected.properties);
     const lost = (await this.#vault.versions(key, calls)).find((each) => {
       if (each.version === version || each.version === expected?.version) return false;
       const stamp = stampOf(each.tags);
       // A late write of the previous leader is no change by another program.
       if (stamp !== null && isOwn(stamp, this.#context.owner)) return false;
-      return previous === undefined
-        ? createdMsOf(each) > expectedMs
-        : each.version === previous && createdMsOf(each) >= expectedMs;
+      return createdMsOf(each) > expectedMs;
     });
     return lost?.version ?? null;
   }
@@ -369,9 +371,9 @@ export class KeyVaultCalls implements StoreCalls {
       if (current.version !== found.version) throw changedMeanwhile(key);
       const stamp = found.stamps.at(-1);
       // Only the tags of the newest version show later that the mirror can recover the secret.
-      if (stamp !== undefined && stampOf(current.properties.tags) === null) {
-        await this.#tag(key, found.version, tagsOf(stamp, [], current.properties.tags), calls);
-      }
+      const tags = stamp === undefined ? null : { ...tagsOf(stamp, [], current.properties.tags), [deletionTag]: 'true' };
+      // Without space for the tag, the secret counts as deleted by another program.
+      if (tags !== null && Object.keys(tags).length <= tagsMax) await this.#tag(key, found.version, tags, calls);
       const doing = `deleting ${key}`;
       const poller = await writeCall(calls, doing, (abortSignal) =>
         this.#clients.current.beginDeleteSecret(key, { abortSignal }),

@@ -82,6 +82,39 @@ describe('deleted secrets', () => {
     expect(fake.calls.some(({ path, method }) => path.startsWith('/deletedsecrets') && method !== 'GET')).toBe(false);
   });
 
+  test.each(['overwrite', 'report', 'import'])(
+    'a secret of the mirror that an operator deleted is not recovered with the policy %s, also for a new value',
+    async (onDrift) => {
+      const { harness, vault, name } = under;
+      const worker = await delivered({ A: 'leaked' }, { onDrift });
+      vault.remove('shop--a');
+      await harness.advance(scanMs);
+      expect(worker.status(1, 'shop', null)?.status).toMatchObject({
+        state: 'BLOCKED_BY_POLICY',
+        reason: expect.stringContaining(`az keyvault secret recover --id https://${name}.vault.azure.net/deletedsecrets/shop--a`),
+      });
+      harness.cluster.write('shop', { A: 'new' });
+      await harness.settled();
+      expect(vault.values()).toEqual({});
+      vault.recover('shop--a');
+      await harness.advance(scanMs);
+      expect(vault.values()).toEqual({ 'shop--a': 'new' });
+    },
+  );
+
+  test('a deletion of the mirror that failed does not let it recover the secret after a deletion by an operator', async () => {
+    const { harness, vault } = under;
+    await delivered({ A: '1', B: '1' });
+    fake.fate = ({ method }) => (method === 'DELETE' ? azureError(403, 'Forbidden', '', 'ForbiddenByRbac') : null);
+    for (const variables of [{ B: '1' }, { A: '1', B: '1' }]) {
+      harness.cluster.write('shop', variables);
+      await harness.settled();
+    }
+    vault.remove('shop--a');
+    await harness.advance(scanMs);
+    expect(vault.values()).toEqual({ 'shop--b': '1' });
+  });
+
   test.each(['ObjectIsBeingDeleted', 'ObjectIsBeingRecovered', 'ObjectIsDeletedButRecoverable'])(
     'a write that fails with %s is repeated',
     async (innerCode) => {
@@ -132,33 +165,28 @@ describe('changes of other programs', () => {
     },
   );
 
-  test.each([true, false])(
-    'a late write of the previous leader is no change by another program (named in the response: %s)',
-    async (named) => {
-      const { harness, vault } = under;
-      vault.namesPreviousVersion = named;
-      await delivered({ A: '1' }, { onDrift: 'import' });
-      vault.age('shop--a');
-      let left = 1;
-      fake.fate = ({ method }) => {
-        if (method === 'PUT' && left-- > 0) vault.put('shop--a', 'late', { ...vault.versions('shop--a').at(-1)!.tags });
-        return null;
-      };
-      harness.cluster.write('shop', { A: '2' });
-      await harness.settled();
-      expect(vault.versions('shop--a').map(({ value }) => value)).toEqual(['1', 'late', '2']);
-      expect(harness.cluster.selected(1).get('shop')).toEqual({ A: '2' });
-    },
-  );
+  test('a late write of the previous leader is no change by another program', async () => {
+    const { harness, vault } = under;
+    await delivered({ A: '1' }, { onDrift: 'import' });
+    vault.age('shop--a');
+    let left = 1;
+    fake.fate = ({ method }) => {
+      if (method === 'PUT' && left-- > 0) vault.put('shop--a', 'late', { ...vault.versions('shop--a').at(-1)!.tags });
+      return null;
+    };
+    harness.cluster.write('shop', { A: '2' });
+    await harness.settled();
+    expect(vault.versions('shop--a').map(({ value }) => value)).toEqual(['1', 'late', '2']);
+    expect(harness.cluster.selected(1).get('shop')).toEqual({ A: '2' });
+  });
 
-  describe.each([true, false])('a version of another program that the mirror replaced (named in the response: %s)', (named) => {
+  describe('a version of another program that the mirror replaced', () => {
     test.each([
       ['overwrite', ['1', 'theirs', '2', '2'], 'SYNCED'],
       ['report', ['1', 'theirs', '2'], 'UNSYNCED'],
       ['import', ['1', 'theirs', '2', 'theirs'], 'SYNCED'],
     ] as const)('is named, and the policy %s decides', async (onDrift, values, state) => {
       const { harness, vault } = under;
-      vault.namesPreviousVersion = named;
       const worker = await delivered({ A: '1' }, { onDrift });
       vault.age('shop--a');
       let version = '';

@@ -13,6 +13,9 @@ const tagNames: Readonly<Record<Exclude<StampField, 'before'>, string>> = {
 /** The variable in a key, because the name of the key loses its spelling. */
 const variableTag = 'env-cli-variable';
 
+/** Shows that env-cli deleted a secret. A deleted secret keeps its stamp, also if another program deleted it. */
+export const deletionTag = 'env-cli-deleted';
+
 export type Tags = Readonly<Record<string, string>>;
 
 /** The tags of a new value: its stamp, and the tags that other programs added to the key. */

@@ -54,16 +54,28 @@ interface Volume {
   readonly secret?: object | null;
 }
 
-/** The group without the fields that only Azure sets, which are those that the types of the SDK mark as read-only. */
+/**
+ * Properties that only Azure sets. The types of the SDK lack the last three, but Azure returns them, and refuses a write with its own
+ * timeout (Azure/terraform-provider-azapi#993).
+ */
+const ownProperties = [
+  'provisioningState',
+  'instanceView',
+  'provisioningTimeoutInSeconds',
+  'isCustomProvisioningTimeout',
+  'isCreatedFromStandbyPool',
+];
+
+/** The group without the fields that only Azure sets. */
 export function definitionOf(group: ContainerGroup): ContainerGroup {
   const { properties, identity, ...rest } = group;
-  const { provisioningState: _state, instanceView: _view, containers, initContainers, ipAddress, ...others } = properties;
+  const { containers, initContainers, ipAddress, ...others } = properties;
   const { id: _id, name: _name, type: _type, systemData: _data, ...resource } = rest as Record<string, unknown>;
   return {
     ...resource,
     ...(identity == null ? {} : { identity: identityOf(identity) }),
     properties: {
-      ...others,
+      ...Object.fromEntries(Object.entries(others).filter(([name]) => !ownProperties.includes(name))),
       containers: containers.map(withoutView),
       ...(initContainers == null ? {} : { initContainers: initContainers.map(withoutView) }),
       ...(ipAddress == null ? {} : { ipAddress: withoutName(ipAddress) }),

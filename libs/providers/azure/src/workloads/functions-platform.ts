@@ -1,6 +1,7 @@
 import { type KeyedHash, type ProviderContext, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 import {
   changedMeanwhile,
+  markersIn,
   type PlatformWorkload,
   type VariableChanges,
   type WorkloadPlatform,
@@ -16,6 +17,9 @@ import { RolloutWatch } from './rollout-watch.ts';
 /** The version of `@azure/arm-appservice` 19, whose types describe the fields below. */
 const version = '2025-05-01';
 
+/** Maximum number of variables that a warning names. */
+const warnedMax = 5;
+
 interface App extends PlatformWorkload {
   readonly variables: ReadonlyMap<string, string>;
 }
@@ -28,7 +32,8 @@ interface Settings {
 /** The fields of the type `Site` that are needed here. */
 interface Site {
   readonly name: string;
-  readonly properties?: { readonly state?: string };
+  /** `reserved` is true for an app on Linux. */
+  readonly properties?: { readonly state?: string; readonly reserved?: boolean };
 }
 
 /** The fields of the type `WebAppInstanceStatusCollection` that are needed here. */
@@ -62,8 +67,9 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     const change = lastChangeOf(variables, this.#hash);
     const current = versionOf(variables, this.#hash);
     const rollout = await this.#watch.rolloutOf({ name, version: current, variables, change }, () => this.#state(name, calls));
+    const warning = rollout.state === 'healthy' ? await this.#warningOf(name, variables, calls) : '';
     // No version has an empty name: another program made the last change.
-    return { variables, version: current, replaced: change?.replaced ?? '', rollout };
+    return { variables, version: current, replaced: change?.replaced ?? '', rollout: { ...rollout, warning } };
   }
 
   async change(name: string, app: App, { set, remove }: VariableChanges, calls: WriteCalls): Promise<void> {
@@ -107,11 +113,28 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     return new Map(Object.entries(found.properties));
   }
 
-  /** Whether the app runs now. */
-  async #state(name: string, calls: ReadCalls): Promise<WorkloadRollout> {
-    const site = await readCall(calls, `reading ${name}`, (signal) =>
+  #site(name: string, calls: ReadCalls): Promise<Site | null> {
+    return readCall(calls, `reading ${name}`, (signal) =>
       this.#client.find<Site>({ method: 'GET', path: this.#path(name), version, signal }),
     );
+  }
+
+  /**
+   * Names the variables of mirrors that can reach the program changed (documentation "Configure an App Service app"); empty if there are none.
+   * The mirror does not escape values, because an app that takes them literally would then get wrong ones.
+   */
+  async #warningOf(name: string, variables: App['variables'], calls: ReadCalls): Promise<string> {
+    const written = markersIn(variables).flatMap(({ names }) => names);
+    const affected = written.filter((each) => each.includes('.') || /[$\\]/.test(variables.get(each) ?? ''));
+    if (affected.length === 0 || (await this.#site(name, calls))?.properties?.reserved !== true) return '';
+    const more = affected.length > warnedMax ? ` and ${affected.length - warnedMax} more` : '';
+    const next = 'see docs/mirrors-azure-workloads.md, App Service';
+    return `App Service on Linux can change the name or the value of ${affected.slice(0, warnedMax).join(', ')}${more}: ${next}`;
+  }
+
+  /** Whether the app runs now. */
+  async #state(name: string, calls: ReadCalls): Promise<WorkloadRollout> {
+    const site = await this.#site(name, calls);
     if (site?.properties?.state === 'Stopped') return { state: 'healthy', progress: 'it is stopped' };
     const found = await readCall(calls, `reading the instances of ${name}`, (signal) =>
       this.#client.find<Instances>({ method: 'GET', path: `${this.#path(name)}/instances`, version, signal }),

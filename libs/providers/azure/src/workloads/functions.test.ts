@@ -44,6 +44,27 @@ describe('mirrors to App Service apps (our own fake)', () => {
   const ordered = { name_template: '{environment}-a,{environment}-b' };
   const pause = (paused: boolean) => harness.define({ ...apps.definitionOf(ordered), deleteShareMaxPercent: 100, paused });
 
+  test.each([
+    [
+      'Linux',
+      true,
+      ' (App Service on Linux can change the name or the value of BACKSLASH, DOLLAR, LOG.LEVEL: see docs/mirrors-azure-workloads.md, App Service)',
+    ],
+    ['Windows', false, ''],
+  ])('the status of an app on %s names the variables that can reach the program changed', async (_system, isLinux, warning) => {
+    const app = apps.app('shop', { THEIRS: '$x' });
+    app.isLinux = isLinux;
+    await mirror();
+    const variables = { BACKSLASH: `${secret}\\`, DOLLAR: `$${secret}`, 'LOG.LEVEL': 'info', PLAIN: '1' };
+    const revision = harness.cluster.write('shop', variables);
+    await harness.settled();
+    expect(app.settings()).toMatchObject(variables);
+    expect(harness.cluster.reports.at(-1)?.status).toMatchObject({
+      state: 'SYNCED',
+      reason: `app shop runs revision ${revision}${warning}`,
+    });
+  });
+
   test('a write keeps the settings of other owners, references to Key Vault and slot settings, and restarts the app once', async () => {
     const others = { AzureWebJobsStorage: 'x', WEBSITE_RUN_FROM_PACKAGE: '1', DB: reference };
     const app = apps.app('shop-prod', others);
