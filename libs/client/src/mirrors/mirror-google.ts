@@ -28,24 +28,34 @@ export interface GoogleOptions extends ObjectOptions {
 export interface GcpSecretManagerOptions extends GoogleOptions {
   /** Number of versions of a secret that the mirror keeps, from 1 to 100. It destroys older versions that it wrote. Defaults to 2. */
   readonly keepVersions?: number;
+  /** The regions that store global secrets, separated by commas. Defaults to none: Google chooses them. Needs feature level 4. */
+  readonly replicaLocations?: string;
 }
 
 /** Options of mirrors to Google Parameter Manager. A parameter always contains a whole environment. */
-export type GcpParameterManagerOptions = Omit<GcpSecretManagerOptions, 'layout'>;
+export type GcpParameterManagerOptions = Omit<GcpSecretManagerOptions, 'layout' | 'replicaLocations'>;
 
 export function wireGcpSecretManager(options: GcpSecretManagerOptions) {
+  return { ...wireGoogleOptions(options), replicaLocations: options.replicaLocations ?? '' };
+}
+
+function wireGoogleOptions(options: GcpSecretManagerOptions) {
   const { projectId = '', location = '', prefix = '', kmsKey = '', serviceAccount = '', keepVersions = 0 } = options;
   return { projectId, location, prefix, objects: wireObjects(options), kmsKey, serviceAccount, keepVersions };
 }
 
 export function wireGcpParameterManager(options: GcpParameterManagerOptions) {
-  return { ...wireGcpSecretManager(options), objects: { ...wireObjects(options), layout: MirrorLayout.BLOB } };
+  return { ...wireGoogleOptions(options), objects: { ...wireObjects(options), layout: MirrorLayout.BLOB } };
 }
 
-/** The options of both targets, which have the same fields. */
+export function gcpSecretManagerOf(target: GcpSecretManagerTarget): Required<GcpSecretManagerOptions> {
+  return { ...googleOptionsOf(target), replicaLocations: target.replicaLocations };
+}
+
+/** The options that both targets have. */
 export function googleOptionsOf(
-  target: Omit<GcpSecretManagerTarget | GcpParameterManagerTarget, '$typeName'>,
-): Required<GcpSecretManagerOptions> {
+  target: Omit<GcpParameterManagerTarget, '$typeName'>,
+): Required<Omit<GcpSecretManagerOptions, 'replicaLocations'>> {
   const { projectId, location, prefix, kmsKey, serviceAccount, keepVersions } = target;
   return { projectId, location, prefix, ...objectsOf(target.objects), kmsKey, serviceAccount, keepVersions };
 }

@@ -40,6 +40,7 @@ import {
   type GcpRuntimeConfigOptions,
   gcpRuntimeConfigOf,
   type GcpSecretManagerOptions,
+  gcpSecretManagerOf,
   googleOptionsOf,
   wireGcpCloudRun,
   wireGcpFunctions,
@@ -339,7 +340,7 @@ function targetOf(target: WireTarget | undefined): MirrorTarget {
     case 'awsEcs':
       return { provider: 'aws-ecs', ...ecsOf(provider.value) };
     case 'gcpSecretManager':
-      return { provider: 'gcp-secret-manager', ...googleOptionsOf(provider.value) };
+      return { provider: 'gcp-secret-manager', ...gcpSecretManagerOf(provider.value) };
     case 'gcpParameterManager':
       return { provider: 'gcp-parameter-manager', ...googleOptionsOf(provider.value) };
     case 'azureAppConfiguration':

@@ -38,7 +38,7 @@ export interface GoogleProviderSettings {
 const parameterPrefix = 'env-cli-';
 
 /** The fields that both targets have. */
-type CommonTarget = Omit<GcpSecretManagerTarget, '$typeName'>;
+type CommonTarget = Omit<GcpParameterManagerTarget, '$typeName'>;
 
 export const secretManagerAdapter: ProviderAdapter<
   GcpSecretManagerTarget,
@@ -47,9 +47,10 @@ export const secretManagerAdapter: ProviderAdapter<
 > = {
   definitionOf: (target, { google }) => {
     const layout = layoutOf(target.objects ?? create(MirrorObjectsSchema), 'objects.');
-    return googleDefinition('gcp-secret-manager', layout, commonOptionsOf(target, google, google.secretManagerPrefix));
+    const options = commonOptionsOf(target, google, google.secretManagerPrefix);
+    return googleDefinition('gcp-secret-manager', layout, { ...options, replica_locations: target.replicaLocations });
   },
-  targetOf,
+  targetOf: (definition) => ({ ...targetOf(definition), replicaLocations: optionOf(definition)('replica_locations') }),
   open,
 };
 

@@ -3,7 +3,7 @@ import { type CancellablePromise, type ClientOptions, grpc } from 'google-gax';
 import { abortable } from './abortable.ts';
 import { credentialsOf, noCredentials } from './credentials.ts';
 import { endpointOf, type GoogleService } from './endpoint.ts';
-import { codeOf, credentialsError, targetErrorOf, unauthenticated, unknown } from './failure.ts';
+import { codeOf, credentialsError, type Precondition, targetErrorOf, unauthenticated, unknown } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GooglePlace } from './google-target.ts';
 import { callMsMax } from './stores.ts';
@@ -38,6 +38,8 @@ export interface GoogleCall {
   readonly isPage?: true;
   /** gRPC codes that the caller handles. */
   readonly expected?: readonly number[];
+  /** The meaning of FAILED_PRECONDITION. Defaults to a change by another program. */
+  readonly precondition?: Precondition;
 }
 
 /** The response of a call, or an expected code. */
@@ -69,7 +71,7 @@ export class Connection {
       // The next attempt reads the credentials again, because they can have been replaced.
       if (code === unauthenticated || code === unknown) await this.close();
       if (code !== null && call.expected?.includes(code) === true) return { code, response: null };
-      throw targetErrorOf(error, call.doing);
+      throw targetErrorOf(error, call.doing, call.precondition);
     }
   }
 

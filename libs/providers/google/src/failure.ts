@@ -55,8 +55,20 @@ export function codeOf(error: unknown): number | null {
   return typeof code === 'number' ? code : null;
 }
 
+/** The class and explanation of FAILED_PRECONDITION for a call that cannot lose a race. */
+export type Precondition = readonly [FailureClass, string];
+
+/** A call that creates an object. */
+export const creationRefused: Precondition = [
+  'refused',
+  `Google does not allow this object: check the policies of the organization and the KMS key, and ${documentation}, Locations`,
+];
+
+/** A call that adds a version. */
+export const versionRefused: Precondition = ['unavailable', 'Google cannot store the value: check that it can use the KMS key'];
+
 /** Converts an error of the SDK. Keeps only its code and reason, because the message of Google can quote the value. */
-export function targetErrorOf(error: unknown, doing: string): unknown {
+export function targetErrorOf(error: unknown, doing: string, precondition?: Precondition): unknown {
   const code = codeOf(error);
   if (error instanceof TargetError) return error;
   // The SDK rejects with a string if its client was closed, for example because Google rejected the credentials of another call.
@@ -64,18 +76,37 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   if (code === null) return error;
   // A failure of the credentials can have the code of another protocol.
   const row = failuresByCode[code] ?? failuresByCode[unknown]!;
-  const [name, failure, explanation] = row;
+  const [name, ...usual] = row;
   const { message = '', reason = '', statusDetails } = error as GoogleErrorFields;
+  const constraint = constraintOf(statusDetails);
+  const special = constraint === null ? precondition : policyViolated(constraint);
+  const [failure, explanation] = code === failedPrecondition ? (special ?? usual) : usual;
   if ((code === 14 || code === 2) && connectionMessages.test(message)) return connectionErrorOf(message, doing);
   const why = /^[A-Z0-9_]{1,63}$/.test(reason) ? ` (${reason})` : '';
   return new TargetError(failure, `${doing}: ${name}${why}: ${explanation}`, retryDelayMsOf(statusDetails));
+}
+
+/** The policy in a PreconditionFailure (google/rpc/error_details.proto), such as `constraints/gcp.resourceLocations`; null if there is none. */
+function constraintOf(details: unknown): string | null {
+  if (!Array.isArray(details)) return null;
+  const violations = (details as ({ violations?: unknown } | null)[]).flatMap((detail) => detail?.violations ?? []);
+  const types = (violations as ({ type?: unknown } | null)[]).map((violation) => String(violation?.type));
+  return types.find((type) => /^(constraints|customConstraints)\/[\w.]{1,100}$/.test(type)) ?? null;
+}
+
+function policyViolated(constraint: string): Precondition {
+  const next =
+    constraint === 'constraints/gcp.resourceLocations'
+      ? `choose allowed locations, ${documentation}, Locations`
+      : 'ask for an exception';
+  return ['refused', `the policy ${constraint} of the organization forbids it: ${next}`];
 }
 
 /** The part of an error response that this module uses (google/rpc/status.proto in JSON). */
 interface RestError {
   readonly error?: {
     readonly status?: unknown;
-    readonly details?: readonly { readonly reason?: unknown; readonly retryDelay?: unknown }[];
+    readonly details?: readonly { readonly reason?: unknown; readonly retryDelay?: unknown; readonly violations?: unknown }[];
   };
 }
 
@@ -93,7 +124,8 @@ export function restErrorOf(code: number, body: unknown, doing: string): unknown
   const reason = all.find((detail) => typeof detail.reason === 'string')?.reason;
   // A duration in JSON is a string such as `2.5s`.
   const seconds = Number.parseFloat(String(all.find(({ retryDelay }) => retryDelay !== undefined)?.retryDelay));
-  const statusDetails = Number.isFinite(seconds) ? [{ retryDelay: { seconds } }] : [];
+  const delays = Number.isFinite(seconds) ? [{ retryDelay: { seconds } }] : [];
+  const statusDetails = [...delays, ...all.map(({ violations }) => ({ violations }))];
   return targetErrorOf({ code, reason: reason ?? '', statusDetails }, doing);
 }
 

@@ -31,3 +31,26 @@ test.each([
 ] as const)('the options %j are refused', (values, problem) => {
   expect(() => define(values)).toThrow(problem);
 });
+
+const keyIn = (location: string): string => `projects/my-project/locations/${location}/keyRings/ring/cryptoKeys/key`;
+
+test.each<Record<string, string>>([
+  { location: 'eu' },
+  { location: 'us', kms_key: keyIn('us') },
+  { replica_locations: 'europe-west1,europe-west4' },
+  { replica_locations: 'europe-west1', kms_key: keyIn('europe-west1') },
+])('Secret Manager accepts the locations %j', (values) => {
+  const { options } = googleDefinition('gcp-secret-manager', 'blob', { project: 'my-project', ...values });
+  expect(Object.fromEntries(options.map(({ key, value }) => [key, value]))).toMatchObject(values);
+});
+
+test.each<[Record<string, string>, string]>([
+  [{ location: 'europe' }, 'one of the multi-regions'],
+  [{ location: 'europe-west1', replica_locations: 'europe-west1' }, 'only global secrets'],
+  [{ replica_locations: 'europe-west1,europe-west1' }, 'different regions'],
+  [{ replica_locations: 'europe-west1,' }, 'different regions'],
+  [{ replica_locations: 'europe-west1', kms_key: keyIn('global') }, 'use a key in europe-west1'],
+  [{ replica_locations: 'europe-west1,europe-west4', kms_key: keyIn('europe-west1') }, 'name one replica location'],
+])('Secret Manager refuses the locations %j', (values, problem) => {
+  expect(() => googleDefinition('gcp-secret-manager', 'blob', { project: 'my-project', ...values })).toThrow(problem);
+});

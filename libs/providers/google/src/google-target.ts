@@ -25,6 +25,8 @@ export interface GooglePlace {
 /** The target of a mirror to Google Cloud. */
 export interface GoogleTarget extends GooglePlace, ObjectTarget {
   readonly names: FlatNames;
+  /** The regions that store global secrets. Empty: Google chooses them. */
+  readonly replicaLocations: readonly string[];
   /** The name of a Cloud KMS key. Empty: a key of Google. */
   readonly kmsKey: string;
   /** All options by key. */
@@ -53,10 +55,6 @@ export function googleDefinition(
   const { project = '', location = '' } = values;
   if (project === '') throw projectUnknown();
   const place = location === '' ? 'global' : location;
-  const keyPlace = /\/locations\/([^/]+)\//.exec(values['kms_key'] ?? '')?.[1] ?? place;
-  if (keyPlace !== place) {
-    throw new TargetError('refused', `the KMS key is in ${keyPlace}, and the mirror writes to ${place}: use a key in ${place}`);
-  }
   const { prefix, segments } = flatPrefixOf(values['prefix'] ?? '', nameRules.fold);
   const definition = {
     provider,
@@ -64,8 +62,26 @@ export function googleDefinition(
     options: storedOptionsOf(provider, targetOptions[provider], { ...values, prefix }),
     layout,
   };
-  googleTargetOf(definition);
+  checkLocations(googleTargetOf(definition));
   return definition;
+}
+
+function checkLocations({ location, replicaLocations, kmsKey }: GoogleTarget): void {
+  if (location !== '' && replicaLocations.length > 0) {
+    throw new TargetError('refused', 'only global secrets have replica locations: remove the location or the replica locations');
+  }
+  const keyPlace = /\/locations\/([^/]+)\//.exec(kmsKey)?.[1];
+  if (keyPlace === undefined) return;
+  if (replicaLocations.length > 1) {
+    throw new TargetError(
+      'refused',
+      'each replica location needs a KMS key there, and a mirror has one key: name one replica location',
+    );
+  }
+  const place = replicaLocations[0] ?? (location || 'global');
+  // Cloud KMS calls this multi-region `europe`.
+  if (keyPlace === place || (place === 'eu' && keyPlace === 'europe')) return;
+  throw new TargetError('refused', `the KMS key is in ${keyPlace}, and the mirror writes to ${place}: use a key in ${place}`);
 }
 
 export function projectUnknown(): TargetError {
@@ -87,6 +103,7 @@ export function googleTargetOf({
     project: optionValues['project']!,
     location: optionValues['location']!,
     serviceAccount: optionValues['service_account']!,
+    replicaLocations: (optionValues['replica_locations'] ?? '').split(',').filter((each) => each !== ''),
     kmsKey: optionValues['kms_key']!,
     ...objectPoliciesOf(layout, optionValues),
     names: new FlatNames(optionValues['prefix']!, optionValues['name_template']!, layout, nameRules),

@@ -32,7 +32,7 @@ import {
 } from '@env-cli/provider-common';
 
 import { Connection, type GoogleCall, type Outcome } from './connection.ts';
-import { alreadyExists, notFound } from './failure.ts';
+import { alreadyExists, creationRefused, notFound, versionRefused } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GoogleTarget } from './google-target.ts';
 import {
@@ -45,6 +45,7 @@ import {
   liveLabel,
   ownerLabelsOf,
   parameterFilterOf,
+  repeatedVersionIdOf,
   stampOf,
   versionIdOf,
 } from './parameter-labels.ts';
@@ -200,7 +201,8 @@ export class ParameterCalls implements StoreCalls {
     return (await this.#read<Version>(call, calls)).response;
   }
 
-  async #versions(key: string, calls: ReadCalls): Promise<readonly Version[]> {
+  /** The IDs of all versions, the newest first. */
+  async #versionIds(key: string, calls: ReadCalls): Promise<readonly string[]> {
     const parent = this.#nameOf(key);
     const call = {
       method: 'listParameterVersions',
@@ -210,28 +212,27 @@ export class ParameterCalls implements StoreCalls {
     };
     const versions: Version[] = [];
     for await (const page of this.#pages<VersionPage>(call, calls)) versions.push(...(page.parameterVersions ?? []));
-    return versions;
+    return versions.toSorted((a, b) => secondsOf(b.createTime) - secondsOf(a.createTime)).map(({ name }) => idOf(name));
   }
 
-  /** The ID of the version that readers use. For a parameter without this label, it is the newest version. */
-  async #liveOf(key: string, { labels }: Parameter, calls: ReadCalls): Promise<string> {
-    const live = labels?.[liveLabel];
-    if (live !== undefined) return live;
-    const versions = await this.#versions(key, calls);
-    return idOf(versions.toSorted((a, b) => secondsOf(b.createTime) - secondsOf(a.createTime))[0]?.name);
+  async #liveOf(key: string, parameter: Parameter, calls: ReadCalls): Promise<string> {
+    return liveOf(parameter, await this.#versionIds(key, calls));
   }
 
   async #observe(key: string, parameter: Parameter, environment: string, calls: ReadCalls): Promise<ObservedKey> {
     const labels = parameter.labels ?? {};
-    const found = await this.#version(key, await this.#liveOf(key, parameter, calls), calls);
+    const ids = await this.#versionIds(key, calls);
+    const live = liveOf(parameter, ids);
+    const found = await this.#version(key, live, calls);
     const isReadable = found !== null && found.disabled !== true;
     const valueHash = isReadable ? contentHash(this.#context.hash, bytesOf(found), '') : null;
     const stamp = stampOf(labels, this.#context.owner, valueHash);
     const ours = stamp !== null && isOwn(stamp, this.#context.owner);
     const base = { key, stamps: stamp === null ? [] : [stamp], version: stateOf(parameter) };
     const remark = stamp === null || ours ? {} : { remark: 'another mirror wrote it' };
-    // Without the label, the mirror did not finish its write.
-    const landed = !ours || labels[liveLabel] !== undefined || stamp.environment !== environment;
+    // The mirror did not finish a write if there is no label, or if a version without the label follows its value.
+    const isFinished = labels[liveLabel] !== undefined && (live === ids[0] || valueHash !== stamp?.valueHash);
+    const landed = !ours || isFinished || stamp.environment !== environment;
     if (isReadable) return { ...base, ...remark, landed, valueHash };
     if (found !== null) return { ...base, landed: true, ...unreadable.disabled };
     return ours ? { ...base, landed, valueHash: null } : { ...base, landed, ...unreadable.none, ...remark };
@@ -241,10 +242,17 @@ export class ParameterCalls implements StoreCalls {
   async #write(step: WriteStep, calls: WriteCalls, adopted = ''): Promise<string> {
     const { key, found, stamp } = step;
     const parameter = found === null ? await this.#create(key, stamp, calls) : await this.#unchanged(key, found, calls);
-    await this.#addVersion(step, parameter, calls);
-    const labels = { ...adoptedLabelsOf(parameter.labels ?? {}, adopted), ...ownerLabelsOf(stamp, versionIdOf(stamp)) };
+    const ids = found === null ? [] : await this.#versionIds(key, calls);
+    // Readers of `latest` get the value only if its version is the newest one.
+    const id = ids.indexOf(versionIdOf(stamp)) > 0 ? repeatedVersionIdOf(stamp, ids[0]!) : versionIdOf(stamp);
+    await this.#addVersion(step, id, parameter, calls);
+    const labels = { ...adoptedLabelsOf(parameter.labels ?? {}, adopted), ...ownerLabelsOf(stamp, id) };
     const written = await this.#label(key, parameter, labels, calls);
-    await this.#deleteOld(key, versionIdOf(stamp), calls);
+    await this.#deleteOld(
+      key,
+      ids.filter((each) => each !== id),
+      calls,
+    );
     return stateOf(written);
   }
 
@@ -257,14 +265,19 @@ export class ParameterCalls implements StoreCalls {
       request: { parent, parameterId: key, parameter },
       routing: { parent },
       doing: `writing ${key}`,
+      precondition: creationRefused,
     };
     return (await this.#change<Parameter>(call, calls)).response!;
   }
 
   /** Creates the version of a stamp. If it exists already, an earlier attempt created it with the same value. */
-  async #addVersion({ key, stamp, bytes }: WriteStep, parameter: Parameter, calls: WriteCalls): Promise<void> {
+  async #addVersion(
+    { key, bytes }: WriteStep,
+    parameterVersionId: string,
+    parameter: Parameter,
+    calls: WriteCalls,
+  ): Promise<void> {
     const parent = this.#nameOf(key);
-    const parameterVersionId = versionIdOf(stamp);
     const requestId = requestIdOf([parent, stateOf(parameter), parameterVersionId]);
     const call = {
       method: 'createParameterVersion',
@@ -272,6 +285,7 @@ export class ParameterCalls implements StoreCalls {
       routing: { parent },
       doing: `writing ${key}`,
       expected: [alreadyExists],
+      precondition: versionRefused,
     };
     if ((await this.#change(call, calls)).code !== alreadyExists) return;
     // Another program can have disabled it.
@@ -288,8 +302,9 @@ export class ParameterCalls implements StoreCalls {
   async #mark(step: StepOf<'mark'>, calls: WriteCalls): Promise<string> {
     const { key, found, stamp } = step;
     const parameter = await this.#unchanged(key, found, calls);
-    const live = await this.#liveOf(key, parameter, calls);
-    if (fitsLabel(live)) {
+    const ids = await this.#versionIds(key, calls);
+    const live = liveOf(parameter, ids);
+    if (fitsLabel(live) && live === ids[0]) {
       const labels = { ...adoptedLabelsOf(parameter.labels ?? {}, live), ...ownerLabelsOf(stamp, live) };
       return stateOf(await this.#label(key, parameter, labels, calls));
     }
@@ -302,7 +317,7 @@ export class ParameterCalls implements StoreCalls {
   async #delete({ key, found }: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
     if ((await this.#parameter(key, calls)) === null) return '';
     const parameter = await this.#unchanged(key, found, calls);
-    const ids = (await this.#versions(key, calls)).map(({ name }) => idOf(name));
+    const ids = await this.#versionIds(key, calls);
     // A user deletes the whole parameter.
     const isUser = this.#context.owner.mirror === userOwner;
     const own = ids.filter((id) => isUser || isOwnVersion(id, parameter.labels ?? {}));
@@ -334,14 +349,13 @@ export class ParameterCalls implements StoreCalls {
   }
 
   /**
-   * Deletes versions of mirrors beyond those that this mirror keeps. Failures do not matter, because the value is written. The next update repeats
-   * the calls.
+   * Deletes versions of mirrors beyond those that this mirror keeps. `older` contains the versions before the live one, the newest first.
+   * Failures do not matter, because the value is written. The next update repeats the calls.
    */
-  async #deleteOld(key: string, live: string, calls: WriteCalls): Promise<void> {
+  async #deleteOld(key: string, older: readonly string[], calls: WriteCalls): Promise<void> {
     const kept = Number(this.#target.optionValues['keep_versions']) - 1;
     try {
-      const versions = (await this.#versions(key, calls)).toSorted((a, b) => secondsOf(b.createTime) - secondsOf(a.createTime));
-      const old = versions.map(({ name }) => idOf(name)).filter((id) => id !== live && isMirrorVersion(id));
+      const old = older.filter(isMirrorVersion);
       for (const id of old.slice(kept).slice(-deletedMax)) await this.#deleteVersion(key, id, calls);
     } catch (error) {
       if (!(error instanceof TargetError)) throw error;
@@ -383,6 +397,17 @@ export class ParameterCalls implements StoreCalls {
   #nameOf(key: string): string {
     return `${this.#parent}/parameters/${key}`;
   }
+}
+
+/**
+ * The ID of the version that the mirror compares with its value. `ids` starts with the newest version. That one counts if another program
+ * added it, because readers of `latest` get it. Otherwise the label decides.
+ */
+function liveOf({ labels }: Parameter, ids: readonly string[]): string {
+  const [newest = ''] = ids;
+  const labelled = labels?.[liveLabel];
+  if (labelled === undefined) return newest;
+  return ids.includes(labelled) && !isMirrorVersion(newest) ? newest : labelled;
 }
 
 /** The state of a parameter in place of an etag: its creation and the labels of mirrors. */

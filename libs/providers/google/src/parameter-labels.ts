@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 import type { Stamp, StampOwner } from '@env-cli/mirroring';
 
 import { labelHash } from './label-hash.ts';
@@ -8,7 +10,7 @@ import { labelHash } from './label-hash.ts';
  */
 const mirrorLabel = 'env-cli-mirror';
 const stampLabel = 'env-cli-stamp';
-/** The ID of the version that readers use. Parameter Manager has no `latest`. */
+/** The ID of the version with the value of the mirror. Readers use this label, or `latest`. */
 export const liveLabel = 'env-cli-live';
 /** A hash of the ID of the version that the mirror took over from another program. */
 const adoptedLabel = 'env-cli-adopted';
@@ -25,6 +27,11 @@ export type Labels = Readonly<Record<string, string>>;
 /** The ID of the version with the value of a stamp. The same value of a revision has the same ID on every member. */
 export function versionIdOf({ epoch, revision, valueHash }: Stamp): string {
   return `r${epoch}-${revision}-${valueHash.slice(0, hashDigits)}`;
+}
+
+/** Another ID for the value of a stamp, if the version `newest` follows the one with the usual ID. It has the same form. */
+export function repeatedVersionIdOf(stamp: Stamp, newest: string): string {
+  return versionIdOf({ ...stamp, valueHash: createHash('sha256').update(`${stamp.valueHash} ${newest}`).digest('hex') });
 }
 
 /** Whether a mirror created the version. */

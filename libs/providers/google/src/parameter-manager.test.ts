@@ -68,6 +68,61 @@ test('the mirror keeps two versions, and those of other programs', async () => {
   expect(versions.map((id) => id.slice(0, 5))).toEqual(['By-ha', 'r1-3-', 'r1-4-']);
 });
 
+/** Adds a version without a change of the labels. */
+const addByHand = (text: string) =>
+  raw.client.createParameterVersion({
+    parent: raw.name(key),
+    parameterVersionId: 'by-hand',
+    parameterVersion: { payload: { data: Buffer.from(text) } },
+  });
+
+/** What readers of `latest` get. */
+async function latest(): Promise<unknown> {
+  const [{ payload }] = await raw.client.getParameterVersion({ name: `${raw.name(key)}/versions/latest` });
+  return JSON.parse(Buffer.from(payload!.data!).toString());
+}
+
+test.each([
+  ['overwrite', '1', '1', 'SYNCED'],
+  ['report', 'theirs', '1', 'UNSYNCED'],
+  ['import', 'theirs', 'theirs', 'SYNCED'],
+] as const)(
+  'a newer version of another program is a change, and the policy %s decides',
+  async (onDrift, newest, labelled, state) => {
+    const worker = await delivered({ A: '1' }, { onDrift });
+    await addByHand('{"A":"theirs"}');
+    await harness.advance(scanMs);
+    expect([await latest(), await valueOf()]).toEqual([{ A: newest }, { A: labelled }]);
+    expect(worker.status(1, 'shop/prod', null)?.status.state ?? 'SYNCED').toBe(state);
+    const { writes } = harness;
+    await harness.advance(scanMs);
+    expect(harness.writes).toBe(writes);
+  },
+);
+
+test('a version of an unfinished write does not stay the newest one', async () => {
+  await delivered({ A: '1' });
+  fake.before = ({ method }) => {
+    if (method === 'updateParameter') throw new Refused(status.PERMISSION_DENIED, 'no');
+  };
+  await deliver({ A: '2' });
+  fake.before = () => {};
+  await deliver({ A: '1' });
+  expect([await latest(), await valueOf()]).toEqual([{ A: '1' }, { A: '1' }]);
+});
+
+test('a version that is newer than the written one is not deleted', async () => {
+  await delivered({ A: '1' }, under.definitionWith({ keep_versions: '1' }, 'blob'));
+  const newer = `r2-9-${'0'.repeat(24)}`;
+  fake.after = async ({ method }) => {
+    if (method !== 'updateParameter') return;
+    fake.after = () => {};
+    await raw.put(key, '{"A":"newer"}', newer);
+  };
+  await deliver({ A: '2' });
+  expect(await raw.versions(key)).toEqual([expect.stringMatching(/^r1-2-/), newer]);
+});
+
 test('a withdrawal keeps the versions and labels of other programs', async () => {
   await delivered({ A: '1' });
   await raw.client.createParameterVersion({

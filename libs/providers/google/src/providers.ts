@@ -1,7 +1,13 @@
 import type { MirrorProvider } from '@env-cli/provider-common';
 
 import { parameterBytesMax, secretBytesMax } from './preflight.ts';
-import { regionNames, runtimeConfigOptions, targetOptions, workloadTargetOptions } from './target-options.ts';
+import {
+  regionNames,
+  runtimeConfigOptions,
+  secretLocationNames,
+  targetOptions,
+  workloadTargetOptions,
+} from './target-options.ts';
 
 const describe: MirrorProvider['describe'] = ({ provider, projectId, location, prefix, layout }) =>
   `${provider}:${projectId}/${location === '' ? 'global' : location}:${prefix} (${layout})`;
@@ -34,7 +40,7 @@ export const gcpSecretManager = {
     valueBytesMax: secretBytesMax,
     totalBytesMax: null,
     acceptsEmptyValues: false,
-    regionNames,
+    regionNames: secretLocationNames,
   },
   describe,
   load: async () => (await import('./adapter.ts')).secretManagerAdapter,

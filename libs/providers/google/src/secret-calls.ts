@@ -33,7 +33,7 @@ import {
 } from '@env-cli/provider-common';
 
 import { Connection } from './connection.ts';
-import { notFound } from './failure.ts';
+import { creationRefused, notFound } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GoogleTarget } from './google-target.ts';
 import { RecentWrites } from './recent-writes.ts';
@@ -254,11 +254,9 @@ export class SecretCalls implements StoreCalls {
 
   async #create(step: WriteStep, calls: WriteCalls): Promise<string> {
     const { key, stamp, bytes } = step;
-    const { location, kmsKey } = this.#target;
-    const encryption = kmsKey === '' ? {} : { customerManagedEncryption: { kmsKeyName: kmsKey } };
     const parent = this.#parent;
     const secret = {
-      ...(location === '' ? { replication: { automatic: encryption } } : encryption),
+      ...storageOf(this.#target),
       labels: labelsOf(stamp),
       annotations: { [stampAnnotation]: this.#annotation(step, { before: null, oldVersions: [], adoptedVersion: 0 }) },
     };
@@ -267,6 +265,7 @@ export class SecretCalls implements StoreCalls {
       request: { parent, secretId: key, secret },
       routing: { parent },
       doing: `writing ${key}`,
+      precondition: creationRefused,
     };
     const { response } = await calls.write((signal) => this.#connection.attempt<Secret>(call, signal), 'write');
     const version = await this.#versions.add(this.#nameOf(key), key, bytes, calls);
@@ -289,7 +288,9 @@ export class SecretCalls implements StoreCalls {
     const version = isWritten ? newest.number : await this.#versions.add(name, key, bytes, calls);
     const write = { metadata: claimed, version, destroyedVersion: this.#recent.get(key)?.destroyedVersion ?? 0 };
     this.#recent.set(key, secret.etag ?? '', write);
-    const destroyedVersion = await this.#destroyOld(name, key, oldVersions, calls);
+    // The found version is the live one if it already had the value.
+    const older = oldVersions.filter((old) => old < version);
+    const destroyedVersion = await this.#destroyOld(name, key, older, calls);
     this.#recent.set(key, '', { ...write, destroyedVersion: Math.max(write.destroyedVersion, destroyedVersion) });
     return `${version} ${claimed.etag ?? ''}`;
   }
@@ -405,6 +406,14 @@ export class SecretCalls implements StoreCalls {
 }
 
 type StampDetails = Omit<Parameters<typeof annotationOf>[0], 'stamp' | 'variables'>;
+
+/** Where a new secret is stored, and with which key. Google does not allow changes of the locations. */
+function storageOf({ location, replicaLocations, kmsKey }: GoogleTarget): Secret {
+  const encryption = kmsKey === '' ? {} : { customerManagedEncryption: { kmsKeyName: kmsKey } };
+  if (location !== '') return encryption;
+  if (replicaLocations.length === 0) return { replication: { automatic: encryption } };
+  return { replication: { userManaged: { replicas: replicaLocations.map((each) => ({ location: each, ...encryption })) } } };
+}
 
 /** The name of a secret below its project. Google replaces the ID of the project with its number. */
 function keyOf({ name }: Secret): string {

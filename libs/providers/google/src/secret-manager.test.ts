@@ -28,6 +28,8 @@ beforeEach(() => {
 });
 afterEach(async () => {
   fake.becomeCurrent();
+  fake.areKeysUsable = true;
+  fake.allowedLocations = null;
   fake.before = () => {};
   fake.after = () => {};
   await harness.close();
@@ -92,6 +94,31 @@ describe('versions of a secret', () => {
     expect(fake.states(keyOf('A'))).toEqual(['ENABLED', 'DESTROYED', 'ENABLED', 'DESTROYED', 'DESTROYED', 'ENABLED', 'ENABLED']);
   });
 
+  test.each(['1', '2'])('an update that adds no version destroys none, with keep_versions %s', async (count) => {
+    await delivered({ A: '1' }, under.definitionWith({ keep_versions: count }, 'per-variable'));
+    await deliver({ A: '2' });
+    const before = fake.states(keyOf('A'));
+    await disable(2);
+    fake.after = async ({ method }) => {
+      if (method === 'updateSecret') await raw.client.enableSecretVersion({ name: `${raw.name(keyOf('A'))}/versions/2` });
+    };
+    await deliver({ A: '2' });
+    expect(fake.states(keyOf('A'))).toEqual(before);
+  });
+
+  test('a KMS key that Google cannot use is no change by another program, and the status names the key', async () => {
+    const key = 'projects/test-project/locations/global/keyRings/ring/cryptoKeys/key';
+    const worker = await delivered({ A: '1' }, under.definitionWith({ keep_versions: '1', kms_key: key }, 'per-variable'));
+    const { writes } = harness;
+    fake.areKeysUsable = false;
+    await deliver({ A: '1' });
+    expect(worker.status(1, 'shop', null)?.status).toMatchObject({ state: 'TARGET_ERROR', reason: expect.stringContaining(key) });
+    fake.areKeysUsable = true;
+    await harness.advance(scanMs);
+    expect([harness.writes, fake.states(keyOf('A'))]).toEqual([writes, ['ENABLED']]);
+    expect(harness.cluster.heldOf(1)).toMatchObject([{ failed: false }]);
+  });
+
   test('a version whose response was lost is not written again', async () => {
     await delivered({ A: '1' });
     let lost = false;
@@ -104,6 +131,25 @@ describe('versions of a secret', () => {
     expect(lost).toBe(true);
     expect(fake.value(keyOf('A'))).toBe('2');
     expect(fake.states(keyOf('A'))).toHaveLength(2);
+  });
+});
+
+describe('a policy of the organization for locations', () => {
+  beforeEach(() => {
+    fake.allowedLocations = ['europe-west1', 'europe-west4'];
+  });
+
+  test('a secret that the policy forbids is refused at the first attempt, and the status names the policy', async () => {
+    const worker = await delivered({ A: '1' });
+    expect(countOf('createSecret')).toBe(1);
+    expect(worker.status(1, 'shop', null)?.status.reason).toContain('the policy constraints/gcp.resourceLocations');
+  });
+
+  test('global secrets are stored in the replica locations of the mirror', async () => {
+    await delivered({ A: '1' }, under.definitionWith({ replica_locations: 'europe-west1,europe-west4' }, 'per-variable'));
+    const [{ replication }] = await raw.client.getSecret({ name: raw.name(keyOf('A')) });
+    expect(replication?.userManaged?.replicas).toMatchObject([{ location: 'europe-west1' }, { location: 'europe-west4' }]);
+    expect(fake.value(keyOf('A'))).toBe('1');
   });
 });
 
@@ -241,6 +287,18 @@ test('a secret that another program deleted soon after its creation is created a
   await raw.client.deleteSecret({ name: raw.name(keyOf('A')) });
   await harness.advance(scanMs);
   expect(fake.value(keyOf('A'))).toBe('1');
+});
+
+test('with the policy report, a secret that another program deleted is written again only with a new value', async () => {
+  const worker = await delivered({ A: 'leaked', B: '1' }, { onDrift: 'report' });
+  await raw.client.deleteSecret({ name: raw.name(keyOf('A')) });
+  await deliver({ A: 'leaked', B: '2' });
+  expect([fake.value(keyOf('A')), fake.value(keyOf('B'))]).toEqual([null, '2']);
+  expect(worker.status(1, 'shop', null)?.status.variables).toEqual([
+    { variable: 'A', state: 'UNSYNCED', reason: expect.stringContaining('another program deleted it') },
+  ]);
+  await deliver({ A: 'new', B: '2' });
+  expect(fake.value(keyOf('A'))).toBe('new');
 });
 
 test('an unchanged environment needs one call of the scarce quota, and one access for each variable', async () => {

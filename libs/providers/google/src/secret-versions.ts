@@ -3,7 +3,7 @@ import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 
 import type { Connection } from './connection.ts';
 import { crc32c } from './crc32c.ts';
-import { failedPrecondition, notFound } from './failure.ts';
+import { failedPrecondition, notFound, versionRefused } from './failure.ts';
 
 type Access = protos.google.cloud.secretmanager.v1.IAccessSecretVersionResponse;
 type Version = protos.google.cloud.secretmanager.v1.ISecretVersion;
@@ -45,6 +45,7 @@ export class SecretVersions {
       request: { parent: name, payload: { data, dataCrc32c: crc32c(data) } },
       routing: { parent: name },
       doing: `writing ${key}`,
+      precondition: versionRefused,
     };
     const { response } = await calls.write((signal) => this.#connection.attempt<Version>(call, signal), 'write');
     return numberOf(response?.name);
@@ -79,9 +80,23 @@ export class SecretVersions {
     const get = { ...access, method: 'getSecretVersion', expected: [notFound] };
     const found = await calls.read((signal) => this.#connection.attempt<Version>(get, signal), 'read');
     if (found.response === null) return { kind: 'none', number: 0 };
+    if (found.response.state === 'ENABLED') throw keyUnusable(found.response, doing);
     const isDestroyed = found.response.state === 'DESTROYED';
     return { kind: isDestroyed ? 'destroyed' : 'disabled', number: numberOf(found.response.name) };
   }
+}
+
+/** Google refuses to read an enabled version if it cannot use its KMS key. That is no change by another program. */
+function keyUnusable({ customerManagedEncryption, replicationStatus }: Version, doing: string): TargetError {
+  const replicas = [replicationStatus?.automatic, ...(replicationStatus?.userManaged?.replicas ?? [])];
+  const keys = [customerManagedEncryption, ...replicas.map((replica) => replica?.customerManagedEncryption)].flatMap(
+    (encryption) => encryption?.kmsKeyVersionName || [],
+  );
+  const problem =
+    keys.length === 0
+      ? 'the version is enabled, but Google does not return its value'
+      : `Google cannot use the KMS key ${keys.join(', ')}: enable the key, and check the rights of the service agent of Secret Manager`;
+  return new TargetError('unavailable', `${doing}: FAILED_PRECONDITION: ${problem}`);
 }
 
 function valueOf({ name, payload }: Access, doing: string): NewestVersion {

@@ -28,7 +28,7 @@ const secretManagerQuotas = { read: rate(9, 10), access: rate(1_350, 100), write
  */
 const globalSecretWrites = { writesBurst: 2, intervalMs: 1_500 } as const;
 
-/** Google does not publish the rates of Parameter Manager. The mirror starts with those of Secret Manager, and slows down if Google throttles. */
+/** The rate of Secret Manager, for reads and writes together. The mirror slows down if Google throttles. */
 const parameterManagerRate = rate(9, 10);
 
 export function capabilitiesOf(store: GoogleStore, { project, location }: GoogleTarget): StoreCapabilities {

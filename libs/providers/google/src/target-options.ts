@@ -3,6 +3,12 @@ import { matching, objectOptions, type TargetOption, targetPrefixOption, workloa
 /** The names of regions, such as europe-west1. */
 export const regionNames = /^[a-z]+(-[a-z]+)+\d{1,2}$/;
 
+/** The locations of Secret Manager: regions, and the multi-regions. */
+export const secretLocationNames = new RegExp(`${regionNames.source}|^(us|eu|ca|in)$`);
+
+/** Maximum number of replica locations. Google has about 40 regions. */
+const replicasMax = 50;
+
 const project: TargetOption = {
   key: 'project',
   property: 'projectId',
@@ -27,19 +33,37 @@ const serviceAccount: TargetOption = {
   ...matching(/^([a-z0-9-]{1,63}@[a-z0-9.-]{1,190})?$/, 'the email address of a service account'),
 };
 
-/** Options of all stores of Google Cloud. */
-const common: readonly TargetOption[] = [
-  project,
-  {
+function locationOption(names: RegExp, allowed: string): TargetOption {
+  return {
     key: 'location',
     property: 'location',
     flag: '--location <region>',
     text: 'Google Cloud region of regional secrets and parameters',
     default: '',
     defaultText: 'none: they are global',
-    isValid: (value) => value === '' || regionNames.test(value),
-    allowed: 'the name of a region, such as europe-west1',
+    isValid: (value) => value === '' || names.test(value),
+    allowed,
+  };
+}
+
+const replicaLocations: TargetOption = {
+  key: 'replica_locations',
+  property: 'replicaLocations',
+  flag: '--replica-locations <regions>',
+  text: 'regions that store global secrets, separated by commas',
+  default: '',
+  defaultText: 'Google chooses them',
+  isValid: (value) => {
+    const regions = value === '' ? [] : value.split(',');
+    return (
+      regions.length <= replicasMax && new Set(regions).size === regions.length && regions.every((each) => regionNames.test(each))
+    );
   },
+  allowed: `at most ${replicasMax} different regions, separated by commas, such as europe-west1,europe-west4`,
+};
+
+/** Options of all stores of Google Cloud. */
+const common: readonly TargetOption[] = [
   {
     ...targetPrefixOption,
     defaultText: '`secret_manager_prefix` of the configuration, or `env-cli-` for Parameter Manager',
@@ -73,8 +97,20 @@ const common: readonly TargetOption[] = [
 
 /** The options of each store. A parameter always contains a whole environment. */
 export const targetOptions = {
-  'gcp-secret-manager': common,
-  'gcp-parameter-manager': common.filter(({ property }) => property !== 'layout'),
+  'gcp-secret-manager': [
+    project,
+    locationOption(
+      secretLocationNames,
+      'the name of a region, such as europe-west1, or one of the multi-regions us, eu, ca and in',
+    ),
+    replicaLocations,
+    ...common,
+  ],
+  'gcp-parameter-manager': [
+    project,
+    locationOption(regionNames, 'the name of a region, such as europe-west1'),
+    ...common.filter(({ property }) => property !== 'layout'),
+  ],
 } as const;
 
 /** A store of Google Cloud, as definitions name it. */

@@ -167,12 +167,15 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     { stamp: { environment }, variables: names }: StepOf<'write'>,
     written: ReadonlyMap<string, string>,
   ): Promise<void> {
-    const { secretsFrom } = this.#target;
+    const { secretsFrom, secretsProblem } = this.#target;
     if (secretsFrom === null) return;
     const secrets = names.filter((name) => !written.has(name));
     const own = await this.#valuesAmong(view, secrets);
     const missing = secrets.filter((name) => !view.workload.variables.has(name) || own.includes(name));
     if (missing.length > 0) {
+      const other = (await this.#context.definitionOf?.(secretsFrom)) ?? null;
+      const obstacle = other === null ? null : (secretsProblem?.(other) ?? null);
+      if (obstacle !== null) throw new TargetError('refused', `the mirror ${secretsFrom} ${obstacle}`);
       const problem = `the ${this.#platform.noun} ${key} has no reference to the secret ${missing.join(', ')}`;
       throw new TargetError('refused', `${problem}: add it. The mirror ${secretsFrom} writes the secrets`);
     }

@@ -1,3 +1,4 @@
+import type { MirrorDefinition } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
 
 import { FlatNames, type FlatNameRules } from '../flat-names.ts';
@@ -15,6 +16,8 @@ export interface WorkloadTarget {
    * writes the values of secrets.
    */
   readonly secretsFrom: string | null;
+  /** Why the workloads cannot refer to the secrets of a mirror, as a phrase after its name; null if they can. Absent: they always can. */
+  readonly secretsProblem?: (mirror: MirrorDefinition) => string | null;
   readonly rollout: RolloutPolicy;
 }
 

@@ -2,7 +2,8 @@
  * Our own fake of Google Parameter Manager, for tests without access to Google Cloud. Sources of its rules:
  *
  * - [proto] comments in google/cloud/parametermanager/v1/service.proto of @google-cloud/parametermanager;
- * - [names] cloud.google.com/secret-manager/parameter-manager/docs/add-parameter-version.
+ * - [names] cloud.google.com/secret-manager/parameter-manager/docs/add-parameter-version;
+ * - the alias `latest`: GoogleCloudPlatform/golang-samples#5520.
  */
 import * as grpc from '@grpc/grpc-js';
 
@@ -126,7 +127,8 @@ export class FakeParameterManager extends FakeGoogle {
 
   #version(name: string): Version {
     const [parameter = '', id = ''] = name.split('/versions/');
-    const found = this.#find(parameter).versions.get(id);
+    const { versions } = this.#find(parameter);
+    const found = id === 'latest' ? [...versions.values()].at(-1) : versions.get(id);
     if (found === undefined) throw new Refused(grpc.status.NOT_FOUND, `${name} not found`);
     return found;
   }

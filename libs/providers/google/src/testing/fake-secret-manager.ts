@@ -6,7 +6,8 @@
  * - [etags] cloud.google.com/secret-manager/docs/etags;
  * - [consistency] cloud.google.com/secret-manager/docs/reference/consistency;
  * - [filtering] cloud.google.com/secret-manager/docs/filtering;
- * - [quotas] cloud.google.com/secret-manager/quotas.
+ * - [quotas] cloud.google.com/secret-manager/quotas;
+ * - [policy] the response in firebase/firebase-tools#6454.
  */
 import * as grpc from '@grpc/grpc-js';
 
@@ -22,7 +23,7 @@ interface Version {
 }
 interface Secret {
   readonly name: string;
-  readonly replication: object | null;
+  readonly replication: Request;
   readonly createdAt: number;
   labels: Record<string, string>;
   annotations: Record<string, string>;
@@ -30,6 +31,10 @@ interface Secret {
   readonly versions: Version[];
 }
 export class FakeSecretManager extends FakeGoogle {
+  /** The locations that a policy of the organization allows. Null: all. */
+  allowedLocations: readonly string[] | null = null;
+  /** Whether Secret Manager can use the KMS keys of the secrets. */
+  areKeysUsable = true;
   readonly #secrets = new Map<string, Secret>();
   #counter = 0;
   /** What readers see while the fake is stale; null: the current state. */
@@ -76,9 +81,14 @@ export class FakeSecretManager extends FakeGoogle {
         const { state, ...version } = this.#version(name);
         if (state !== 'ENABLED')
           throw new Refused(grpc.status.FAILED_PRECONDITION, `Secret Version [${name}] is in ${state} state.`);
+        this.#checkKey(name);
         return { name: version.name, payload: { data: version.data, dataCrc32c: crc32c(version.data) } };
       },
-      getSecretVersion: ({ name }) => versionMetadataOf(this.#version(name)),
+      getSecretVersion: ({ name }) => {
+        const key = this.#keyOf(name);
+        const automatic = key === null ? {} : { customerManagedEncryption: { kmsKeyVersionName: `${key}/cryptoKeyVersions/1` } };
+        return { ...versionMetadataOf(this.#version(name)), replicationStatus: { automatic } };
+      },
       disableSecretVersion: (request) => this.#setState(request, 'DISABLED'),
       enableSecretVersion: (request) => this.#setState(request, 'ENABLED'),
       destroySecretVersion: (request) => this.#setState(request, 'DESTROYED'),
@@ -101,6 +111,7 @@ export class FakeSecretManager extends FakeGoogle {
     const isRegional = String(parent).includes('/locations/');
     if (isRegional !== (secret?.replication == null)) throw new Refused(grpc.status.INVALID_ARGUMENT, 'secret.replication');
     checkMetadata(secret);
+    this.#checkLocations(parent, secret);
     const name = `${this.canonical(parent)}/secrets/${secretId}`;
     if (this.#secrets.has(name)) throw new Refused(grpc.status.ALREADY_EXISTS, `Secret [${name}] already exists.`);
     const { replication = null, labels, annotations } = secret;
@@ -125,6 +136,7 @@ export class FakeSecretManager extends FakeGoogle {
 
   #add({ parent, payload }: Request): object {
     const secret = this.#find(parent);
+    this.#checkKey(parent);
     const data = Buffer.from(payload?.data ?? '');
     if (data.length === 0 || data.length > 65_536) {
       throw new Refused(grpc.status.INVALID_ARGUMENT, `the payload ${data.toString()} has ${data.length} bytes [quotas]`);
@@ -149,6 +161,25 @@ export class FakeSecretManager extends FakeGoogle {
     version.state = state;
     version.etag = this.#etag();
     return versionMetadataOf(version);
+  }
+
+  #checkLocations(parent: string, { replication }: Request): void {
+    const replicas = replication?.userManaged?.replicas as readonly { readonly location: string }[] | undefined;
+    const locations = replicas?.map(({ location }) => location) ?? [parent.split('/locations/')[1] ?? 'global'];
+    if (locations.every((location) => this.allowedLocations?.includes(location) ?? true)) return;
+    const type = 'constraints/gcp.resourceLocations';
+    throw new Refused(grpc.status.FAILED_PRECONDITION, `Constraint ${type} violated [policy]`, violationOf(type));
+  }
+
+  /** The KMS key of a secret or version with automatic replication. */
+  #keyOf(name: string): string | null {
+    return this.#find(name.split('/versions/')[0]!).replication?.automatic?.customerManagedEncryption?.kmsKeyName ?? null;
+  }
+
+  /** The state of the version stays ENABLED. */
+  #checkKey(name: string): void {
+    if (this.areKeysUsable || this.#keyOf(name) === null) return;
+    throw new Refused(grpc.status.FAILED_PRECONDITION, 'Failed precondition on Cloud KMS resource.');
   }
 
   #versionsOf(secretId: string): readonly Version[] {
@@ -181,6 +212,20 @@ function metadataOf({ versions: _versions, createdAt: _createdAt, ...metadata }:
 }
 
 function versionMetadataOf({ data: _data, ...metadata }: Version): object {
+  return metadata;
+}
+
+/** A field of a protobuf message. It must be shorter than 128 bytes, so that one byte holds the length. */
+function field(number: number, content: Buffer): Buffer {
+  return Buffer.concat([Buffer.of((number << 3) | 2, content.length), content]);
+}
+
+/** A google.rpc.Status with a PreconditionFailure, as gRPC transports it. */
+function violationOf(type: string): grpc.Metadata {
+  const failure = field(1, field(1, Buffer.from(type)));
+  const any = Buffer.concat([field(1, Buffer.from('type.googleapis.com/google.rpc.PreconditionFailure')), field(2, failure)]);
+  const metadata = new grpc.Metadata();
+  metadata.set('grpc-status-details-bin', field(3, any));
   return metadata;
 }
 

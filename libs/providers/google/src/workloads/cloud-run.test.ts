@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeCloudRun } from '../testing/fake-cloud-run.ts';
+import { googleDefinition } from '../google-target.ts';
 import { RestRefused } from '../testing/fake-rest.ts';
 import { mirrorTo } from '../testing/google-workloads.ts';
 
@@ -203,3 +204,20 @@ test('an incomplete list of services never counts as complete', async () => {
   expect(fake.requests.some(({ path }) => path.endsWith('/services'))).toBe(true);
   expect(writesOf()).toEqual([]);
 });
+
+test.each([
+  [{ location: 'europe-west1' }, 'the mirror secrets writes regional secrets, which Cloud Run cannot read'],
+  [{ replica_locations: 'europe-west1' }, 'has no reference to the secret PASSWORD: add it'],
+])(
+  'a service without a reference to a secret of a mirror with %j is refused with a solution that works',
+  async (values, problem) => {
+    fake.deploy('shop');
+    const harness = await mirror({ secrets_from: 'secrets' });
+    const secrets = googleDefinition('gcp-secret-manager', 'per-variable', { project: 'test-project', ...values });
+    harness.cluster.define(2, { ...secrets, name: 'secrets', prefix: 'other' });
+    harness.cluster.write('shop', { PASSWORD: 'x' });
+    await harness.settled();
+    expect(harness.cluster.reports.at(-1)?.status.reason).toContain(problem);
+    expect(writesOf()).toEqual([]);
+  },
+);

@@ -20,6 +20,12 @@ export interface GoogleWorkloadTarget extends GooglePlace, WorkloadTarget {
 /** The names of services and functions consist of lower-case letters, digits and `-`. */
 const fold = (name: string): string => name.toLowerCase().replaceAll(/[/._]/g, '-');
 
+/** Cloud Run, which also runs functions, reads only global secrets (documentation "Configure secrets for services", Limitations). */
+function secretsProblem({ provider, options }: MirrorDefinition): string | null {
+  if (provider !== 'gcp-secret-manager' || !options.some(({ key }) => key === 'location')) return null;
+  return 'writes regional secrets, which Cloud Run cannot read: use a mirror with --replica-locations instead of --location';
+}
+
 function isGoogleWorkloads(provider: string): provider is GoogleWorkloads {
   return Object.hasOwn(workloadTargetOptions, provider);
 }
@@ -46,6 +52,7 @@ export function workloadsOf({ provider, options }: Pick<MirrorDefinition, 'provi
   const values = optionValuesOf(provider, workloadTargetOptions[provider], options);
   return {
     ...workloadTargetOf(values, fold),
+    secretsProblem,
     project: values['project']!,
     location: values['location']!,
     serviceAccount: values['service_account']!,
