@@ -1,4 +1,5 @@
 import type { Client, CloudPlace, CloudUpdates } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { readAssignments } from '../../arguments/assignments.ts';
 import { usageError } from '../../errors/cli-error.ts';
@@ -69,5 +70,5 @@ async function versionOf(client: Client, place: CloudPlace, name: string, { ifVe
 }
 
 function attemptOf(environment: string): Invocation['attempt'] {
-  return { environment, checkCommand: `env-cli cloud get ${environment}` };
+  return { environment, checkCommand: `env-cli cloud get ${shellWord(environment)}` };
 }

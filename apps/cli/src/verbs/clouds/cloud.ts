@@ -1,4 +1,5 @@
 import type { CloudDifference, CloudEnvironment, CloudVariableDifference } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -61,10 +62,8 @@ export async function list(invocation: Invocation, flags: ReadFlags): Promise<vo
   if (count === 0) await printMessage(invocation.io, 'The store has no environment at this place.');
   if (otherObjectCount > 0) {
     const objects = formatCount(otherObjectCount, 'object');
-    await printMessage(
-      invocation.io,
-      `${objects} at this place are not listed, because their names do not match the name template.`,
-    );
+    const cause = otherObjectCount === 1 ? 'is not listed, because its name does' : 'are not listed, because their names do';
+    await printMessage(invocation.io, `${objects} at this place ${cause} not match the name template.`);
   }
 }
 
@@ -101,7 +100,10 @@ export async function compare(
   await reportAge(invocation, response.ageMs);
   const different = response.variables.filter(({ difference }) => difference !== 'equal').length;
   const all = formatCount(response.variables.length, 'variable');
-  await printMessage(invocation.io, different === 0 ? `All values are equal (${all}).` : `${different} of ${all} are different.`);
+  await printMessage(
+    invocation.io,
+    different === 0 ? `All values are equal (${all}).` : `${different} of ${all} ${different === 1 ? 'is' : 'are'} different.`,
+  );
 }
 
 /** `env-cli cloud import ENVIRONMENT [CLUSTER-ENVIRONMENT]`. Writes only with `--apply`. */
@@ -114,7 +116,7 @@ export async function importEnvironment(
   const { apply = false, overwrite = false, reason } = flags;
   const place = placeOf(flags);
   const to = environment ?? name;
-  invocation.attempt = { environment: to, checkCommand: `env-cli history ${to}` };
+  invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
   const options = { apply, overwrite, environment: to, ...(reason === undefined ? {} : { reason }) };
   const response = await withClient(invocation, (client) => client.clouds.import(place, name, options));
   if (await printAsData(invocation, response)) return;
