@@ -19,6 +19,7 @@ import type { ReadRequirements } from '../reads/read-requirements.ts';
 import type { Reads } from '../reads/reads.ts';
 import { issuerOf, type Snapshot } from '../reads/snapshot.ts';
 import { isFrequent } from '../requests/frequent-requests.ts';
+import { callsMax } from '../rpc/list-limits.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
 import { hasSealedUpdates } from '../requests/sealed-updates.ts';
 import type { CallContext } from '../rpc/call-context.ts';
@@ -32,9 +33,8 @@ import type { ProposalResult } from '../writes/proposal-result.ts';
 import type { Writes } from '../writes/writes.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
+import { refusedCalls } from './refused-calls.ts';
 
-/** Number of calls in one message. */
-const callsMax = 1_024;
 /** Number of calls of a stream without a response. At this limit, the member stops reading from the stream. */
 const pendingCallsMax = 16_384;
 /** Bytes of responses that the client has not read. At this limit, the member stops reading from the stream. */
@@ -155,9 +155,9 @@ export class Pipeline {
     const startMs = performance.now();
     // Unknown fields inside a call reject only that call.
     if (request.$unknown !== undefined) refuseUnknownFields(PipelineRequestSchema, request);
-    if (calls.length > callsMax) throw invalid('calls', `can contain at most ${callsMax} calls, not ${calls.length}`);
     const context = this.#services.admit();
     const hasOnlyKnownFields = isFrequent(request);
+    const refusals = refusedCalls.get(request);
     const writeIds: bigint[] = [];
     const writes: WriteRequest[] = [];
     const reads: ReadCall[] = [];
@@ -178,7 +178,7 @@ export class Pipeline {
           writes.push(call.value);
         } else if (call.case === 'get') reads.push(this.#getCall(id, call.value));
         else if (call.case === 'batchGet') reads.push(this.#batchCall(id, call.value));
-        else throw invalid(`calls[${at}]`, 'must contain a call: get, batch_get or write');
+        else throw refusals?.get(at) ?? invalid(`calls[${at}]`, 'must contain a call: get, batch_get or write');
       } catch (error) {
         this.#fail(id, error);
       }

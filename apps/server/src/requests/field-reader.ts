@@ -1,7 +1,10 @@
+import { WireType } from '@bufbuild/protobuf/wire';
 import { decodeName } from '@env-cli/support';
 
 /** Maximum length of an integer: 49 bits, which a `number` represents exactly. */
 const integerBytesMax = 7;
+/** Maximum length of any integer. */
+const varintBytesMax = 10;
 
 /**
  * Reads the protobuf fields of ordinary messages: integers below 2^49 and ASCII strings.
@@ -12,6 +15,8 @@ const integerBytesMax = 7;
 export class FieldReader {
   readonly #bytes: Buffer;
   #at = 0;
+  /** The end of the message whose field is being read. */
+  #end = 0;
   #failed = false;
 
   constructor(bytes: Buffer) {
@@ -22,12 +27,21 @@ export class FieldReader {
     return this.#failed;
   }
 
+  get position(): number {
+    return this.#at;
+  }
+
+  set position(at: number) {
+    this.#at = at;
+  }
+
   fail(): void {
     this.#failed = true;
   }
 
   /** Whether the message that ends at `end` has another field. */
   hasField(end: number): boolean {
+    this.#end = end;
     if (this.#at > end) this.fail();
     return this.#at < end && !this.#failed;
   }
@@ -35,6 +49,31 @@ export class FieldReader {
   /** Reads the tag of a field. Only fields 1 to 15 have tags that a caller can recognize. */
   tag(): number {
     return this.#bytes[this.#at++]!;
+  }
+
+  /** Reads the tag of a field with any number. */
+  anyTag(): number {
+    const tag = this.integer(5);
+    if (tag < 8 || tag >= 2 ** 32) this.fail();
+    return tag;
+  }
+
+  /** Skips the content of a field. The API has no groups. */
+  skip(wireType: WireType): void {
+    if (wireType === WireType.LengthDelimited) this.#at = this.end();
+    else if (wireType === WireType.Varint) this.integer(varintBytesMax);
+    else if (wireType === WireType.Bit64) this.#at += 8;
+    else if (wireType === WireType.Bit32) this.#at += 4;
+    else this.fail();
+  }
+
+  /** Skips a packed list of integers, and returns their number. */
+  packedCount(): number {
+    const end = this.end();
+    let count = 0;
+    for (; this.#at < end && !this.#failed; count++) this.integer(varintBytesMax);
+    if (this.#at > end) this.fail();
+    return count;
   }
 
   integer(bytesMax = integerBytesMax): number {
@@ -58,8 +97,8 @@ export class FieldReader {
 
   /** Reads the length of a field, and returns the end of its content. */
   end(): number {
-    const end = this.integer(4) + this.#at;
-    if (end <= this.#bytes.length) return end;
+    const end = this.integer(5) + this.#at;
+    if (end <= this.#end) return end;
     this.fail();
     return this.#at;
   }

@@ -136,7 +136,9 @@ export class DirectCall implements GrpcCall {
     if (first!.length < prefixBytes) this.#parts.splice(0, Infinity, Buffer.concat(this.#parts));
     const length = this.#parts[0]!.readUInt32BE(1);
     const { requestBytesMax } = this.#options;
-    if (length > requestBytesMax) {
+    if (this.#parts[0]![0] !== 0) {
+      this.fail({ code: status.INTERNAL, details: 'Received a compressed message without the header grpc-encoding' });
+    } else if (length > requestBytesMax) {
       this.fail({
         code: status.RESOURCE_EXHAUSTED,
         details: `Received message larger than max (${length} vs ${requestBytesMax})`,

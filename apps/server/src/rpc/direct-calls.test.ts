@@ -1,4 +1,7 @@
-import { Client, credentials, Metadata, Server, ServerCredentials, type ServiceError } from '@grpc/grpc-js';
+import { once } from 'node:events';
+import { connect, type IncomingHttpHeaders } from 'node:http2';
+
+import { Client, credentials, Metadata, Server, ServerCredentials, type ServiceError, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import type { DirectCall } from './direct-call.ts';
@@ -7,6 +10,7 @@ import { serveDirectly } from './direct-calls.ts';
 const asIs = (bytes: Buffer): Buffer => bytes;
 const server = new Server();
 const calls: DirectCall[] = [];
+let address: string;
 let client: Client;
 /** Called with each direct call. */
 let received: (call: DirectCall, request: Buffer) => void;
@@ -33,7 +37,8 @@ beforeAll(async () => {
     );
   });
   serveDirectly(server, new Map([['/test/Direct', receive]]), 1_000);
-  client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
+  address = `127.0.0.1:${port}`;
+  client = new Client(address, credentials.createInsecure());
 });
 afterAll(() => {
   client.close();
@@ -89,4 +94,14 @@ test.each(['the client cancels it', 'its deadline passes'])('a direct call tells
   // A late response has no effect.
   direct.respond(Buffer.from('late'));
   expect(await outcome).toMatchObject({ code: when === 'the client cancels it' ? 1 : 4 });
+});
+
+test('a direct call with the flag "compressed" and without an encoding fails with INTERNAL', async () => {
+  received = (call) => call.respond(Buffer.alloc(0));
+  const session = connect(`http://${address}`);
+  const stream = session.request({ ':method': 'POST', ':path': '/test/Direct', 'content-type': 'application/grpc' });
+  stream.end(Uint8Array.of(1, 0, 0, 0, 0));
+  const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+  session.destroy();
+  expect(headers['grpc-status']).toBe(String(status.INTERNAL));
 });

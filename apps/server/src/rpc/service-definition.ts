@@ -1,11 +1,11 @@
-import { type DescService, fromBinary } from '@bufbuild/protobuf';
+import type { DescService } from '@bufbuild/protobuf';
 import { grpcService } from '@env-cli/wire';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 
-import { Refused, refuseUnknownFields } from '../errors/refusal.ts';
-import { decodeFrequent } from '../requests/frequent-requests.ts';
+import { Refused } from '../errors/refusal.ts';
+import { decodeRequest } from './decode-request.ts';
 
-/** Replaces a request that is malformed or contains unknown fields. */
+/** Replaces a request that is malformed, contains unknown fields or has too many items. */
 export class MalformedMessage {
   readonly refused: Refused;
 
@@ -21,8 +21,7 @@ export type Encoded = Uint8Array;
  * Converts a generated service into a definition for grpc-js.
  *
  * A malformed request becomes a {@link MalformedMessage}, because grpc-js would return INTERNAL, which is reserved for internal
- * errors. The same applies to a request with unknown fields. Messages of a client stream keep unknown fields, because each
- * contains several calls that are refused separately. A response can be {@link Encoded}.
+ * errors. The same applies to any other request that {@link decodeRequest} refuses. A response can be {@link Encoded}.
  */
 export function serviceDefinition(service: DescService): ServiceDefinition {
   const methods = new Map(service.methods.map((method) => [method.name, method]));
@@ -33,12 +32,8 @@ export function serviceDefinition(service: DescService): ServiceDefinition {
       const checked: MethodDefinition<unknown, unknown> = {
         ...rest,
         requestDeserialize: (bytes) => {
-          const frequent = decodeFrequent(input, bytes);
-          if (frequent !== null) return frequent;
           try {
-            const request = fromBinary(input, bytes);
-            if (!rest.requestStream) refuseUnknownFields(input, request);
-            return request;
+            return decodeRequest(input, bytes, rest.requestStream);
           } catch (error) {
             return new MalformedMessage(
               error instanceof Refused ? error : new Refused({ code: 'malformed-message', message: input.typeName }),
