@@ -66,6 +66,7 @@ describeKubernetes('changes of a Store', { nodes: true, onRequest: true }, () =>
     const renewed = new X509Certificate((await store.cluster.secret('env-cli/main-member-1'))!['tls.crt']!);
     expect(renewed.validToDate.getTime()).toBeGreaterThan(Date.now() + 300 * 86_400_000);
     expect(await store.kubectl('get pvc data-main-1-0 -o jsonpath={.spec.resources.requests.storage}')).toBe('30Gi');
+    await until('the larger quota', async () => (await store.reaches('QuotaSized')).message === 'The quota is 12288MiB.');
     expect(await store.podUids()).toEqual(uids);
   });
 

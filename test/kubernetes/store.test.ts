@@ -9,7 +9,7 @@ jest.setTimeout(testMsMax);
 describeKubernetes('a Store of three members', { nodes: true }, () => {
   let store: StoreUnderTest;
   beforeAll(async () => {
-    store = await StoreUnderTest.start({ backup: { interval: '1d' } });
+    store = await StoreUnderTest.start({ storage: { size: '1Gi' }, backup: { interval: '1d' } });
   });
   afterAll(() => store?.cluster.stop());
 
@@ -31,6 +31,11 @@ describeKubernetes('a Store of three members', { nodes: true }, () => {
     );
     expect(seconds * 1_000).toBe(Date.parse((await store.status()).lastRestoreProved!));
     expect(await store.operator.metric('env_cli_store_members', { namespace: 'env-cli', store: 'main' })).toBe(3);
+  });
+
+  test('has a quota that follows the size of its volumes', async () => {
+    expect((await store.reaches('QuotaSized')).message).toBe('The quota is 384MiB.');
+    expect(await store.cli('cluster quota -o json')).toContain(String(384 * 2 ** 20));
   });
 
   test('replaces a member whose volume is lost, with access control on', async () => {

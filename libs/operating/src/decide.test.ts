@@ -43,6 +43,7 @@ describe('an update', () => {
   ])('with another member that has %j takes the step %j', (fields, step) => {
     const world = worldOf();
     for (const pod of world.pods.values()) pod.revision = 'old';
+    world.prepare()();
     const seen = world.observe();
     Object.assign(seen.cluster!.members[2]!, fields);
     expect(decide(seen).step).toEqual(step);

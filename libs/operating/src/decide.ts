@@ -7,7 +7,7 @@ import type { Led, Observation } from './observation.ts';
 import { planReplacement } from './replacement.ts';
 import { planSize } from './resize.ts';
 import { restore } from './restore.ts';
-import { repairPod, roll } from './roll.ts';
+import { beginRoll, endRoll, repairPod, roll } from './roll.ts';
 
 const ready: Decision = { state: 'ready', reason: 'Running', message: 'All members are ready.', step: null };
 
@@ -19,6 +19,7 @@ export function decide(observation: Observation): Decision {
   return (
     restore(seen) ??
     applyObjects(seen) ??
+    beginRoll(seen) ??
     repairPod(seen) ??
     identify(seen) ??
     (cluster === null ? withoutLeader(seen) : withLeader({ ...seen, cluster }))
@@ -37,6 +38,7 @@ function withLeader(seen: Led): Decision {
     addReader(seen) ??
     roll(seen) ??
     memberProblem(seen) ??
+    endRoll(seen) ??
     ready
   );
 }

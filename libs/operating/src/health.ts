@@ -7,6 +7,7 @@ import { hasWrongState } from './roll-order.ts';
 const startMsMax = 600_000;
 /** Only these reasons prove that the votes of a member are gone. A new member would have the other failures too. */
 const lostDiskFailures = new Set(['directory-wiped', 'other-disk']);
+const fullDiskFailures = new Set(['no-space', 'disk-full']);
 
 export function hasLostDisk({ pods, claims }: Observation, id: number): boolean {
   return byId(claims, id)?.lost === true || lostDiskFailures.has(byId(pods, id)?.failure ?? '');
@@ -19,7 +20,7 @@ export function isLost(seen: Observation, id: number): boolean {
   const pod = byId(seen.pods, id);
   if (!pod?.stranded || intent.replaceLostAfterMs === null) return false;
   // The new template can be the reason why no node takes the pod.
-  if (pod.revision === intent.revision && isRolling(seen)) return false;
+  if (pod.revision === intent.revision && hasOutdatedPods(seen)) return false;
   return nowMs - pod.sinceMs >= intent.replaceLostAfterMs;
 }
 
@@ -27,17 +28,34 @@ export function isReady({ pods }: Observation, id: number): boolean {
   return byId(pods, id)?.ready === true;
 }
 
-function isRolling({ pods, intent }: Observation): boolean {
+function hasOutdatedPods({ pods, intent }: Observation): boolean {
   return pods.some(({ revision, terminating }) => !terminating && revision !== intent.revision);
 }
 
-/** Waits for members, and names the problem of each one. */
+/** Whether the update has stopped this member, which has not failed for a reason of its own. */
+function isRestarting(seen: Planned, id: number): boolean {
+  const pod = byId(seen.pods, id);
+  const wasStopped = !pod || pod.terminating || pod.revision === seen.intent.revision;
+  return seen.plan.rolling === true && wasStopped && !hasLostDisk(seen, id);
+}
+
+/** The data of such members is intact, so this comes before any advice to restore. */
+function fullDisks({ pods }: Observation, members: readonly { readonly id: number }[]): Decision | null {
+  const full = members.filter(({ id }) => fullDiskFailures.has(byId(pods, id)?.failure ?? ''));
+  if (full.length === 0) return null;
+  const subject = full.length === 1 ? `The volume of ${named(full)} is` : `The volumes of ${named(full)} are`;
+  return stalled('DiskFull', `${subject} full. Raise storage.size.`);
+}
+
+/** Waits for members, and names the problem of each one. Waiting does not help a member with a full volume. */
 export function waitFor(
   seen: Observation,
   members: readonly { readonly id: number }[],
   reason: string,
   lateReason: string = reason,
 ): Decision {
+  const full = fullDisks(seen, members);
+  if (full) return full;
   const problems = members.map(
     ({ id }) => byId(seen.pods, id)?.problem ?? `Member ${id} has no pod; see the events of its StatefulSet.`,
   );
@@ -49,7 +67,12 @@ export function waitFor(
 export function withoutLeader(seen: Planned): Decision {
   const voters = seen.plan.members.filter(({ kind, joined }) => kind === 'voter' && joined);
   const absent = voters.filter(({ id }) => !isReady(seen, id));
-  if (absent.length * 2 < voters.length) return working('LeaderUnreached', 'The operator reaches no leader.');
+  const hasMajority = absent.length * 2 < voters.length;
+  const full = hasMajority ? null : fullDisks(seen, absent);
+  if (full) return full;
+  // The restart of the leader causes an election, or an outage if it is the only voter.
+  if (absent.length === 1 && isRestarting(seen, absent[0]!.id)) return waitFor(seen, absent, 'Rolling', 'RollStalled');
+  if (hasMajority) return working('LeaderUnreached', 'The operator reaches no leader.');
   const waiting = waitFor(seen, absent, 'QuorumLost');
   return {
     ...waiting,
@@ -67,11 +90,8 @@ export function memberProblem(seen: Led): Decision | null {
       `Member ${wrong.memberId} has an alarm about its state; see 'env-cli cluster alarms'. ${replace}`,
     );
   const absent = staying(seen.plan).filter(({ id }) => !isReady(seen, id) || listed(seen, id)?.connected !== true);
-  for (const { id } of absent) {
-    if (isLost(seen, id)) return stalled('MemberLost', `Member ${id} has lost its volume or its node. ${replace}`);
-    if (['no-space', 'disk-full'].includes(byId(seen.pods, id)?.failure ?? ''))
-      return stalled('DiskFull', `The volume of member ${id} is full. Raise storage.size.`);
-  }
   if (absent.length === 0) return null;
-  return isRolling(seen) ? waitFor(seen, absent, 'Rolling', 'RollStalled') : waitFor(seen, absent, 'MemberNotReady');
+  const lost = absent.find(({ id }) => isLost(seen, id));
+  if (lost) return stalled('MemberLost', `Member ${lost.id} has lost its volume or its node. ${replace}`);
+  return seen.plan.rolling ? waitFor(seen, absent, 'Rolling', 'RollStalled') : waitFor(seen, absent, 'MemberNotReady');
 }

@@ -3,4 +3,5 @@ export { decide } from './decide.ts';
 export { type Decision, stalled, type Step, working } from './decision.ts';
 export type { ClaimFacts, ClusterFacts, Intent, Observation, PodFacts, SetFacts } from './observation.ts';
 export { byId, idsOf, type MemberKind, type Plan, type PlannedMember, type PodRole, roleOf, votersAvailableMin } from './plan.ts';
+export { quotaDecision } from './quota.ts';
 export { restartObstacle, type RollMember, rollOrder } from './roll-order.ts';

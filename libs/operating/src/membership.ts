@@ -52,5 +52,6 @@ export function addReader(seen: Led): Decision | null {
 }
 
 function runs({ pods }: Led, { id }: PlannedMember): boolean {
-  return byId(pods, id)?.running === true;
+  const pod = byId(pods, id);
+  return pod?.running === true && !pod.terminating;
 }

@@ -28,6 +28,7 @@ export interface PodFacts {
   readonly role: PodRole;
   readonly revision: string;
   readonly zone: string;
+  /** Its process can respond. A terminating member serves, and can lead, until its process ends. */
   readonly running: boolean;
   readonly ready: boolean;
   readonly terminating: boolean;

@@ -30,6 +30,8 @@ export interface Plan {
   readonly replacedAtMs: number | null;
   /** The source that is or was restored, and the member that receives its data. */
   readonly restore: { readonly source: string; readonly id: number; readonly done: boolean } | null;
+  /** True from the start of a rolling update until all members are ready. The pods alone do not show its last restart. */
+  readonly rolling?: boolean;
 }
 
 export function plannedMember(id: number, kind: MemberKind, fields: Partial<PlannedMember> = {}): PlannedMember {

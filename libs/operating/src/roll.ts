@@ -1,4 +1,4 @@
-import { type Decision, working } from './decision.ts';
+import { type Decision, planning, working } from './decision.ts';
 import { hasLostDisk, isReady, memberProblem } from './health.ts';
 import type { Led, Planned, PodFacts } from './observation.ts';
 import { byId } from './plan.ts';
@@ -6,6 +6,18 @@ import { restartObstacle, rollOrder } from './roll-order.ts';
 
 /** A running member can be unready for a short time, for example during an election. */
 const unreadyMsMax = 120_000;
+
+/** Records the update before its first restart. */
+export function beginRoll(seen: Planned): Decision | null {
+  const { plan } = seen;
+  if (plan.rolling || plan.clusterId === '' || outdatedPods(seen).length === 0) return null;
+  return planning('Rolling', 'Starting the update.', { ...plan, rolling: true });
+}
+
+/** Applies only if no pod is outdated and all members are ready. */
+export function endRoll({ plan }: Led): Decision | null {
+  return plan.rolling ? planning('Rolling', 'Completing the update.', { ...plan, rolling: false }) : null;
+}
 
 /** Deletes outdated pods that do not work. It needs no leader, because otherwise a wrong template could never be corrected. */
 export function repairPod(seen: Planned): Decision | null {

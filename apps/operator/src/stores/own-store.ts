@@ -1,3 +1,4 @@
+import { EnvCliError } from '@env-cli/client';
 import { decide, type Decision, stalled, working } from '@env-cli/operating';
 
 import { hasStatus } from '../kube/kube-error.ts';
@@ -13,7 +14,7 @@ import { checkOptions } from './manifests/member-options.ts';
 import { storeBudget, storeServices } from './manifests/services.ts';
 import { viewCluster } from './observing/cluster-view.ts';
 import { objectFacts, restoreJobOf } from './observing/object-facts.ts';
-import { jobProblem } from './observing/pod-facts.ts';
+import { jobObstacle, jobProblem } from './observing/pod-facts.ts';
 import { readObjects } from './observing/store-objects.ts';
 import { budgets, services } from './resources.ts';
 import { type Report, statusFields, zoneFinding } from './status.ts';
@@ -25,6 +26,7 @@ import { ensureCertificates } from './upkeep/certificates.ts';
 import { keepMirrors } from './upkeep/cloud-mirrors.ts';
 import { keepGrants } from './upkeep/grants.ts';
 import { ensureMasterKey } from './upkeep/master-key.ts';
+import { keepQuota } from './upkeep/quota.ts';
 import { deleteRestoreJobs } from './upkeep/restore-jobs.ts';
 import { growVolumes } from './upkeep/volumes.ts';
 
@@ -69,10 +71,19 @@ async function advance(turn: Turn): Promise<Decision> {
     if (hasStatus(error, 429) && step?.kind === 'evict-pod')
       return working(reason, `The disruption budget delays the restart of member ${step.id}.`);
     if (step === null) throw error;
-    return { ...decision, step: null, message: `${message} The last attempt failed: ${messageOf(error)}` };
+    return { ...decision, step: null, message: `${message} ${attemptProblem(error)}` };
   }
-  if (reason !== 'RestoreFailed') return decision;
-  return stalled(reason, `${message} ${await jobProblem(kube, restoreJobOf(store, seen.plan, objects)!)}`);
+  const job = restoreJobOf(store, seen.plan, objects)!;
+  if (reason === 'RestoreFailed') return stalled(reason, `${message} ${await jobProblem(kube, job)}`);
+  if (reason !== 'Restoring' || seen.restoreJob !== 'running') return decision;
+  return { ...decision, message: `${message} ${await jobObstacle(kube, job)}`.trim() };
+}
+
+/** Why a step failed. The operator starts new members itself, so it does not pass on the advice to start one. */
+export function attemptProblem(error: unknown): string {
+  if (!(error instanceof EnvCliError) || error.reason !== 'MEMBER_UNREACHED')
+    return `The last attempt failed: ${messageOf(error)}`;
+  return 'The leader does not reach the new member yet.';
 }
 
 /** Creates what pods need. No step follows a failure, because a restarted member might not return. */
@@ -99,6 +110,7 @@ async function upkeep(turn: Turn, { state }: Decision, autoscaler: Autoscaler): 
   return {
     VolumesSized: await growVolumes(turn).catch(failure),
     ...(leader && {
+      QuotaSized: await keepQuota(turn, leader).catch(failure),
       RolesGranted: await keepGrants(leader).catch(failure),
       MirrorsDefined: await keepMirrors(turn, leader).catch(failure),
       BackedUp: await keepBackups(turn, state === 'ready').catch(failure),

@@ -48,7 +48,7 @@ export interface Pod extends KubeObject {
 
 export interface Claim extends KubeObject {
   readonly spec: { readonly resources: { readonly requests: { readonly storage: string } } };
-  readonly status?: { readonly phase?: string };
+  readonly status?: { readonly phase?: string; readonly capacity?: { readonly storage?: string } };
 }
 
 export interface StatefulSet extends KubeObject {

@@ -33,7 +33,8 @@ export function memberEnv(store: Store, id: number): { readonly name?: string }[
       name: variableOf(option),
       valueFrom: { configMapKeyRef: { name, key } },
     })),
-    ...envOf(clientVariables(memberAddress(metadata, id, 'api'))),
+    // The command line must reach its own member also while DNS is down.
+    ...envOf(clientVariables(`localhost:${ports.api}`)),
     ...(spec.env ?? []),
   ];
 }

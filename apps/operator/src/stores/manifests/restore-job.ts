@@ -13,6 +13,12 @@ const keepSeconds = 86_400;
 const fromFile = [
   'cd "$SOURCE"',
   'if [ "$FILE" = latest ]; then for FILE in "$STORE".*.backup; do :; done; fi',
+  'if [ ! -e "$FILE" ]; then',
+  // The status of the Store shows only the start of this line, so the newest files come first.
+  `  files=$(ls -tp | grep -v / | tr '\\n' ' ')`,
+  '  echo "No file matches $FILE. Set restoreFrom.file to the name of a backup. The volume contains: ${files:-no files}" >&2',
+  '  exit 1',
+  'fi',
   'echo "Restoring $FILE"',
 ];
 const fromMember = [

@@ -19,7 +19,8 @@ const attemptsMax = 3;
 
 /** Asks the running members for their status, and the leader for the member list. */
 export async function viewCluster(store: ObjectName, pods: readonly PodFacts[], tls: TlsOptions | null): Promise<ClusterView> {
-  const asked = pods.filter(({ running, stranded }) => running && !stranded);
+  // A terminating leader leads until its process gets the signal.
+  const asked = pods.filter(({ running, stranded, terminating }) => running && (terminating || !stranded));
   if (tls === null || asked.length === 0) return { cluster: null, responses: [], leader: null, problem: '' };
   const open = (id: number): Promise<Client> =>
     connect(memberAddress(store, id, 'api'), { tls, lazy: true, followLeader: false });

@@ -19,6 +19,25 @@ test.each([
 });
 
 test.each([
+  ['can respond during its grace period', 4, 'True', true],
+  ['cannot respond after its grace period', 6, 'True', false],
+  ['cannot respond on a lost node', 4, 'Unknown', false],
+])('a terminating pod %s', (_rule, hour, nodeStatus, running) => {
+  const metadata = { namespace: 'env-cli', name: 'main-1-0', uid: 'u', resourceVersion: '1', creationTimestamp: at(0) };
+  const status = { containerStatuses: [{ name: 'env-cli', state: { running: { startedAt: at(1) } } }] };
+  const node = { metadata, status: { conditions: [{ type: 'Ready', status: nodeStatus }] } };
+  const pod = { metadata: { ...metadata, deletionTimestamp: at(5) }, spec: {}, status };
+  expect(podFacts(1, pod, node, Date.parse(at(hour)))).toMatchObject({ running, ready: false, terminating: true });
+});
+
+test('a member that stops because its disk became full has the failure disk-full', () => {
+  const metadata = { namespace: 'env-cli', name: 'main-1-0', uid: 'u', resourceVersion: '1', creationTimestamp: at(0) };
+  const message = '{"level":"fatal","msg":"log: writing failed (ENOSPC). Free space on this disk, then start the member again."}';
+  const status = { containerStatuses: [{ name: 'env-cli', state: { terminated: { exitCode: 1, message } } }] };
+  expect(podFacts(1, { metadata, spec: {}, status }, null).failure).toBe('disk-full');
+});
+
+test.each([
   ['its deletion, if its node is ready', { deletionTimestamp: at(5) }, 'True', 5],
   ['the loss of its node', {}, 'Unknown', 3],
   ['the loss of its node, also after its deletion', { deletionTimestamp: at(5) }, 'Unknown', 3],

@@ -8,13 +8,15 @@ import { type Conditioned, conditionOf, holds, type Pod, pods } from '../resourc
 
 const lineCharactersMax = 500;
 
-export function podFacts(id: number, pod: Pod, node: Conditioned | null): PodFacts {
+export function podFacts(id: number, pod: Pod, node: Conditioned | null, nowMs: number = Date.now()): PodFacts {
   const { metadata } = pod;
   const terminating = metadata.deletionTimestamp !== undefined;
   const ready = holds(pod, 'Ready') && !terminating;
   const exit = ready ? null : exitOf(pod);
   const unscheduled = conditionOf(pod, 'PodScheduled')?.status === 'False';
   const isNodeLost = node !== null && !holds(node, 'Ready');
+  // The time of a deletion is the end of its grace period. A pod that outlasts it has no kubelet.
+  const isAbandoned = isNodeLost || Date.parse(metadata.deletionTimestamp ?? '') < nowMs;
   // Without these times, a pod that has failed for long would count as lost at its deletion, or at a short outage of its node.
   const strandedAt = isNodeLost ? conditionOf(node, 'Ready')?.lastTransitionTime : metadata.deletionTimestamp;
   const changed = (holds(pod, 'Ready') ? metadata.deletionTimestamp : undefined) ?? conditionOf(pod, 'Ready')?.lastTransitionTime;
@@ -23,21 +25,38 @@ export function podFacts(id: number, pod: Pod, node: Conditioned | null): PodFac
     role: metadata.labels?.[labels.role] as PodRole,
     revision: metadata.annotations?.[annotations.revision] ?? '',
     zone: node?.metadata.labels?.[labels.zone] ?? '',
-    running: containerOf(pod)?.state?.running !== undefined && !terminating,
+    running: containerOf(pod)?.state?.running !== undefined && !(terminating && isAbandoned),
     ready,
     terminating,
     // The deletion of a pod on a lost node never ends.
     stranded: !ready && (terminating || unscheduled || isNodeLost),
     sinceMs: Math.max(Date.parse(changed ?? metadata.creationTimestamp), strandedAt ? Date.parse(strandedAt) : 0),
-    failure: exit && (/^env-cli-server: \[([a-z-]+)\]/.exec(exit.line)?.[1] ?? ''),
+    failure: exit && failureOf(exit.line),
     problem: ready ? '' : problemOf(pod),
   };
 }
 
 /** Why a Job failed. */
-export async function jobProblem(kube: Kube, { metadata: { namespace, name } }: KubeObject): Promise<string> {
-  const [pod] = await kube.list(pods, { namespace, labelSelector: `job-name=${name}` });
-  return pod ? problemOf(pod) : `See the events of the Job ${name}.`;
+export async function jobProblem(kube: Kube, job: KubeObject): Promise<string> {
+  const pod = await newestPod(kube, job);
+  return pod ? problemOf(pod) : `See the events of the Job ${job.metadata.name}.`;
+}
+
+/** Why an unfinished Job does not run, such as the message of the scheduler. Empty if it runs. */
+export async function jobObstacle(kube: Kube, job: KubeObject): Promise<string> {
+  const pod = await newestPod(kube, job);
+  if (!pod) return `The Job ${job.metadata.name} has no pod; see its events.`;
+  return containerOf(pod)?.state?.running || containerOf(pod)?.state?.terminated?.exitCode === 0 ? '' : problemOf(pod);
+}
+
+async function newestPod(kube: Kube, { metadata: { namespace, name } }: KubeObject): Promise<Pod | undefined> {
+  const found = await kube.list(pods, { namespace, labelSelector: `job-name=${name}` });
+  return found.toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp)).at(-1);
+}
+
+function failureOf(line: string): string {
+  // A member whose disk fills while it runs ends with a line of its log, which has no reason.
+  return /^env-cli-server: \[([a-z-]+)\]/.exec(line)?.[1] ?? (line.includes('Free space on this disk') ? 'disk-full' : '');
 }
 
 function problemOf(pod: Pod): string {

@@ -3,7 +3,7 @@ import { ensure } from '../ensure.ts';
 import { backupClaimName, backupCronJob, backupJob } from '../manifests/backup-job.ts';
 import { claimSpec } from '../manifests/claim.ts';
 import { labels, partName } from '../names.ts';
-import { jobProblem } from '../observing/pod-facts.ts';
+import { jobObstacle, jobProblem } from '../observing/pod-facts.ts';
 import { claims, type Conditioned, conditionOf, cronJobs, holds, jobs } from '../resources.ts';
 import type { Turn } from '../turn.ts';
 import { durationMs } from '../units.ts';
@@ -34,9 +34,12 @@ export async function keepBackups(turn: Turn, ready: boolean): Promise<Finding |
 
   const failed = backupJobs(turn).findLast((job) => endOf(job, 'Failed') > proved);
   if (failed) return unmet('BackupFailed', await jobProblem(kube, failed));
-  if (!proved) return unmet('NoBackupYet', 'The first backup is not complete.');
-  const isOld = turn.seen.nowMs - Date.parse(proved) > intervalsMax * durationMs(spec.backup.interval);
-  return isOld ? unmet('BackupOld', `The last backup is from ${proved}. See the Jobs of this Store.`) : met('RestoreProved');
+  if (turn.seen.nowMs - Date.parse(proved) <= intervalsMax * durationMs(spec.backup.interval)) return met('RestoreProved');
+  const unfinished = backupJobs(turn).find((job) => !holds(job, 'Complete') && !holds(job, 'Failed'));
+  const obstacle = unfinished ? await jobObstacle(kube, unfinished) : '';
+  return proved
+    ? unmet('BackupOld', `The last backup is from ${proved}. ${obstacle || 'See the Jobs of this Store.'}`)
+    : unmet('NoBackupYet', `The first backup is not complete. ${obstacle}`.trim());
 }
 
 /** The end of the last successful Job; empty if there was none. */

@@ -81,7 +81,7 @@ function hostsOf({ metadata, spec }: Store, id: number): string[] {
     serviceHost(service),
     `${serviceHost(service)}.cluster.local`,
   ]);
-  // The local names are for `kubectl port-forward`.
+  // The local names are for `kubectl exec` and `kubectl port-forward`.
   return [memberHost(metadata, id), ...services, 'localhost', '127.0.0.1', ...(spec.tls?.hosts ?? [])];
 }
 

@@ -19,7 +19,7 @@ export async function ensureMasterKey({ kube, store, seen }: Turn): Promise<void
   if (secret || store.spec.masterKey || !isNew) {
     throw new Blocked(
       'MasterKeyMissing',
-      `The Secret ${place.name} with the key ${place.key} is missing. Apply your copy of it. Members cannot start without it.`,
+      `The Secret ${place.name} with the key ${place.key} is missing. Create it from your copy with --from-file=${place.key}=PATH. Members cannot start without it.`,
     );
   }
   await kube.create(secrets, { metadata, stringData: { [place.key]: `${randomBytes(keyBytes).toString('base64')}\n` } });
