@@ -1,101 +1,26 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { DockerfileParser, JSONInstruction } from 'dockerfile-ast';
 import { validate } from 'dockerfile-utils';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { buildImageFiles, containerfile, imageEnvironment } from './containerfile.ts';
 
-const text = readFileSync('deploy/Containerfile', 'utf8');
-
-interface Step {
-  readonly keyword: string;
-  readonly args: string;
-  readonly fromBuild: boolean;
-}
-
-/** The instructions of each stage. The test executes them itself, because it has no container engine. */
-function stagesOf(): readonly (readonly Step[])[] {
-  const stages: Step[][] = [];
-  for (const instruction of DockerfileParser.parse(text).getInstructions()) {
-    const keyword = instruction.getKeyword();
-    if (keyword === 'FROM') stages.push([]);
-    const fromBuild =
-      instruction instanceof JSONInstruction && instruction.getFlags().some((flag) => flag.toString() === '--from=build');
-    stages.at(-1)!.push({ keyword, args: instruction.getArgumentsContent() ?? '', fromBuild });
-  }
-  return stages;
-}
-
-/**
- * Copies all files that Git does not ignore, including changed ones. `COPY . .` copies the same files, except those in
- * .dockerignore.
- */
-function copyRepository(to: string): void {
-  const listed = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '-z'], { encoding: 'utf8' });
-  for (const file of listed.split('\0')) {
-    if (file === '' || !existsSync(file)) continue;
-    mkdirSync(dirname(join(to, file)), { recursive: true });
-    cpSync(file, join(to, file));
-  }
-}
-
-/**
- * The environment variables of the user who started the tests. The variables that npm sets for the test script would confuse
- * another npm.
- */
-function outerEnvironment(): NodeJS.ProcessEnv {
-  const ours =
-    /^npm_(lifecycle|package|node|execpath|command|config_(local_prefix|global_prefix|prefix))|^(INIT_CWD|NODE_OPTIONS)$/;
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ours.test(name)));
-}
-
-function shell(command: string, cwd: string): void {
-  execFileSync('sh', ['-ec', command], { cwd, stdio: ['ignore', 'ignore', 'inherit'], env: outerEnvironment() });
-}
-
-let folder: string;
 /** The root directory of the image. */
 let root: string;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-image-'));
-  const source = join(folder, 'src');
-  root = join(folder, 'root');
-  for (const path of ['usr/local/bin', 'var/lib', 'opt/env-cli']) mkdirSync(join(root, path), { recursive: true });
-  const [build, final] = stagesOf();
-  for (const { keyword, args } of build!) {
-    if (keyword === 'COPY') copyRepository(source);
-    if (keyword === 'RUN') shell(args, source);
-  }
-  for (const { keyword, args, fromBuild } of final!) {
-    if (keyword === 'COPY' && fromBuild) {
-      const paths = args.split(/\s+/);
-      const to = paths.pop()!;
-      for (const path of paths)
-        cpSync(path.replace('/src', source), join(root, to, to.endsWith('/') ? path.slice(path.lastIndexOf('/')) : ''), {
-          recursive: true,
-          verbatimSymlinks: true,
-        });
-    }
-    // Paths are inside the root directory of the test, and files belong to the user of the test.
-    if (keyword === 'RUN') shell(args.replaceAll(/(?<= )\/(?=opt|usr|var)/g, `${root}/`).replaceAll(/ -[og] \d+/g, ''), root);
-  }
+  root = mkdtempSync(join(tmpdir(), 'env-cli-image-'));
+  // Paths are inside the root directory of the test, and files belong to the user of the test.
+  buildImageFiles(root, (command) =>
+    execFileSync('sh', ['-ec', command.replaceAll(/(?<= )\/(?=opt|usr|var)/g, `${root}/`).replaceAll(/ -[og] \d+/g, '')]),
+  );
 }, 600_000);
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-/** The environment variables that the image sets. */
-function imageEnvironment(): Record<string, string> {
-  const assignments = stagesOf()
-    .at(-1)!
-    .filter(({ keyword }) => keyword === 'ENV')
-    .flatMap(({ args }) => args.split(/\s+/));
-  return Object.fromEntries(assignments.map((assignment) => assignment.split('=')));
-}
+afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 /** Starts a program of the image. */
 function start(program: string, args: readonly string[]) {
@@ -109,7 +34,7 @@ function start(program: string, args: readonly string[]) {
 }
 
 describe('the image of deploy/Containerfile', () => {
-  test('deploy/Containerfile passes the linter', () => expect(validate(text)).toEqual([]));
+  test('deploy/Containerfile passes the linter', () => expect(validate(containerfile)).toEqual([]));
 
   test('the image contains the programs and the locked version of Node.js, but no build or test tools', () => {
     const at = join(root, 'opt/env-cli');

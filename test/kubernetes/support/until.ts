@@ -2,10 +2,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 type Absent = false | null | undefined;
 
-const intervalMs = 200;
-
 /** Returns the first result of `look` that is not false, null or undefined. An error also means "not yet", and the last one is reported. */
-export async function until<T>(what: string, look: () => T | Absent | Promise<T | Absent>, waitMsMax = 300_000): Promise<T> {
+export async function until<T>(
+  what: string,
+  look: () => T | Absent | Promise<T | Absent>,
+  waitMsMax = 300_000,
+  intervalMs = 200,
+): Promise<T> {
   const deadline = performance.now() + waitMsMax;
   for (;;) {
     let cause = '';
