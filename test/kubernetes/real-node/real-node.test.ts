@@ -16,6 +16,11 @@ const mainPage = 'docs/kubernetes.md';
 const storePage = 'docs/kubernetes-store.md';
 const stripeKey = 'kubectl exec service/main-api -- env-cli get shop/payments STRIPE_KEY --reveal';
 const smallStore = 'members: 1, storage: { size: 200Mi, storageClassName: small }, backup: { enabled: false }';
+/** Writes 240 MB, which is more than the small volume holds. */
+const largeImport = `kubectl exec -i staging-1-0 -- sh <<'END'
+value=$(head -c 45000 /dev/urandom | base64 -w 0)
+seq 4000 | sed 's|.*|{"name":"large/&","variables":{"V":"'"$value"'"}}|' | env-cli import --format jsonl --create -
+END`;
 
 let node: RealNode;
 
@@ -199,11 +204,7 @@ describeOnRequest('the manual on a real kubelet', () => {
 
   test('on a small volume, the quota refuses writes before the volume is full', async () => {
     expect((await reported('staging', 'QuotaSized', 'FollowsVolumes')).message).toBe('The quota is 16MiB.');
-    // Together, the lines are larger than the volume.
-    const lines = `for n in $(seq 4000); do printf '{"name":"large/%s","variables":{"V":"%s"}}\\n' $n "$value"; done`;
-    const script = `value=$(head -c 45000 /dev/urandom | base64 -w 0); ${lines} > /tmp/large.jsonl
-      kubectl exec -i staging-1-0 -- env-cli import --format jsonl --create - < /tmp/large.jsonl`;
-    await expect(node.run(script)).rejects.toThrow('quota');
+    await expect(node.run(largeImport)).rejects.toThrow('the quota is 16777216 bytes');
     await reported('staging', 'Ready', 'Running');
     expect(await node.run(`kubectl get pod staging-1-0 -o jsonpath='{.status.containerStatuses[0].restartCount}'`)).toBe('0');
   });
@@ -212,8 +213,7 @@ describeOnRequest('the manual on a real kubelet', () => {
     await node.run('kubectl exec staging-1-0 -- env-cli cluster quota 1GiB');
     await reported('staging', 'QuotaSized', 'SetByAdministrator');
     await node.run('kubectl exec staging-1-0 -- env-cli set kept VALUE=yes --create');
-    const script = 'kubectl exec -i staging-1-0 -- env-cli import --format jsonl --create - < /tmp/large.jsonl';
-    await node.start(script).exited;
+    await node.start(largeImport).exited;
     expect((await reported('staging', 'Ready', 'DiskFull')).message).toBe('The volume of member 1 is full. Raise storage.size.');
     await node.run('mount -o remount,size=1g /volumes/small-1');
     await reported('staging', 'Ready', 'Running');

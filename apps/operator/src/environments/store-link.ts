@@ -79,7 +79,8 @@ export class StoreLink {
       const status = await client.cluster.status();
       if (status.clusterId !== clusterId) throw new Obstacle(clusterChanged);
       const store = { client, accounts, clusterId, token: status.header.token };
-      const changes = client.environments.watch({ signal });
+      // With values, the member would decrypt each written variable for this watch.
+      const changes = client.environments.watch({ namesOnly: true, signal });
       await changes.started;
       await Promise.race([this.#follow(changes), this.#check(store, signal)]);
     } finally {
