@@ -90,11 +90,54 @@ test('--once writes all files or none, and removes those of a deleted environmen
   expect([await spawnAgent(consumer, '--once').exited, textOf('job.json'), cacheFiles('job')]).toEqual([3, '', []]);
 });
 
+test('--once keeps a file that no agent wrote if the name is mistyped, and says so', async () => {
+  const { env, grant } = await world.consumerOf('prod');
+  await world.admin.access.change([{ give: { ...grant, environments: 'prdo' } }]);
+  writeFileSync(pathOf('.env'), 'DB_URL=postgres://db\n', { mode: 0o600 });
+  const agents = ['prdo', 'denied'].map((name) =>
+    world.spawn([process.execPath, cliProgram, 'agent', name, '--once', '--file=.env'], env),
+  );
+  expect([await Promise.all(agents.map(({ exited }) => exited)), textOf('.env')]).toEqual([[3, 1], 'DB_URL=postgres://db\n']);
+  expect(agents[0]!.output()).toContain('.env: not removed');
+});
+
+test.each<[string, (consumer: Consumer) => Promise<unknown>]>([
+  [
+    'history',
+    ({ grant }) =>
+      world.admin.environments.delete(grant.environments).then(() => rmSync(pathOf('history-cache'), { recursive: true })),
+  ],
+  ['cache', ({ grant }) => world.admin.access.change([{ revoke: grant }])],
+])('--once recognizes a file of an earlier version, which has no record, by the %s and removes it', async (name, withdraw) => {
+  const consumer = await world.consumerOf(name);
+  await spawnAgent(consumer, '--once').exited;
+  rmSync(pathOf(`.${name}.json.env-cli`));
+  await withdraw(consumer);
+  const agent = spawnAgent(consumer, '--once');
+  await agent.exited;
+  expect([existsSync(pathOf(`${name}.json`)), agent.output()]).toEqual([false, expect.stringContaining(`${name}.json: removed`)]);
+});
+
+test('SIGHUP makes the agent read its password again, and its log names values that readers misread', async () => {
+  writeFileSync(pathOf('password'), 'first-0123456789');
+  const agent = spawnAgent(await world.consumerOf('hup'), '--listen=127.0.0.1:0', '--password-file=password', '--file=hup.env');
+  await world.until(() => agent.output().includes('serving'));
+  expect(agent.output()).toMatch(/hup\.env: Node\.js.* would misread KEY /);
+  const url = `${/listening on (\S+)/.exec(agent.output())![1]}/v1/environments/hup`;
+  const status = async (password: string): Promise<number> =>
+    (await fetch(url, { headers: { 'X-Env-Cli-Agent': password } })).status;
+  writeFileSync(pathOf('password'), 'second-0123456789');
+  agent.process.kill('SIGHUP');
+  await world.until(() => agent.output().includes('SIGHUP'));
+  expect([await status('first-0123456789'), await status('second-0123456789')]).toEqual([403, 200]);
+});
+
 test('the agent serves during an outage up to --max-age, starts from its cache after kill -9, and then catches up', async () => {
   const consumer = await world.consumerOf('api');
   const [first, strict] = await Promise.all([
     readyAgent(consumer),
     readyAgent(await world.consumerOf('strict'), '--max-age=1ms'),
+    world.spawn([process.execPath, cliProgram, 'agent', 'api', '--once', '--file=old.env'], consumer.env).exited,
   ]);
   await world.cluster.end(1);
   await world.until(async () => (await strict.get()).status === 503);
@@ -109,13 +152,16 @@ test('the agent serves during an outage up to --max-age, starts from its cache a
   expect(JSON.parse(textOf('api.json'))).toEqual({ KEY: secret, LEVEL: 'info' });
   await world.until(() => !existsSync(pathOf('strict.json')));
 
-  writeFileSync(pathOf('old.env'), 'LEVEL=old');
-  world.spawn([process.execPath, cliProgram, 'agent', 'api', '--no-listen', '--file=old.env', '--max-age=1ms'], consumer.env);
+  writeFileSync(pathOf('mine.env'), 'LEVEL=mine', { mode: 0o600 });
+  const files = ['--file=mine.env', '--file=old.env', '--max-age=1ms'];
+  world.spawn([process.execPath, cliProgram, 'agent', 'api', '--no-listen', ...files], consumer.env);
   await world.until(() => !existsSync(pathOf('old.env')));
+  expect(textOf('mine.env')).toBe('LEVEL=mine');
 
   world.cluster.startMember(1);
   await world.cluster.ready();
   await world.admin.environments.set('api', { LEVEL: 'debug' });
   await world.until(() => textOf('api.json').includes('debug'));
   expect((await second.get()).headers.get('x-env-cli-source')).toBe('cluster');
+  expect(second.output()).not.toContain('undefined');
 });

@@ -11,6 +11,7 @@ export class FakeLambda {
   readonly parameters = new Map<string, string>();
   identityToken = '';
   isRegistered = false;
+  events: readonly string[] = [];
   startError: string | null = null;
   #next: ServerResponse | null = null;
   readonly #server = createServer((request, response) => void this.#respond(request, response));
@@ -51,6 +52,7 @@ export class FakeLambda {
     const isKnown = headers['lambda-extension-identifier'] === 'id';
     if (call === 'POST register' && headers['lambda-extension-name'] === 'env-cli') {
       this.isRegistered = true;
+      this.events = (JSON.parse(body) as { events: string[] }).events;
       response.writeHead(200, { 'lambda-extension-identifier': 'id' }).end('{}');
     } else if (call === 'GET event/next' && isKnown) {
       this.#next = response;

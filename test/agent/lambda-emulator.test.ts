@@ -84,6 +84,20 @@ onRequest("the Lambda layer in AWS's runtime interface emulator (PLATFORMS_ALL=1
     await world.until(() => instance.output().includes('Extension.InitError'));
   });
 
+  test('a function on a managed instance gets variables and changes', async () => {
+    const { env } = await world.consumerOf('shop/managed');
+    // This variable selects the emulator of managed instances.
+    const invoke = await coldStart({
+      ...env,
+      ENV_CLI_ENVIRONMENTS: 'shop/managed',
+      AWS_LAMBDA_MAX_CONCURRENCY: '1',
+      ENV_CLI_TTL: '0s',
+    });
+    expect(await (await invoke()).json()).toEqual({ key: secret, level: 'info', source: 'cluster' });
+    await world.admin.environments.set('shop/managed', { LEVEL: 'debug' });
+    await world.until(async () => (await (await invoke()).text()).includes('debug'));
+  });
+
   test('a function gets variables and changes from the cluster, and starts from a real mirror without it', async () => {
     const invoke = await coldStart({ ENV_CLI_TTL: '0s' });
     expect(await (await invoke()).json()).toEqual({ key: secret, level: 'info', source: 'cluster' });

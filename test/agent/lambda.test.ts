@@ -107,6 +107,20 @@ describeWhere('the Lambda layer with a contract fake of AWS', process.platform =
     expect(await wrapped()).toEqual([1, expect.stringContaining('cannot set the variables of shop/b')]);
   });
 
+  test('on a managed instance the extension refreshes by a timer, and the wrapper can refuse variables that load code', async () => {
+    const extension = await coldStart(await world.consumerOf('shop/m'), {
+      AWS_LAMBDA_INITIALIZATION_TYPE: 'lambda-managed-instances',
+      ENV_CLI_TTL: '0s',
+      ENV_CLI_REFUSE_CODE_VARIABLES: 'true',
+      ENV_CLI_ALLOW_CODE_VARIABLES: 'RUBYOPT',
+    });
+    expect(lambda.events).toEqual(['SHUTDOWN']);
+    await world.admin.environments.set('shop/m', { LEVEL: 'debug', RUBYOPT: '-w', NODE_OPTIONS: '--inspect' });
+    await world.until(() => extension.output().includes('shop/m sets NODE_OPTIONS, '));
+    expect(await level()).toBe('debug');
+    expect(await wrapped()).toEqual([1, expect.stringContaining('ENV_CLI_ALLOW_CODE_VARIABLES=RUBYOPT,NODE_OPTIONS')]);
+  });
+
   test('a cold start with a deleted token fails, although the mirror has the values', async () => {
     const consumer = await world.consumerOf('shop/c');
     lambda.parameters.set('/env-cli/shop/c', '{"LEVEL":"mirrored"}');

@@ -2,18 +2,23 @@ import { envFileProblem, isUnquotedValue } from '@env-cli/support';
 
 import { refusedError } from '../errors/cli-error.ts';
 import { quotedDotenvAssignment } from './dotenv.ts';
+import { isShellName } from './shell-assignment.ts';
+import { hasNoncharacter } from './systemd-export.ts';
+
+/** The readers for which {@link misreadersOf} knows the result. test/agent/export-readers.test.ts compares it with the real programs. */
+export const dotenvReaders = ['Node.js', 'dotenv of npm', 'python-dotenv', 'sh', 'systemd'] as const;
+export type DotenvReader = (typeof dotenvReaders)[number];
+
+/** A character that needs a backslash in double quotes. A `$` before a space or one of these marks starts no reference. */
+const escapedPattern = /["\\`]|\$(?![ \n%&,./:;)']|$)/g;
 
 /**
  * Whether a value that ends with a backslash can be written without quotes: a shell must run no part of it as a command, and must join
  * the next line. A shell joins no line after an even number of backslashes, because each pair is an escaped backslash.
  */
 function isBareWithBackslash(value: string): boolean {
-  return /(?<!\\)\\(?:\\\\)*$/.test(value) && isUnquotedValue(value.replaceAll('\\', ''));
-}
-
-/** Whether {@link formatDotenvAssignment} writes quotes that python-dotenv, godotenv and docker compose regard as open. They reject such a file. */
-export function isRejectedByLibraries(value: string): boolean {
-  return value.endsWith('\\') && !isBareWithBackslash(value);
+  const backslashes = value.length - 1 - value.split('').findLastIndex((character) => character !== '\\');
+  return backslashes % 2 === 1 && isUnquotedValue(value.replaceAll('\\', ''));
 }
 
 /**
@@ -22,12 +27,39 @@ export function isRejectedByLibraries(value: string): boolean {
  *
  * A shell needs quotes around a value that ends with a backslash. python-dotenv, godotenv and docker compose reject them. Such a value is
  * therefore written twice. A shell joins both lines: it sets a wrong value first, and the right one by the command after the semicolon.
- * For all other readers the second line is a comment.
+ * For the libraries, the second line is a comment.
  */
 export function formatDotenvAssignment(name: string, value: string): string {
   if (isUnquotedValue(value)) return `${name}=${value}\n`;
   if (isBareWithBackslash(value)) return `${name}=${value}\n#;${name}='${value}' # for sh\n`;
+  // sh and systemd need real line breaks. Node.js ends a value at an escaped quote and would read the later lines as variables, so such a value has \n.
+  if (value.includes("'") && !/["\r]|\\$/.test(value)) return `${name}="${value.replace(escapedPattern, '\\$&')}"\n`;
   return quotedDotenvAssignment(name, value);
+}
+
+/** The readers that do not get this variable unchanged from {@link formatDotenvAssignment}. */
+export function misreadersOf(name: string, value: string): readonly DotenvReader[] {
+  const written = formatDotenvAssignment(name, value).slice(name.length + 1);
+  const isSingleQuoted = written.startsWith("'");
+  const escaped = new Set(written.startsWith('"') ? written.match(/\\./g)?.map((escape) => escape[1]!) : []);
+  const hasEscape = (characters: string): boolean => characters.split('').some((character) => escaped.has(character));
+  // These readers take the backslash and the closing quote for an escaped quote.
+  const staysOpen = isSingleQuoted && value.endsWith('\\');
+  const isUnfitForShell = !isShellName(name) || hasEscape('nr');
+  const misreads: Record<DotenvReader, boolean> = {
+    'Node.js': hasEscape('\\"$`r'),
+    'dotenv of npm': hasEscape('\\"$`') || staysOpen,
+    // It replaces ${NAME} in all quotes.
+    'python-dotenv': hasEscape('$`') || staysOpen || (isSingleQuoted && value.includes('\\\\')) || hasBracedReference(value),
+    sh: isUnfitForShell,
+    systemd: isUnfitForShell || isBareWithBackslash(value) || hasNoncharacter(value),
+  };
+  return dotenvReaders.filter((reader) => misreads[reader] || value.includes('\0'));
+}
+
+function hasBracedReference(value: string): boolean {
+  const start = value.indexOf('${');
+  return start !== -1 && value.includes('}', start);
 }
 
 /** An assignment for `docker run --env-file`, podman and `kubectl --from-env-file`, whose value is all text after the `=`. */

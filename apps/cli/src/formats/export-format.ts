@@ -4,10 +4,13 @@ import { unreachable } from '@env-cli/support';
 import { refusedError } from '../errors/cli-error.ts';
 import { formatEnvFileAssignment, formatDotenvAssignment } from './dotenv-export.ts';
 import { formatJson } from '../output/json.ts';
+import { formatProperty } from './properties-export.ts';
 import { formatShellAssignment } from './shell-assignment.ts';
+import { formatSystemdAssignment } from './systemd-export.ts';
 import { formatYaml } from '../output/data-output.ts';
 
-export type ExportFormat = 'dotenv' | 'env-file' | 'json' | 'yaml' | 'shell';
+export const exportFormats = ['dotenv', 'env-file', 'json', 'yaml', 'shell', 'systemd', 'properties'] as const;
+export type ExportFormat = (typeof exportFormats)[number];
 
 /** A variable with a visible value. */
 export interface RevealedVariable {
@@ -46,6 +49,10 @@ export async function formatExport(variables: readonly RevealedVariable[], forma
     }
     case 'shell':
       return variables.map(({ name, value }) => formatShellAssignment(name, value)).join('');
+    case 'systemd':
+      return variables.map(({ name, value }) => formatSystemdAssignment(name, value)).join('');
+    case 'properties':
+      return variables.map(({ name, value }) => formatProperty(name, value)).join('');
     default:
       return unreachable(format);
   }

@@ -3,9 +3,14 @@ import { refusedError } from '../errors/cli-error.ts';
 /** A carriage return inside single quotes. Editors and imports could treat the character itself as a part of a line break. */
 export const shellCarriageReturn = String.raw`'"$(printf '\r')"'`;
 
+/** Whether sh and systemd accept the name. The cluster also accepts `.` and `-`. */
+export function isShellName(name: string): boolean {
+  return /^[A-Za-z_][A-Za-z0-9_]*$/.test(name);
+}
+
 /** Formats a line for `eval` that exports a variable. */
 export function formatShellAssignment(name: string, value: string): string {
-  if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) {
+  if (!isShellName(name)) {
     throw refusedError(`${name} is not a valid name for a shell variable. Use -o dotenv, -o json or 'env-cli run'.`);
   }
   if (value.includes('\0'))

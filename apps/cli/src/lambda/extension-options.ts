@@ -5,6 +5,7 @@ import { usageError } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
 import { readSettings, type Settings } from '../settings/settings.ts';
 import { addressDefault, parseAddress, type Address } from '../verbs/agent/address.ts';
+import type { CodeVariableRule } from '../verbs/run/code-variables.ts';
 
 export interface ExtensionOptions {
   readonly environments: readonly string[];
@@ -15,6 +16,7 @@ export interface ExtensionOptions {
   readonly ttlMs: number;
   /** The prefix of a mirror in Parameter Store, with its last slash. */
   readonly fallbackPrefix: string | null;
+  readonly codeVariables: CodeVariableRule;
 }
 
 /** Lambda allows 10 s for a cold start, which may ask the cluster and then the mirror. */
@@ -34,8 +36,10 @@ export function extensionOptionsOf(env: Io['env']): ExtensionOptions {
   const ttlMs = parseDurationMs(optional('ENV_CLI_TTL') ?? ttlDefault);
   if (ttlMs === null) throw usageError('ENV_CLI_TTL: write a number with its unit: 0s, 30s, 5m');
   const audience = optional('ENV_CLI_AWS_AUDIENCE');
+  const refuses = optional('ENV_CLI_REFUSE_CODE_VARIABLES') ?? 'false';
+  if (refuses !== 'true' && refuses !== 'false') throw usageError('ENV_CLI_REFUSE_CODE_VARIABLES: write true or false');
   return {
-    environments: names.split(/[, ]/).filter((name) => name !== ''),
+    environments: namesIn(names),
     settings: readSettings({}, { ...env, ENV_CLI_TIMEOUT: optional('ENV_CLI_TIMEOUT') ?? timeoutDefault }),
     credentials: audience === undefined ? 'auto' : { kind: 'aws', audience },
     address: parseAddress(
@@ -45,5 +49,14 @@ export function extensionOptionsOf(env: Io['env']): ExtensionOptions {
     password: required('AWS_SESSION_TOKEN', 'Turn off SnapStart, whose snapshot would contain the secrets'),
     ttlMs,
     fallbackPrefix: optional('ENV_CLI_FALLBACK_PREFIX')?.replace(/\/?$/, '/') ?? null,
+    codeVariables: {
+      allowCodeVariables: namesIn(optional('ENV_CLI_ALLOW_CODE_VARIABLES') ?? ''),
+      refuseCodeVariables: refuses === 'true',
+      setBy: 'variables',
+    },
   };
+}
+
+function namesIn(list: string): readonly string[] {
+  return list.split(/[, ]/).filter((name) => name !== '');
 }

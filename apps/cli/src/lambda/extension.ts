@@ -1,12 +1,19 @@
+import { setTimeout } from 'node:timers/promises';
+
 import { refusedError } from '../errors/cli-error.ts';
 import { lazyClient } from '../invocation.ts';
 import { listen } from '../verbs/agent/listener.ts';
 import { describeServed } from '../verbs/agent/served.ts';
+import { codeVariableNotice } from '../verbs/run/code-variables.ts';
 import type { ExtensionOptions } from './extension-options.ts';
 import { PolledEnvironment, type Readers } from './polled-environment.ts';
 
 /** The time of an extension counts toward the timeout of the function, so a refresh takes at most this share of it. */
 const refreshShareMax = 0.5;
+
+/** Minimum pause between the refreshes of {@link Extension.refreshForever}, because the TTL can be 0. */
+const pauseMsMin = 1000;
+const timerMsMax = 2 ** 31 - 1;
 
 /** The agent in a function of AWS Lambda. */
 export class Extension {
@@ -23,9 +30,9 @@ export class Extension {
 
   /** Listens, and reads the environments. Rejects if one has no values. */
   async start(): Promise<void> {
-    const { address, password, settings } = this.#options;
+    const { address, password, settings, codeVariables } = this.#options;
     const lacking = (): string[] => this.#environments.filter(({ served }) => served.kind !== 'values').map(({ name }) => name);
-    await listen(address, { environments: this.#environments, password, isReady: () => lacking().length === 0 });
+    await listen(address, { environments: this.#environments, password, codeVariables, isReady: () => lacking().length === 0 });
     await this.#refresh(settings.timeoutMs);
     if (lacking().length > 0) throw refusedError(`cannot read ${lacking().join(', ')}. The log of the function has the cause`);
   }
@@ -37,6 +44,15 @@ export class Extension {
     const readsMax = fallbackPrefix === null ? 1 : 2;
     const timeoutMs = Math.min(settings.timeoutMs, ((deadlineMs - Date.now()) * refreshShareMax) / readsMax);
     if (timeoutMs > 0) await this.#refresh(timeoutMs);
+  }
+
+  /** Refreshes after each TTL. For an instance that is never frozen and gets no events for invocations. */
+  async refreshForever(): Promise<never> {
+    const { ttlMs, settings } = this.#options;
+    for (;;) {
+      await setTimeout(Math.min(Math.max(ttlMs, pauseMsMin), timerMsMax));
+      await this.#refresh(settings.timeoutMs);
+    }
   }
 
   async #refresh(timeoutMs: number): Promise<void> {
@@ -58,10 +74,14 @@ export class Extension {
   }
 
   async #refreshOne(environment: PolledEnvironment, readers: Readers): Promise<void> {
-    const before = describeServed(environment.served);
+    const before = this.#linesOf(environment);
     const problem = await environment.refresh(readers);
-    const after = describeServed(environment.served);
     if (problem !== null) this.#log(`${environment.name}: ${problem}`);
-    if (after !== before) this.#log(`${environment.name}: ${after}`);
+    for (const line of this.#linesOf(environment)) if (!before.includes(line)) this.#log(line);
+  }
+
+  #linesOf({ name, served }: PolledEnvironment): readonly string[] {
+    const notice = served.kind === 'values' ? codeVariableNotice(name, served.variables, this.#options.codeVariables) : null;
+    return [`${name}: ${describeServed(served)}`, ...(notice === null ? [] : [notice])];
   }
 }

@@ -24,12 +24,8 @@ export class ExtensionsApi {
   }
 
   /** Lambda starts the runtime when all extensions have registered. */
-  async register(): Promise<void> {
-    const { headers } = await this.#call(
-      'register',
-      { 'lambda-extension-name': extensionName },
-      { events: ['INVOKE', 'SHUTDOWN'] },
-    );
+  async register(events: readonly LambdaEvent['eventType'][]): Promise<void> {
+    const { headers } = await this.#call('register', { 'lambda-extension-name': extensionName }, { events });
     this.#identifier = String(headers[identifierHeader]);
   }
 

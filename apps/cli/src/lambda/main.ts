@@ -10,6 +10,9 @@ function log(line: string): void {
 }
 
 async function run(api: ExtensionsApi): Promise<number> {
+  // Lambda Managed Instances refuse an extension that registers for INVOKE.
+  const isManaged = process.env['AWS_LAMBDA_INITIALIZATION_TYPE'] === 'lambda-managed-instances';
+  const events = isManaged ? (['SHUTDOWN'] as const) : (['INVOKE', 'SHUTDOWN'] as const);
   let extension: Extension;
   try {
     extension = new Extension(extensionOptionsOf(process.env), log);
@@ -18,11 +21,12 @@ async function run(api: ExtensionsApi): Promise<number> {
   } catch (error) {
     const { message, exitCode } = failureOf(error, {}, new Date());
     log(message);
-    await api.register();
+    await api.register(events);
     await api.failStart(message);
     return exitCode;
   }
-  await api.register();
+  await api.register(events);
+  if (isManaged) void extension.refreshForever();
   // Lambda returns the response of the function at once, and freezes this process only after `next`.
   for (let event = await api.next(); event.eventType !== 'SHUTDOWN'; event = await api.next())
     await extension.onInvoke(event.deadlineMs);

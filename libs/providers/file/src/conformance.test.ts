@@ -43,6 +43,7 @@ function folder(format: FileFormatName): TargetUnderTest {
         ),
       );
     },
+    deleteExternally: async (environment) => rmSync(pathOf(environment)),
     close: async () => rmSync(parent, { recursive: true }),
   };
 }

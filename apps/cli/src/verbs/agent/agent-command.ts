@@ -3,6 +3,7 @@ import { Option, type Command } from 'commander';
 import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
+import { addCodeVariableOptions } from '../run/code-variable-options.ts';
 import type { AgentFlags } from './agent-options.ts';
 
 export function addAgentVerb(program: Command, state: ProgramState): void {
@@ -15,6 +16,7 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
     .option('--file <file>', 'keep a file up to date: [ENVIRONMENT=][FORMAT:]PATH; can be repeated', repeatedArgument)
     .option('--file-mode <mode>', 'permissions of the files (default: 0600)')
+    .option('--file-owner <uid:gid>', 'owner of the files (default: that of the previous file)')
     .option('--cache-dir <directory>', 'directory of the encrypted cache, for a start without the cluster')
     .option('--cache-key-file <file>', 'key of the cache: 32 bytes, raw, hexadecimal or base64')
     .option(
@@ -23,12 +25,14 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
       durationArgument,
     )
     .addOption(new Option('--once', 'write the files and exit').conflicts(['passwordFile', 'probeListen']));
+  addCodeVariableOptions(agent);
   addExamples(
     agent,
     [
       'env-cli agent payments/prod',
       'env-cli agent payments/prod --cache-dir cache --cache-key-file cache.key',
       'env-cli agent payments/prod --once --file /run/payments/config.json',
+      'env-cli agent payments/prod --once --file systemd:/run/payments/env',
       'env-cli agent shop/web shop/db --file shop/db=env-file:/run/shop/db',
     ],
     `Responses and files contain secrets. The formats are those of 'env-cli export'. To read the values:

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 
 import { agentOptionsOf, type AgentFlags } from './agent-options.ts';
-import { prepareFile, replaceFile, type FileOptions } from './output-file.ts';
 import { replyTo, type Site } from './routes.ts';
 import { waiting } from './served.ts';
 
@@ -83,6 +82,7 @@ test.each<[AgentFlags, string]>([
   [{ file: ['a=x', 'b=./x'] }, 'named twice'],
   [{ file: ['a=key'], cacheDir: 'cache', cacheKeyFile: 'key' }, 'named twice'],
   [{ fileMode: '666' }, 'invalid --file-mode'],
+  [{ fileOwner: 'shop' }, 'Write UID:GID as numbers'],
   [{ cacheDir: 'cache' }, 'require each other'],
 ])('the agent refuses the options %j', (flags, message) => {
   expect(() => agentOptionsOf(['a', 'b'], flags)).toThrow(message);
@@ -99,19 +99,16 @@ test('a password file may have a byte order mark and CRLF, but not UTF-16 or a s
   expect(() => read('\n', 'utf8')).toThrow('16 to 1024');
 });
 
-test('the agent keeps an equal file, removes leftovers and refuses a link', async () => {
-  const file: FileOptions = { environment: 'a', format: 'dotenv', mode: 0o640, path: join(folder, 'out', 'a.env') };
-  await prepareFile(file);
-  await replaceFile(file, 'A=1\n');
-  const { ino } = statSync(file.path);
-  writeFileSync(join(folder, 'out', '.a.env.env-cli-00'), 'A=');
-  await prepareFile(file);
-  await replaceFile(file, 'A=1\n');
-  expect([statSync(file.path).ino, statSync(file.path).mode & 0o777, readdirSync(join(folder, 'out'))]).toEqual([
-    ino,
-    0o640,
-    ['a.env'],
-  ]);
-  symlinkSync(file.path, join(folder, 'link'));
-  await expect(prepareFile({ ...file, path: join(folder, 'link') })).rejects.toThrow('not a regular file');
+test.each([
+  ['shop.env-file', 'env-file', null],
+  ['SHOP.JSON', 'json', null],
+  ['shop.properties', 'properties', null],
+  ['shop.sh', 'shell', null],
+  ['.env.production', 'dotenv', null],
+  ['systemd:shop.env', 'systemd', null],
+  ['dotenv:shop.toml', 'dotenv', null],
+  ['my shop.toml', 'dotenv', expect.stringMatching(/cannot write TOML.* --file "dotenv:my shop.toml"$/)],
+  ['shop.jsonl', 'dotenv', expect.stringContaining('cannot write jsonl')],
+])('the agent writes --file %s in the format %s, and warns if the ending promises another one', (file, format, endingWarning) => {
+  expect(agentOptionsOf(['a'], { file: [file] }).files).toMatchObject([{ format, endingWarning }]);
 });

@@ -7,32 +7,57 @@ import { printMessage, type Io } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { credentialsOf } from '../../settings/credentials.ts';
 import { withInterruption } from '../backup/interruption.ts';
-import { agentOptionsOf, type AgentFlags, type AgentOptions } from './agent-options.ts';
+import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from './agent-options.ts';
+import { FileRemover } from './file-remover.ts';
 import { FollowedEnvironment } from './followed-environment.ts';
 import { listen, type Listener } from './listener.ts';
-import { prepareFile } from './output-file.ts';
+import { OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
 import { writeOnce } from './write-once.ts';
 
-/** `env-cli agent ENVIRONMENT…`. Runs until SIGINT or SIGTERM. */
+/** `env-cli agent ENVIRONMENT…`. Runs until SIGINT or SIGTERM. SIGHUP reads the password again, and checks the files. */
 export async function agent(invocation: Invocation, names: readonly string[], flags: AgentFlags): Promise<void> {
   const { io, settings } = invocation;
   const options = agentOptionsOf(names, flags);
+  const files = options.files.map((file) => new OutputFile(file));
+  // Without a listener, SIGHUP ends the program. This one covers the start and the end.
+  if (flags.once !== true) process.on('SIGHUP', ignore);
   const client = await lazyClient(settings, credentialsOf(io, settings));
   try {
-    for (const file of options.files) await prepareFile(file);
-    if (flags.once === true) await writeOnce(invocation, client, options);
-    else await withInterruption(io, { endsAtSecondSignal: true }, (signal) => serve(io, client, options, signal));
+    for (const file of files) await file.prepare();
+    if (flags.once === true) await writeOnce(invocation, client, options, files);
+    else await withInterruption(io, { endsAtSecondSignal: true }, (signal) => serve(io, client, options, files, signal));
   } finally {
     await client.close();
+    process.off('SIGHUP', ignore);
   }
 }
 
-async function serve(io: Io, client: Client, options: AgentOptions, interrupted: AbortSignal): Promise<void> {
+function ignore(): void {}
+
+async function serve(
+  io: Io,
+  client: Client,
+  options: AgentOptions,
+  files: readonly OutputFile[],
+  interrupted: AbortSignal,
+): Promise<void> {
   // The agent continues if the reader of its log has ended.
-  const log = (line: string): void => void printMessage(io, `env-cli agent: ${oneLine(line)}`).catch(() => undefined);
+  const log = (line: string): void => void printMessage(io, `env-cli agent: ${oneLine(line)}`).catch(ignore);
+  const { codeVariables, passwordFile } = options;
   const environments = options.environments.map((name) => new FollowedEnvironment(name, options));
-  const outputs = new Outputs(environments, options.files, log);
+  const outputs = new Outputs({ environments, files, remover: await FileRemover.open(client, options), codeVariables, log });
+  let { password } = options;
+  const reload = (): void => {
+    log('SIGHUP: reloading');
+    try {
+      if (passwordFile !== null) password = readPassword(passwordFile);
+    } catch (error) {
+      log(`${(error as Error).message}. The previous password stays valid`);
+    }
+    outputs.reportAgain();
+  };
+  process.on('SIGHUP', reload);
   const ended = new AbortController();
   const signal = AbortSignal.any([interrupted, ended.signal]);
   // Each environment adds listeners, and Node.js would report more than ten as a leak.
@@ -46,7 +71,10 @@ async function serve(io: Io, client: Client, options: AgentOptions, interrupted:
       if (address === null) continue;
       const listener = await listen(address, {
         environments: served,
-        password: options.password,
+        get password() {
+          return password;
+        },
+        codeVariables,
         isReady: () => outputs.isReady,
       });
       listeners.push(listener);
@@ -54,6 +82,7 @@ async function serve(io: Io, client: Client, options: AgentOptions, interrupted:
     }
     await Promise.all([outputs.run(signal), ...environments.map((each) => each.run(client, signal, () => outputs.notify()))]);
   } finally {
+    process.off('SIGHUP', reload);
     ended.abort();
     for (const listener of listeners) listener.close();
   }

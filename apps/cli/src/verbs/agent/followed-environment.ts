@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 
-import type { Client, EnvCliError, Live } from '@env-cli/client';
+import type { Client, EnvCliError, Live, LiveStatus } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import type { AgentOptions } from './agent-options.ts';
@@ -43,12 +43,19 @@ export class FollowedEnvironment implements ServedEnvironment {
 
   /** The state for the log. */
   get description(): string {
-    const { served } = this;
-    const { state, problem, cache } = this.#live?.status ?? {};
-    const isAway = served.kind === 'values' && state === 'away';
+    const problem = this.cache?.problem;
     // A missing file is normal at the first start.
-    const cacheProblem = cache?.problem?.endsWith('does not exist yet') === false ? `; ${cache.problem}` : '';
-    return `${describeServed(served)}${isAway ? `; no updates (${problem?.reason})` : ''}${cacheProblem}`;
+    return `${describeServed(this.served)}${problem?.endsWith('does not exist yet') === false ? `; ${problem}` : ''}`;
+  }
+
+  get cache(): LiveStatus['cache'] {
+    return this.#live?.status.cache ?? null;
+  }
+
+  /** Why the served values get no updates, or null. */
+  get outage(): EnvCliError | null {
+    const { state, problem = null } = this.#live?.status ?? {};
+    return state === 'away' ? problem : null;
   }
 
   /** Runs until `signal` aborts. Rejects if the name or the key of the cache is invalid. */

@@ -1,60 +1,157 @@
 import { randomBytes } from 'node:crypto';
-import { lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import type { Stats } from 'node:fs';
+import { lchown, lstat, mkdir, open, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import type { ExportFormat } from '../../formats/export-format.ts';
+import type { FileOptions, Owner } from './file-options.ts';
+import { FileRecord } from './file-record.ts';
 
-export interface FileOptions {
-  readonly environment: string;
-  readonly path: string;
-  readonly format: ExportFormat;
-  readonly mode: number;
+/** `kept`: nothing shows that an agent wrote the file. */
+export type Removal = 'removed' | 'absent' | 'kept';
+
+export function describeRemoval({ path, environment }: FileOptions, removal: Exclude<Removal, 'absent'>): string {
+  if (removal === 'removed') return `${path}: removed`;
+  return `${path}: not removed, because nothing shows that an agent wrote it for ${environment}. Remove it if it contains values of that environment`;
 }
 
-const temporaryPrefixOf = (path: string): string => `.${basename(path)}.env-cli-`;
+/** A file that the agent keeps up to date. Methods throw a refusal if the file system fails. */
+export class OutputFile {
+  readonly options: FileOptions;
+  readonly #record: FileRecord;
+  readonly #temporaryPrefix: string;
+  /** Outlasts a removal of the file. */
+  #previousOwner: Owner | null = null;
+  #ownerWarning: string | null = null;
 
-/** Creates the directory, and removes the temporary files of an agent that was killed. */
-export function prepareFile({ path, mode }: FileOptions): Promise<void> {
-  return withPath(path, async () => {
-    // A rename would replace a link or a device such as /dev/stdout.
-    if ((await lstat(path).catch(() => null))?.isFile() === false) throw new Error('it is not a regular file. Use another path');
-    // Users who may read the file may enter the directory.
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 | (mode & 0o044) | ((mode & 0o044) >> 2) });
-    for (const name of await readdir(dirname(path))) {
-      if (name.startsWith(temporaryPrefixOf(path))) await rm(join(dirname(path), name), { force: true });
-    }
-  });
-}
+  constructor(options: FileOptions) {
+    this.options = options;
+    this.#record = new FileRecord(options);
+    this.#temporaryPrefix = `.${basename(options.path)}.env-cli-`;
+  }
 
-/** Replaces the file atomically. An equal file stays, so that a program that watches it does not reload. */
-export function replaceFile({ path, mode }: FileOptions, text: string): Promise<void> {
-  return withPath(path, async () => {
-    const before = await lstat(path).catch(() => null);
-    if (before?.isFile() === true && (before.mode & 0o777) === mode && (await readFile(path, 'utf8')) === text) return;
-    const temporaryPath = join(dirname(path), temporaryPrefixOf(path) + randomBytes(8).toString('hex'));
+  /** Creates the directory, and removes the temporary files of an agent that was killed. */
+  prepare(): Promise<void> {
+    const { path } = this.options;
+    return this.#withPath(async () => {
+      // A rename would replace a link or a device such as /dev/stdout.
+      if ((await this.#stats())?.isFile() === false) throw new Error('it is not a regular file. Use another path');
+      await this.#makeDirectory();
+      for (const name of await readdir(dirname(path))) {
+        if (name.startsWith(this.#temporaryPrefix)) await rm(join(dirname(path), name), { force: true });
+      }
+    });
+  }
+
+  /** Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload. */
+  replace(text: string): Promise<readonly string[]> {
+    const { owner, endingWarning } = this.options;
+    return this.#withPath(async () => {
+      const before = await this.#stats();
+      if (before?.isFile() === true && this.#ownerWarning === null) this.#previousOwner = before;
+      const isEqual = before !== null && (owner === null || isSameOwner(before, owner)) && (await this.contains(text));
+      const isRecorded = await this.#record.save(isEqual ? before : await this.#write(text));
+      const recordWarning = isRecorded
+        ? null
+        : 'its record cannot be written, so a later agent will not remove it after a revocation';
+      return [endingWarning, this.#ownerWarning, recordWarning].filter((warning) => warning !== null);
+    });
+  }
+
+  /** Whether the file has this content and the requested mode. */
+  async contains(text: string): Promise<boolean> {
+    const stats = await this.#stats();
+    if (stats === null || !this.#hasMode(stats) || stats.size !== Buffer.byteLength(text)) return false;
+    return (await readFile(this.options.path, 'utf8').catch(() => null)) === text;
+  }
+
+  /** Removes the file only if an agent wrote it for this environment. `isUnrecorded` decides that for a file without a record. */
+  remove(isUnrecorded: () => Promise<boolean>): Promise<Removal> {
+    return this.#withPath(async () => {
+      const stats = await this.#stats();
+      if (stats === null) return 'absent';
+      const writer = await this.#record.writerOf(stats);
+      if (writer === 'other' || (writer === 'unknown' && !(this.#hasMode(stats) && (await isUnrecorded())))) return 'kept';
+      this.#previousOwner ??= stats;
+      await rm(this.options.path, { force: true });
+      await this.#record.remove();
+      return 'removed';
+    });
+  }
+
+  async #write(text: string): Promise<Stats> {
+    const { path, mode } = this.options;
+    // systemd removes a RuntimeDirectory= when its service stops.
+    await this.#makeDirectory();
+    const temporaryPath = join(dirname(path), this.#temporaryPrefix + randomBytes(8).toString('hex'));
     const file = await open(temporaryPath, 'wx', 0o600);
     try {
       await file.writeFile(text);
+      // A process that may change owners may still be unable to change the mode of a file of another user.
       await file.chmod(mode);
+      this.#ownerWarning = await this.#setOwner(file);
       await file.sync();
       await rename(temporaryPath, path);
+      return await file.stat();
     } finally {
       await file.close();
       await rm(temporaryPath, { force: true });
     }
-  });
-}
-
-export function removeFile({ path }: FileOptions): Promise<void> {
-  return withPath(path, () => rm(path, { force: true }));
-}
-
-async function withPath(path: string, work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    // The rest of a system error names the temporary file, which differs with each attempt.
-    throw refusedError(`cannot write ${path}: ${(error as Error).message.split(',')[0]}`);
   }
+
+  /** Returns a warning if the file does not get the owner of the previous one. */
+  async #setOwner(file: FileHandle): Promise<string | null> {
+    const { owner, path } = this.options;
+    const wanted = owner ?? this.#previousOwner;
+    if (wanted === null || isSameOwner(await file.stat(), wanted)) return null;
+    const { uid, gid } = wanted;
+    const succeeds = (newUid: number): Promise<boolean> =>
+      file.chown(newUid, gid).then(
+        () => true,
+        () => false,
+      );
+    if (owner !== null) {
+      if (await succeeds(uid)) return null;
+      throw new Error(`the agent may not give it to ${uid}:${gid}. Run the agent as root or change --file-owner`);
+    }
+    // Any user could have created the previous file in order to receive the secrets.
+    if (uid !== process.geteuid?.() && ((await stat(dirname(path))).mode & 0o002) !== 0)
+      return `its owner ${uid}:${gid} was not kept, because all users can write to its directory. To set it, add --file-owner ${uid}:${gid}`;
+    if (await succeeds(uid)) return null;
+    const lost = (await succeeds(-1)) ? `owner ${uid}` : `owner and group ${uid}:${gid}`;
+    return `its ${lost} could not be kept. Run the agent as that user or as root`;
+  }
+
+  async #makeDirectory(): Promise<void> {
+    const { path, mode, owner } = this.options;
+    const directory = resolve(dirname(path));
+    // Users who may read the file may enter the directory.
+    const first = await mkdir(directory, { recursive: true, mode: 0o700 | (mode & 0o044) | ((mode & 0o044) >> 2) });
+    const wanted = owner ?? (this.#ownerWarning === null ? this.#previousOwner : null);
+    if (first === undefined || wanted === null) return;
+    // The file has the same owner, so its write reports a missing permission.
+    for (let made = directory; made.length >= first.length; made = dirname(made))
+      await lchown(made, wanted.uid, wanted.gid).catch(() => undefined);
+  }
+
+  #stats(): Promise<Stats | null> {
+    return lstat(this.options.path).catch(() => null);
+  }
+
+  #hasMode(stats: Stats): boolean {
+    return stats.isFile() && (stats.mode & 0o777) === this.options.mode;
+  }
+
+  async #withPath<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      // The rest of a system error names the temporary file, which differs with each attempt.
+      throw refusedError(`cannot write ${this.options.path}: ${(error as Error).message.split(',')[0]}`);
+    }
+  }
+}
+
+function isSameOwner(a: Owner, b: Owner): boolean {
+  return a.uid === b.uid && a.gid === b.gid;
 }

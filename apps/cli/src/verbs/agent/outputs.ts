@@ -1,29 +1,47 @@
 import { CliError } from '../../errors/cli-error.ts';
-import { formatExport } from '../../formats/export-format.ts';
+import { codeVariableNotice, type CodeVariableRule } from '../run/code-variables.ts';
+import { UpdateNotices } from '../run/update-notices.ts';
+import { contentOf } from './file-content.ts';
+import type { FileRemover } from './file-remover.ts';
 import type { FollowedEnvironment } from './followed-environment.ts';
-import { removeFile, replaceFile, type FileOptions } from './output-file.ts';
+import { describeRemoval, type OutputFile } from './output-file.ts';
 import type { Served } from './served.ts';
 
 /** Interval of the checks without a change. They repeat failed writes, restore files and notice outages. */
 const checkMs = 2000;
 
+export interface OutputParts {
+  readonly environments: readonly FollowedEnvironment[];
+  readonly files: readonly OutputFile[];
+  readonly remover: FileRemover;
+  readonly codeVariables: CodeVariableRule;
+  readonly log: (line: string) => void;
+}
+
 /** Keeps the files equal to the environments, and logs each change of their state once. */
 export class Outputs {
-  readonly #environments: readonly FollowedEnvironment[];
-  readonly #files: readonly FileOptions[];
-  readonly #log: (line: string) => void;
-  readonly #written = new Set<FileOptions>();
-  readonly #lastLines = new Map<object, string>();
+  readonly #parts: OutputParts;
+  readonly #notices: ReadonlyMap<FollowedEnvironment, UpdateNotices>;
+  readonly #written = new Set<OutputFile>();
+  readonly #lastLines = new Map<object, readonly string[]>();
   #wake: () => void = () => undefined;
 
-  constructor(environments: readonly FollowedEnvironment[], files: readonly FileOptions[], log: (line: string) => void) {
-    this.#environments = environments;
-    this.#files = files;
-    this.#log = log;
+  constructor(parts: OutputParts) {
+    this.#parts = parts;
+    this.#notices = new Map(
+      parts.environments.map((each) => [each, new UpdateNotices((line) => parts.log(`${each.name}: ${line}`))]),
+    );
   }
 
   get isReady(): boolean {
-    return this.#written.size === this.#files.length && this.#environments.every(({ served }) => served.kind === 'values');
+    const { files, environments } = this.#parts;
+    return this.#written.size === files.length && environments.every(({ served }) => served.kind === 'values');
+  }
+
+  /** Requests a check that logs the whole state again. */
+  reportAgain(): void {
+    this.#lastLines.clear();
+    this.notify();
   }
 
   /** Requests a check. All requests during a check cause one more. */
@@ -39,7 +57,7 @@ export class Outputs {
         const woken = new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
-        for (const environment of this.#environments) await this.#check(environment);
+        for (const environment of this.#parts.environments) await this.#check(environment);
         await woken;
       }
     } finally {
@@ -48,32 +66,47 @@ export class Outputs {
   }
 
   async #check(environment: FollowedEnvironment): Promise<void> {
-    const { name, served, description } = environment;
-    for (const file of this.#files) if (file.environment === name) await this.#update(file, served);
-    this.#report(environment, `${name}: ${description}`);
+    const { name, served, description, outage } = environment;
+    const codeNotice = served.kind === 'values' ? codeVariableNotice(name, served.variables, this.#parts.codeVariables) : null;
+    for (const file of this.#parts.files.filter(({ options }) => options.environment === name))
+      this.#report(file, await this.#update(file, served, environment, codeNotice));
+    this.#report(environment, [`${name}: ${description}`, ...(codeNotice === null ? [] : [codeNotice])]);
+    // Without values, the description states the cause.
+    if (served.kind !== 'values') return;
+    if (outage === null) this.#notices.get(environment)!.resumed();
+    else this.#notices.get(environment)!.stopped(outage);
   }
 
-  async #update(file: FileOptions, served: Served): Promise<void> {
+  /** Returns the lines for the log, without `codeNotice`, which is logged once for the environment. */
+  async #update(
+    file: OutputFile,
+    served: Served,
+    { cache }: FollowedEnvironment,
+    codeNotice: string | null,
+  ): Promise<readonly string[]> {
+    const { options } = file;
     // A program may still use the file of the previous agent.
-    if (served.kind === 'waiting') return;
+    if (served.kind === 'waiting') return [];
     try {
-      if (served.kind === 'values') {
-        await replaceFile(file, await formatExport(served.variables, file.format));
-        this.#written.add(file);
-      } else {
+      if (served.kind !== 'values') {
         this.#written.delete(file);
-        await removeFile(file);
+        const removal = await this.#parts.remover.remove(file, served, cache);
+        return removal === 'absent' ? [] : [describeRemoval(options, removal)];
       }
-      this.#report(file, `${file.path}: ${served.kind === 'values' ? 'written' : 'removed'}`);
+      const { text, warnings } = await contentOf(options, served.variables, this.#parts.codeVariables);
+      const lines = ['written', ...(await file.replace(text)), ...warnings.filter((warning) => warning !== codeNotice)];
+      this.#written.add(file);
+      return lines.map((line) => `${options.path}: ${line}`);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       this.#written.delete(file);
-      this.#report(file, `${file.path} is not up to date: ${error.message}`);
+      return [`${options.path} is not up to date: ${error.message}`];
     }
   }
 
-  #report(subject: object, line: string): void {
-    if (this.#lastLines.get(subject) !== line) this.#log(line);
-    this.#lastLines.set(subject, line);
+  #report(subject: object, lines: readonly string[]): void {
+    const before = this.#lastLines.get(subject) ?? [];
+    for (const line of lines) if (!before.includes(line)) this.#parts.log(line);
+    this.#lastLines.set(subject, lines);
   }
 }

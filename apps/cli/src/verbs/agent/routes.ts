@@ -1,9 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 
 import { CliError } from '../../errors/cli-error.ts';
-import { formatExport } from '../../formats/export-format.ts';
+import { exportFormats, formatExport } from '../../formats/export-format.ts';
+import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
 import { requestProblem } from './request-guard.ts';
-import { formatNamed, formats, type NoValues, type ServedEnvironment, type Values } from './served.ts';
+import { formatNamed, type NoValues, type ServedEnvironment, type Values } from './served.ts';
 
 /** What one address serves. */
 export interface Site {
@@ -11,6 +12,8 @@ export interface Site {
   readonly environments: readonly ServedEnvironment[] | null;
   readonly password: string | null;
   readonly isReady: () => boolean;
+  /** Defaults to no refusals. */
+  readonly codeVariables?: CodeVariableRule;
 }
 
 export interface Reply {
@@ -44,15 +47,20 @@ export async function replyTo(
     return errorReply(404, 'not-served', `the agent serves ${site.environments.map(({ name }) => prefix + name).join(', ')}`);
   const { name, served } = environment;
   if (served.kind !== 'values') return errorReply(statusByKind[served.kind], served.kind, `${name}: ${served.why}`);
-  return await valuesReply(served, new URLSearchParams(url.slice(path.length)));
+  return await valuesReply(name, served, new URLSearchParams(url.slice(path.length)), site.codeVariables ?? {});
 }
 
-async function valuesReply({ variables, revision, source, ageMs }: Values, query: URLSearchParams): Promise<Reply> {
+async function valuesReply(
+  environment: string,
+  { variables, revision, source, ageMs }: Values,
+  query: URLSearchParams,
+  rule: CodeVariableRule,
+): Promise<Reply> {
   const keys = [...query.keys()];
   const format = formatNamed(query.get('format') ?? 'json');
   // A misspelt request for one variable must not return all secrets.
   if (format === undefined || keys.length > 1 || keys.some((key) => key !== 'format' && key !== 'variable'))
-    return errorReply(400, 'bad-request', `use either ?variable=NAME or ?format= with one of ${formats.join(', ')}`);
+    return errorReply(400, 'bad-request', `use either ?variable=NAME or ?format= with one of ${exportFormats.join(', ')}`);
   const headers = {
     ...(revision === null ? {} : { 'x-env-cli-revision': String(revision) }),
     'x-env-cli-source': source,
@@ -65,14 +73,17 @@ async function valuesReply({ variables, revision, source, ageMs }: Values, query
       ? errorReply(404, 'missing-variable', `there is no variable ${wanted}`)
       : { status: 200, body: found.value, headers };
   }
+  let code = 'code-variables';
   try {
+    if (rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule, format);
+    code = 'unfit-format';
     return {
       status: 200,
       body: await formatExport(variables, format),
       headers: { ...headers, ...(format === 'json' ? json : {}) },
     };
   } catch (error) {
-    if (error instanceof CliError) return errorReply(422, 'unfit-format', error.message);
+    if (error instanceof CliError) return errorReply(422, code, error.message);
     throw error;
   }
 }

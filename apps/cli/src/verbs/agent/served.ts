@@ -1,6 +1,6 @@
 import type { EnvCliError, Environment, Reason } from '@env-cli/client';
 
-import type { ExportFormat, RevealedVariable } from '../../formats/export-format.ts';
+import { exportFormats, type ExportFormat, type RevealedVariable } from '../../formats/export-format.ts';
 
 export interface Values {
   readonly kind: 'values';
@@ -29,10 +29,8 @@ export interface ServedEnvironment {
 
 export const waiting: NoValues = { kind: 'waiting', why: 'the cluster has not responded yet' };
 
-export const formats: readonly ExportFormat[] = ['dotenv', 'env-file', 'json', 'yaml', 'shell'];
-
 export function formatNamed(name: string): ExportFormat | undefined {
-  return formats.find((format) => format === name);
+  return exportFormats.find((format) => format === name);
 }
 
 const withdrawalByReason: Partial<Record<Reason, NoValues['kind']>> = {

@@ -1,35 +1,53 @@
 import type { Client, EnvCliError } from '@env-cli/client';
 
-import { formatExport, requireRevealed } from '../../formats/export-format.ts';
+import { requireRevealed } from '../../formats/export-format.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
+import { oneLine } from '../../output/text.ts';
 import type { AgentOptions } from './agent-options.ts';
-import { removeFile, replaceFile, type FileOptions } from './output-file.ts';
+import { contentOf, type FileContent } from './file-content.ts';
+import { FileRemover } from './file-remover.ts';
+import { describeRemoval, type OutputFile } from './output-file.ts';
 import { withdrawalOf } from './served.ts';
 
 /** `env-cli agent --once`. Writes no file unless the content of all files is known. */
-export async function writeOnce(invocation: Invocation, client: Client, options: AgentOptions): Promise<void> {
+export async function writeOnce(
+  invocation: Invocation,
+  client: Client,
+  options: AgentOptions,
+  files: readonly OutputFile[],
+): Promise<void> {
+  const print = (line: string): Promise<void> => printMessage(invocation.io, oneLine(line));
+  const remover = await FileRemover.open(client, options);
   const environments = options.environments.map((name) => client.live(name, options.live));
-  const filesOf = (name: string): FileOptions[] => options.files.filter(({ environment }) => environment === name);
+  const filesOf = (name: string): OutputFile[] => files.filter((file) => file.options.environment === name);
+  const lines: string[] = [];
   for (const live of environments) {
     const withdrawal = await live.ready.then(
       () => null,
       (error: EnvCliError) => withdrawalOf(error),
     );
     await live.close();
-    if (withdrawal !== null) for (const file of filesOf(live.name)) await removeFile(file);
+    if (withdrawal === null) continue;
+    for (const file of filesOf(live.name)) {
+      const removal = await remover.remove(file, withdrawal, live.status.cache);
+      if (removal !== 'absent') lines.push(describeRemoval(file.options, removal));
+    }
   }
-  const texts = new Map<FileOptions, string>();
+  for (const line of lines.splice(0)) await print(line);
+  const contents = new Map<OutputFile, FileContent>();
   for (const { name, ready } of environments) {
     invocation.attempt = { environment: name };
     const variables = requireRevealed(name, (await ready).environment.variables);
-    for (const file of filesOf(name)) texts.set(file, await formatExport(variables, file.format));
+    for (const file of filesOf(name)) contents.set(file, await contentOf(file.options, variables, options.codeVariables));
   }
-  for (const [file, text] of texts) await replaceFile(file, text);
+  for (const [file, { text, warnings }] of contents) {
+    for (const warning of [...(await file.replace(text)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
+  }
+  for (const line of lines) await print(line);
   for (const { name, status } of environments) {
     const problem = status.cache?.problem ?? null;
-    await printMessage(
-      invocation.io,
+    await print(
       `Wrote revision ${status.revision} of ${name} from the ${status.source}${problem === null ? '' : `; ${problem}`}.`,
     );
   }

@@ -78,10 +78,10 @@ export async function roll(invocation: Invocation, command: readonly string[], f
 }
 
 async function runCommand(command: readonly string[], env: ProcessEnv, limitMs: number): Promise<string | null> {
-  const child = await Child.start(command, env).catch((error: CliError) => error.message);
+  const child = await Child.start(command, env, { graceMs, isRestartable: false }).catch((error: CliError) => error.message);
   if (typeof child === 'string') return child;
   const code = await Promise.race([child.exited, pause(Math.max(0, limitMs), null, { ref: false })]);
   if (code !== null) return code === 0 ? null : `the command has failed with exit code ${code}`;
-  await child.stop(graceMs);
+  await child.stop();
   return 'the command did not end within --wait';
 }

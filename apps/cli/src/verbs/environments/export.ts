@@ -1,23 +1,29 @@
-import { isRejectedByLibraries } from '../../formats/dotenv-export.ts';
-import { formatExport, requireRevealed, type ExportFormat } from '../../formats/export-format.ts';
+import { formatExport, requireRevealed, type ExportFormat, type RevealedVariable } from '../../formats/export-format.ts';
+import { exportWarnings } from '../../formats/export-warnings.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
-import { summarizeNames } from '../import/import-folder.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import type { CodeVariableFlags } from '../run/code-variable-options.ts';
+import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
 
 /** `env-cli export ENVIRONMENT`. Prints all variables, or none if there is an error. */
-export async function exportEnvironment(invocation: Invocation, environment: string): Promise<void> {
+export async function exportEnvironment(invocation: Invocation, environment: string, flags: CodeVariableFlags): Promise<void> {
   invocation.attempt = { environment, atRevision: invocation.settings.revision };
   const { environment: found } = await withClient(invocation, (client) =>
     client.environments.get(environment, readOptions(invocation)),
   );
-  const variables = requireRevealed(environment, found.variables);
-  await printData(invocation.io, await formatExport(variables, invocation.output as ExportFormat));
-  const open = variables
-    .filter(({ value }) => invocation.output === 'dotenv' && isRejectedByLibraries(value))
-    .map(({ name }) => name);
-  if (open.length === 0) return;
-  await printMessage(
-    invocation.io,
-    `The value of ${summarizeNames(open)} ends with a backslash. sh and Node.js can read this file, but python-dotenv, godotenv and docker compose cannot. For them, use -o env-file.`,
-  );
+  await printExport(invocation, environment, requireRevealed(environment, found.variables), flags);
+}
+
+/** Prints variables in the output format, and then the warnings about them. */
+export async function printExport(
+  { io, output }: Invocation,
+  environment: string,
+  variables: readonly RevealedVariable[],
+  rule: CodeVariableRule,
+): Promise<void> {
+  const format = output as ExportFormat;
+  const codeWarning = checkCodeVariables(environment, variables, rule, format);
+  await printData(io, await formatExport(variables, format));
+  for (const warning of [codeWarning, ...exportWarnings(variables, format)])
+    if (warning !== null) await printMessage(io, warning);
 }

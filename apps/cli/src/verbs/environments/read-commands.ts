@@ -6,6 +6,7 @@ import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ManifestFlags } from '../manifests/apply.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
+import { addCodeVariableOptions, type CodeVariableFlags } from '../run/code-variable-options.ts';
 import type { WatchFlags } from './watch.ts';
 
 export function addGetVerb(program: Command, state: ProgramState): void {
@@ -115,10 +116,17 @@ export function addWatchVerb(program: Command, state: ProgramState): void {
 
 export function addExportVerb(program: Command, state: ProgramState): void {
   const exportVerb = program.command('export <environment>').description('Print the variables in a format for files or for eval');
-  addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell')
-    .addOption(new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts('reveal'))
+  addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell', 'systemd', 'properties')
+    .addOption(
+      new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts([
+        'reveal',
+        'refuseCodeVariables',
+        'allowCodeVariables',
+      ]),
+    )
     .option('--public-key <file>', 'with --manifest: seal for this key, which can be that of another cluster')
     .addOption(new Option('--first-key', 'with --manifest: seal for the first key of the cluster').conflicts('publicKey'));
+  addCodeVariableOptions(exportVerb);
   addExamples(
     exportVerb,
     [
@@ -130,11 +138,12 @@ export function addExportVerb(program: Command, state: ProgramState): void {
     ],
     `dotenv is for docker compose, sh and the libraries of programming languages. env-file is for docker run --env-file,
 podman and kubectl --from-env-file. These programs do not support quotes, so a value with a line break is rejected.
+systemd is for EnvironmentFile=, and properties for Java. A warning names each value that a reader of dotenv would misread.
 
 The output contains names and values, but no secret marks, types, comments or labels. To copy an environment with
 all of them, use 'env-cli copy'.`,
   );
-  setAction<{ manifest?: boolean; publicKey?: string; firstKey?: boolean }>(
+  setAction<{ manifest?: boolean; publicKey?: string; firstKey?: boolean } & CodeVariableFlags>(
     exportVerb,
     state,
     async (invocation, { one }, flags) => {
@@ -145,7 +154,7 @@ all of them, use 'env-cli copy'.`,
       }
       if (flags.publicKey !== undefined || flags.firstKey === true)
         throw usageError('--public-key and --first-key need --manifest');
-      await (await import('./export.ts')).exportEnvironment(invocation, one(0));
+      await (await import('./export.ts')).exportEnvironment(invocation, one(0), flags);
     },
   );
 }

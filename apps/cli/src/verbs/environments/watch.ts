@@ -5,6 +5,7 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatDataLine } from '../../output/data-output.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
+import { UpdateNotices } from '../run/update-notices.ts';
 
 export interface WatchFlags {
   readonly prefix?: string;
@@ -18,6 +19,7 @@ export async function watch(invocation: Invocation, environment: string | undefi
   const { selector = '', fromRevision = 0 } = flags;
   if (environment !== undefined) invocation.attempt = { environment };
   await withClient(invocation, async (client) => {
+    const notices = new UpdateNotices((sentence) => void printMessage(io, `env-cli: ${sentence}`).catch(() => undefined));
     let startRevision = fromRevision;
     for (;;) {
       const events = client.environments.watch({
@@ -26,8 +28,10 @@ export async function watch(invocation: Invocation, environment: string | undefi
         startRevision,
         view: settings.reveal ? 'full' : 'masked',
         signal: io.interrupted,
-        onInterrupted: ({ message }) => io.stderr.write(`env-cli: ${message}; continuing with another member\n`, () => undefined),
+        onInterrupted: (error) => notices.stopped(error),
+        onResumed: () => notices.resumed(),
       });
+      events.started.then(() => notices.resumed()).catch(() => undefined);
       try {
         for await (const event of events) {
           if (event.kind === 'changes') await printChanges(invocation, event);

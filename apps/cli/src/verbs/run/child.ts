@@ -1,4 +1,5 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { accessSync, constants as fileConstants, existsSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -6,6 +7,7 @@ import { delimiter, join } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 
 import { CliError } from '../../errors/cli-error.ts';
+import { ProcessTree } from './process-tree.ts';
 
 /** The exit codes of a shell: 127 if a command does not exist, 126 if it cannot start. */
 const exitCodeNotFound = 127;
@@ -19,26 +21,41 @@ const defaultPath = '/bin:/usr/bin';
 
 export type ProcessEnv = Readonly<Record<string, string | undefined>>;
 
+/** Has another value at each start of a command that can be restarted. See {@link ProcessTree}. */
+const markVariable = 'ENV_CLI_RUN_ID';
+
+export interface ChildOptions {
+  /** Time between SIGTERM and SIGKILL, in milliseconds. */
+  readonly graceMs: number;
+  readonly isRestartable: boolean;
+}
+
 /** A child process that uses the standard streams of this process. */
 export class Child {
   readonly #process: ChildProcess;
-  /** The exit code, as a shell reports it. */
+  readonly #tree: ProcessTree;
+  readonly #graceMs: number;
+  readonly #sentSignals = new Set<NodeJS.Signals>();
+  #treeEnded: Promise<void> | null = null;
+  /** The exit code, as a shell reports it. If a signal of this program ended the command, the processes that it left have ended too. */
   readonly exited: Promise<number>;
 
-  private constructor(command: ChildProcess) {
+  private constructor(command: ChildProcess, mark: string | null, graceMs: number) {
     this.#process = command;
+    this.#graceMs = graceMs;
+    this.#tree = new ProcessTree(() => ((command.exitCode ?? command.signalCode) === null ? (command.pid ?? null) : null), mark);
     this.exited = new Promise((resolve) => {
-      // If a signal ended the command, a shell reports 128 plus the signal number.
-      command.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
+      command.once('exit', (code, signal) => resolve(this.#afterExit(code, signal ?? 'SIGKILL')));
     });
   }
 
   /** Starts a command. Throws {@link CliError} with the exit code of a shell if the system does not start it. */
-  static async start([file = '', ...args]: readonly string[], env: ProcessEnv): Promise<Child> {
+  static async start([file = '', ...args]: readonly string[], env: ProcessEnv, options: ChildOptions): Promise<Child> {
+    const id = options.isRestartable ? randomUUID() : null;
     try {
       // Node reports some system errors with an event, and throws the others.
-      const command = spawn(file, args, { env: { ...env }, stdio: 'inherit' });
-      const child = new Child(command);
+      const command = spawn(file, args, { env: { ...env, ...(id === null ? {} : { [markVariable]: id }) }, stdio: 'inherit' });
+      const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options.graceMs);
       await once(command, 'spawn');
       return child;
     } catch (error) {
@@ -46,19 +63,35 @@ export class Child {
     }
   }
 
+  /** Signals only the command. */
   signal(signal: NodeJS.Signals): void {
+    // The signal can end a wrapper such as npm or sh, whose children would then be unknown.
+    this.#tree.scan();
+    this.#sentSignals.add(signal);
     this.#process.kill(signal);
   }
 
-  /** Sends SIGTERM, and SIGKILL after `graceMs`. Returns the exit code. */
-  async stop(graceMs: number): Promise<number> {
+  /** Ends the command and the processes that it started: with SIGTERM, and with SIGKILL after the grace period. */
+  async stop(): Promise<void> {
     this.signal('SIGTERM');
-    const timer = setTimeout(() => this.signal('SIGKILL'), graceMs);
+    const timer = setTimeout(() => this.signal('SIGKILL'), this.#graceMs);
     try {
-      return await this.exited;
+      await Promise.all([this.#endTree(), this.exited]);
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  async #afterExit(code: number | null, signal: NodeJS.Signals): Promise<number> {
+    const sent = this.#sentSignals;
+    if (sent.has('SIGTERM') || sent.has('SIGINT') || (code === null && sent.has(signal))) await this.#endTree();
+    // If a signal ended the command, a shell reports 128 plus the signal number.
+    return code ?? 128 + constants.signals[signal];
+  }
+
+  #endTree(): Promise<void> {
+    this.#treeEnded ??= this.#tree.end(this.#graceMs);
+    return this.#treeEnded;
   }
 }
 

@@ -1,3 +1,4 @@
+import { shellWord } from '@env-cli/support';
 import type { Command, Option } from 'commander';
 
 import { usageError } from '../../errors/cli-error.ts';
@@ -9,7 +10,7 @@ import { usageError } from '../../errors/cli-error.ts';
 export function assertCommandIsSeparated(program: Command, args: readonly string[]): void {
   const operands = operandsOfRun(program, args);
   if (operands === null || !args.slice(operands.command).some(isOption)) return;
-  const [environment, command] = [args[operands.environment], args[operands.command]];
+  const [environment, command] = [shellWord(args[operands.environment]!), shellWord(args[operands.command]!)];
   // The message does not contain the arguments of the command, because they may contain a password.
   throw usageError(
     `the command has its own options. Write -- before the command, and the options of env-cli before the --: 'env-cli run ${environment} -- ${command} …'.`,

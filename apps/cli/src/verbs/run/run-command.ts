@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { durationArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addReadOptions } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
+import { addCodeVariableOptions } from './code-variable-options.ts';
 import type { RunFlags } from './run.ts';
 
 export function addRunVerb(program: Command, state: ProgramState): void {
@@ -14,6 +15,7 @@ export function addRunVerb(program: Command, state: ProgramState): void {
     .option('--watch', 'restart or signal the command when the environment changes')
     .option('--on-change <what>', 'with --watch: restart, or signal=HUP (default: restart)')
     .option('--grace <duration>', 'with --watch: time between SIGTERM and SIGKILL at a restart (default: 10s)', durationArgument);
+  addCodeVariableOptions(run);
   addExamples(
     run,
     [
@@ -21,10 +23,12 @@ export function addRunVerb(program: Command, state: ProgramState): void {
       'env-cli run payments/prod --revision 12 -- ./migrate --dry-run',
       'env-cli run payments/dev --watch -- node server.js',
       'env-cli run payments/dev --watch --on-change signal=HUP -- ./server',
+      'env-cli run payments/prod --refuse-code-variables --allow-code-variables NODE_OPTIONS -- npm start',
     ],
     `The command receives secrets too. env-cli forwards standard streams and signals, and returns the exit code of the command:
 127 if the command does not exist, 126 if it cannot start. A signal cannot change the variables of a running process:
-the command must read the new values itself. Write -- before a command that has its own options.`,
+the command must read the new values itself. Write -- before a command that has its own options.
+A restart also ends the processes that the command started.`,
   );
   setAction<RunFlags>(run, state, async (invocation, { one, many }, flags) => {
     return await (await import('./run.ts')).run(invocation, one(0), many(1), flags);

@@ -9,7 +9,7 @@ const forwardedSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHU
 /** Signals that a terminal sends to its whole foreground process group. */
 const terminalSignals = new Set<NodeJS.Signals>(['SIGINT', 'SIGHUP', 'SIGQUIT']);
 
-/** Signals that ask the program to end. After one of them no command is started. */
+/** Signals that usually end a program. */
 const endingSignals = new Set<NodeJS.Signals>(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']);
 
 /** Forwards a signal to the running command only if the command has not received it, so that it receives each signal exactly once. */
@@ -17,7 +17,7 @@ export class SignalForwarder {
   readonly #groupProbe = new ProcessGroupProbe();
   readonly #removeListeners: readonly (() => void)[];
   #child: Child | null = null;
-  #isEnding = false;
+  #endingAtMs = -Infinity;
 
   constructor() {
     this.#removeListeners = forwardedSignals.map((signal) => {
@@ -27,9 +27,12 @@ export class SignalForwarder {
     });
   }
 
-  /** Whether a signal has asked the program to end. If so, no further command is started. */
-  get isEnding(): boolean {
-    return this.#isEnding;
+  /**
+   * Whether a signal has asked the program to end since this time of `performance.now()`. SIGTERM counts for ever. A command can outlive the
+   * other signals: SIGHUP makes a server reload, and SIGINT interrupts the input of an interactive program.
+   */
+  isEndingSince(timeMs: number): boolean {
+    return this.#endingAtMs >= timeMs;
   }
 
   /** Sets the command that gets the signals from now on. */
@@ -43,7 +46,8 @@ export class SignalForwarder {
   }
 
   async #onSignal(signal: NodeJS.Signals): Promise<void> {
-    if (endingSignals.has(signal)) this.#isEnding = true;
+    if (endingSignals.has(signal))
+      this.#endingAtMs = Math.max(this.#endingAtMs, signal === 'SIGTERM' ? Infinity : performance.now());
     const groupReceived = await this.#groupProbe.groupReceived(signal);
     // The command is in the same process group. If the group received the signal, the command has it too.
     if (!(groupReceived ?? mayBeFromTerminal(signal))) this.#child?.signal(signal);

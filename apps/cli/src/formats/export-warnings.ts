@@ -1,0 +1,32 @@
+import { dotenvReaders, misreadersOf, type DotenvReader } from './dotenv-export.ts';
+import type { ExportFormat, RevealedVariable } from './export-format.ts';
+import { isShellName } from './shell-assignment.ts';
+import { systemdProblem } from './systemd-export.ts';
+
+const namesShownMax = 20;
+
+/** Names the variables that a usual reader of the format would misread, and a format that works for it. No warning contains a value. */
+export function exportWarnings(variables: readonly RevealedVariable[], format: ExportFormat): readonly string[] {
+  if (format !== 'dotenv') return [];
+  const misreaders = variables.map(({ name, value }) => misreadersOf(name, value));
+  const readersByText = new Map<string, string[]>();
+  for (const reader of dotenvReaders) {
+    const names = variables.filter((_variable, index) => misreaders[index]!.includes(reader)).map(({ name }) => name);
+    if (names.length === 0) continue;
+    const text = `would misread ${listOf(names)} in the format dotenv. Use the format ${formatFor(reader, variables)} there.`;
+    readersByText.set(text, [...(readersByText.get(text) ?? []), reader]);
+  }
+  return [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
+}
+
+/** A format that can contain all variables. */
+function formatFor(reader: DotenvReader, variables: readonly RevealedVariable[]): ExportFormat {
+  if (reader === 'sh' && variables.every(({ name, value }) => isShellName(name) && !value.includes('\0'))) return 'shell';
+  if (reader === 'systemd' && variables.every(({ name, value }) => systemdProblem(name, value) === null)) return 'systemd';
+  return 'json';
+}
+
+function listOf(names: readonly string[]): string {
+  const shown = names.length > namesShownMax ? [...names.slice(0, namesShownMax), `${names.length - namesShownMax} more`] : names;
+  return shown.length === 1 ? shown[0]! : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}

@@ -1,0 +1,58 @@
+import type { Stats } from 'node:fs';
+import { lstat, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+
+import type { FileOptions } from './file-options.ts';
+
+const recordBytesMax = 4096;
+
+/**
+ * A hidden file next to a file of the agent. It tells a later agent that it may remove the file.
+ *
+ * It identifies the file by size and time. A hash would allow guesses at the secrets, and an inode changes when a volume is copied.
+ */
+export class FileRecord {
+  readonly #file: FileOptions;
+  readonly #path: string;
+  /** Serves this process if the record cannot be written. */
+  #saved: string | null = null;
+
+  constructor(file: FileOptions) {
+    this.#file = file;
+    this.#path = join(dirname(file.path), `.${basename(file.path)}.env-cli`);
+  }
+
+  /** `unknown`: there is no record. */
+  async writerOf(stats: Stats): Promise<'agent' | 'other' | 'unknown'> {
+    const records = [this.#saved, await this.#read()];
+    if (records.includes(this.#textOf(stats))) return 'agent';
+    return records.every((record) => record === null) ? 'unknown' : 'other';
+  }
+
+  /** Returns false if the record cannot be written. */
+  async save(stats: Stats): Promise<boolean> {
+    this.#saved = this.#textOf(stats);
+    if ((await this.#read()) === this.#saved) return true;
+    try {
+      // The exclusive creation follows no link.
+      await rm(this.#path, { force: true });
+      await writeFile(this.#path, this.#saved, { flag: 'wx', mode: this.#file.mode });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.#path, { force: true });
+  }
+
+  #textOf({ size, mtimeMs }: Stats): string {
+    return `${JSON.stringify({ environment: this.#file.environment, size, modifiedMs: Math.floor(mtimeMs) })}\n`;
+  }
+
+  async #read(): Promise<string | null> {
+    const stats = await lstat(this.#path).catch(() => null);
+    return stats?.isFile() === true && stats.size <= recordBytesMax ? await readFile(this.#path, 'utf8').catch(() => null) : null;
+  }
+}

@@ -1,0 +1,49 @@
+import { readdir } from 'node:fs/promises';
+import { basename } from 'node:path';
+
+import type { Client, LiveStatus } from '@env-cli/client';
+
+import { formatExport, requireRevealed, type RevealedVariable } from '../../formats/export-format.ts';
+import type { AgentOptions } from './agent-options.ts';
+import type { OutputFile, Removal } from './output-file.ts';
+import type { NoValues } from './served.ts';
+
+/** Removes files, including those of agents of earlier versions, which wrote no record. A mistyped name has neither a cache nor a history. */
+export class FileRemover {
+  readonly #client: Client;
+  readonly #cacheFiles: readonly string[];
+  readonly #lastVariables = new Map<string, Promise<readonly RevealedVariable[] | null>>();
+
+  private constructor(client: Client, cacheFiles: readonly string[]) {
+    this.#client = client;
+    this.#cacheFiles = cacheFiles;
+  }
+
+  /** Call it before the first read, because a refusal removes the cache. */
+  static async open(client: Client, { live: { cache } }: AgentOptions): Promise<FileRemover> {
+    return new FileRemover(client, cache === undefined ? [] : await readdir(cache.directory).catch(() => []));
+  }
+
+  remove(file: OutputFile, { kind }: NoValues, cache: LiveStatus['cache']): Promise<Removal> {
+    return file.remove(async () => {
+      if (cache !== null && this.#cacheFiles.includes(basename(cache.path))) return true;
+      return kind === 'missing' && (await this.#hasLastVariables(file).catch(() => false));
+    });
+  }
+
+  async #hasLastVariables(file: OutputFile): Promise<boolean> {
+    const { environment, format } = file.options;
+    if (!this.#lastVariables.has(environment)) this.#lastVariables.set(environment, this.#readBeforeDeletion(environment));
+    const variables = await this.#lastVariables.get(environment)!;
+    return variables !== null && (await file.contains(await formatExport(variables, format)));
+  }
+
+  async #readBeforeDeletion(name: string): Promise<readonly RevealedVariable[] | null> {
+    const { environments } = this.#client;
+    for await (const { revision } of environments.history(name, { pageSize: 1 })) {
+      const { environment } = await environments.get(name, { revision: revision - 1, view: 'full' });
+      return requireRevealed(name, environment.variables);
+    }
+    return null;
+  }
+}

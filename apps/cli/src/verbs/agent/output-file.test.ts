@@ -1,0 +1,112 @@
+import {
+  chmodSync,
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+
+import type { FileOptions } from './file-options.ts';
+import { OutputFile } from './output-file.ts';
+
+let folder: string;
+let path: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'env-cli-file-'));
+  path = join(folder, 'run', 'shop', 'a.env');
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** The file of a new agent. */
+async function prepared(options: Partial<FileOptions> = {}): Promise<OutputFile> {
+  const file = new OutputFile({
+    environment: 'a',
+    format: 'dotenv',
+    mode: 0o640,
+    path,
+    owner: null,
+    endingWarning: null,
+    ...options,
+  });
+  await file.prepare();
+  return file;
+}
+
+const always = (): Promise<boolean> => Promise.resolve(true);
+const never = (): Promise<boolean> => Promise.resolve(false);
+const ownerOf = (of: string): string => `${statSync(of).uid}:${statSync(of).gid}`;
+
+test('the agent keeps an equal file, removes leftovers and refuses a link', async () => {
+  await (await prepared()).replace('A=1\n');
+  const { ino } = statSync(path);
+  writeFileSync(join(dirname(path), '.a.env.env-cli-00'), 'A=');
+  await (await prepared()).replace('A=1\n');
+  expect([statSync(path).ino, statSync(path).mode & 0o777]).toEqual([ino, 0o640]);
+  expect(readdirSync(dirname(path))).toEqual(['.a.env.env-cli', 'a.env']);
+  symlinkSync(path, join(folder, 'link'));
+  await expect(prepared({ path: join(folder, 'link') })).rejects.toThrow('not a regular file');
+});
+
+test('the agent creates a removed directory again', async () => {
+  const file = await prepared();
+  await file.replace('A=1\n');
+  rmSync(join(folder, 'run'), { recursive: true });
+  await file.replace('A=1\n');
+  expect(readFileSync(path, 'utf8')).toBe('A=1\n');
+});
+
+test('a later agent removes a file only if it is unchanged and was written for the same environment', async () => {
+  await (await prepared()).replace('A=1\n');
+  expect(await (await prepared({ environment: 'typo' })).remove(always)).toBe('kept');
+  writeFileSync(path, 'MINE=1\n');
+  expect(await (await prepared()).remove(always)).toBe('kept');
+  await (await prepared()).replace('A=1\n');
+  expect([await (await prepared()).remove(never), readdirSync(dirname(path))]).toEqual(['removed', []]);
+});
+
+test('the agent records an equal file of an earlier version, and can then remove it', async () => {
+  await prepared();
+  writeFileSync(path, 'A=1\n');
+  chmodSync(path, 0o640);
+  expect(await (await prepared()).remove(never)).toBe('kept');
+  await (await prepared()).replace('A=1\n');
+  expect(await (await prepared()).remove(never)).toBe('removed');
+});
+
+async function ownedBy1234(): Promise<OutputFile> {
+  const file = await prepared();
+  writeFileSync(path, '');
+  chownSync(path, 1234, 5678);
+  return file;
+}
+
+(process.geteuid?.() === 0 ? describe : describe.skip)('owners (needs root)', () => {
+  test('a file keeps its owner and group after a change, and after its directory was removed', async () => {
+    const file = await ownedBy1234();
+    expect([await file.replace('A=1\n'), ownerOf(path)]).toEqual([[], '1234:5678']);
+    rmSync(join(folder, 'run'), { recursive: true });
+    await file.replace('A=1\n');
+    expect([path, dirname(path), join(folder, 'run')].map(ownerOf)).toEqual(['1234:5678', '1234:5678', '1234:5678']);
+    expect(statSync(folder).uid).toBe(0);
+  });
+
+  test('a user who creates the file in a directory of all users does not become the owner of the secrets', async () => {
+    const file = await ownedBy1234();
+    chmodSync(dirname(path), 0o1777);
+    expect([await file.replace('A=1\n'), statSync(path).uid]).toEqual([[expect.stringContaining('--file-owner 1234:5678')], 0]);
+  });
+
+  test('--file-owner changes the owner of an equal file', async () => {
+    await (await prepared()).replace('A=1\n');
+    await (await prepared({ owner: { uid: 7, gid: 8 } })).replace('A=1\n');
+    expect(ownerOf(path)).toBe('7:8');
+  });
+});

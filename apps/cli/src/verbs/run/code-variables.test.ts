@@ -1,0 +1,44 @@
+import { parseEnv } from 'node:util';
+
+import { expect, test } from '@jest/globals';
+
+import { formatExport } from '../../formats/export-format.ts';
+import { checkCodeVariables } from './code-variables.ts';
+
+const check = (name: string, value = '/tmp/value'): string | null => checkCodeVariables('shop', [{ name, value }], {});
+
+test.each(
+  `NODE_OPTIONS LD_PRELOAD LD_AUDIT DYLD_INSERT_LIBRARIES PATH Path HOME BASH_ENV ENV OPTIND npm_config_script_shell PYTHONWARNINGS RUBYOPT
+   PERL5OPT PHPRC JAVA_TOOL_OPTIONS _JAVA_OPTIONS DOTNET_STARTUP_HOOKS ASPNETCORE_HOSTINGSTARTUPASSEMBLIES GIT_CONFIG_KEY_0 _HANDLER`.split(
+    /\s+/,
+  ),
+)('a warning names %s, but not its value', (name) => {
+  expect(check(name)).toContain(`shop sets ${name}, which can make a program load code`);
+  expect(check(name)).not.toContain('/tmp/value');
+});
+
+test.each(['NODE_ENV', 'LD_SDK_KEY', 'PYTHONUNBUFFERED', 'DB_PATH', 'PATH_PREFIX', 'GIT_SHA', 'ASPNETCORE_ENVIRONMENT'])(
+  '%s loads no code and causes no warning',
+  (name) => expect(check(name)).toBeNull(),
+);
+
+test('ENV causes no warning if it is a plain word', () => {
+  expect([check('ENV', 'production'), check('ENV', '$(id)')]).toEqual([null, expect.any(String)]);
+});
+
+test('a refusal names the variables that are not allowed, and proposes an option that keeps the allowed ones', () => {
+  const variables = ['LD_PRELOAD', 'NODE_OPTIONS'].map((name) => ({ name, value: 'x' }));
+  const checkWith = (...allowCodeVariables: string[]): string | null =>
+    checkCodeVariables('shop', variables, { refuseCodeVariables: true, allowCodeVariables });
+  expect(() => checkWith('NODE_OPTIONS')).toThrow(/sets LD_PRELOAD, which .* --allow-code-variables NODE_OPTIONS,LD_PRELOAD\./);
+  expect(checkWith('NODE_OPTIONS', 'LD_PRELOAD')).toBeNull();
+});
+
+test('a line of a value counts as a variable if a reader of dotenv can miss the quote before it', async () => {
+  const hiding = { name: 'B', value: '\nNODE_OPTIONS=--inspect\n' };
+  const rule = { refuseCodeVariables: true };
+  expect(() => checkCodeVariables('shop', [{ name: 'A', value: 'a b\\' }, hiding], rule, 'dotenv')).toThrow('shop sets B,');
+  expect(checkCodeVariables('shop', [hiding], rule, 'dotenv')).toBeNull();
+  const text = await formatExport([{ name: 'A', value: `'"${hiding.value}` }], 'dotenv');
+  expect(Object.keys(parseEnv(text))).toEqual(['A']);
+});

@@ -1,0 +1,33 @@
+import type { EnvCliError } from '@env-cli/client';
+
+import { failureOf } from '../../errors/failure.ts';
+import { withdrawalOf } from '../agent/served.ts';
+
+/** Reports once that the updates of a long-running verb have stopped, and once that they have resumed. */
+export class UpdateNotices {
+  readonly #print: (sentence: string) => void;
+  readonly #consequence: string;
+  /** The kinds of causes that were reported since the updates stopped. */
+  readonly #reported = new Set<string>();
+
+  /** `consequence` follows the cause. */
+  constructor(print: (sentence: string) => void, consequence = '') {
+    this.#print = print;
+    this.#consequence = consequence;
+  }
+
+  /** The errors of one outage vary with each attempt, so only a refusal that follows them is reported too. */
+  stopped(error: unknown): void {
+    const { reason } = error as EnvCliError;
+    const kind = reason === 'TOKEN_UNAVAILABLE' ? reason : (withdrawalOf(error as EnvCliError)?.kind ?? 'outage');
+    if (this.#reported.has(kind)) return;
+    this.#reported.add(kind);
+    const cause = failureOf(error, {}, new Date()).message.replace(/\.?$/, '.');
+    this.#print(`updates have stopped: ${cause} ${this.#consequence}`.trimEnd());
+  }
+
+  resumed(): void {
+    if (this.#reported.size > 0) this.#print('updates have resumed');
+    this.#reported.clear();
+  }
+}
