@@ -1,158 +1,304 @@
-import { execFile, type ExecFileException } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { once } from 'node:events';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { TestProxy } from '@env-cli/http/testing';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 
-import { TestIssuer } from '../../libs/identity/src/testing/test-issuer.ts';
+import type { Login } from '../../apps/cli/src/settings/logins.ts';
+import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import { issue } from '../../libs/certificates/src/index.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { OidcIssuer } from '../support/oidc-issuer.ts';
+
+jest.setTimeout(120_000);
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-login-'));
 const certs = join(folder, 'certs');
 const caFile = join(certs, 'ca.pem');
 const tokensFile = join(folder, 'env-cli', 'tokens.json');
-const browser = join(folder, 'browser');
+/** The flags of docs/identities.md. */
+const documented =
+  '--client-id env-cli --subject {email} --groups-claim groups --scope offline_access --scope email --scope groups';
+const bob = 'corp:bob@example.com\n';
 
 let cluster: LocalCluster;
-let issuer: TestIssuer;
-let server: Server;
-/** The request of the browser for a code, and the refresh tokens that the issuer received. */
-let asked = new URLSearchParams();
-let refreshed: string[] = [];
-/** Seconds until the next ID tokens end. */
-let validS = 600;
+let issuer: OidcIssuer;
+const children: ChildProcess[] = [];
 
-interface Result {
-  readonly exitCode: number;
-  readonly stdout: string;
-  readonly stderr: string;
+const settings = (): Record<string, string> => ({
+  XDG_CONFIG_HOME: folder,
+  ENV_CLI_ENDPOINT: cluster.addresses,
+  ENV_CLI_CA: caFile,
+});
+
+/** Runs the command line in this process. It does not trust the certificate of the issuer. */
+const here = (line: string, env: Record<string, string> = {}): Promise<RunResult> =>
+  run(line.split(' '), { env: { ...settings(), ...env } });
+
+const admin = (line: string, env: Record<string, string> = {}): Promise<RunResult> =>
+  here(`--cert ${join(certs, 'user-alice.pem')} --key ${join(certs, 'user-alice-key.pem')} ${line}`, env);
+
+interface Started {
+  readonly result: Promise<RunResult>;
+  /** Waits until the output contains a match. */
+  readonly printed: (pattern: RegExp) => Promise<RegExpExecArray>;
 }
 
-/** Runs the command line as its own process. */
-function cli(line: string, env: NodeJS.ProcessEnv = {}): Promise<Result> {
-  const own = { XDG_CONFIG_HOME: folder, ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_CA: caFile };
-  const trust = { NODE_EXTRA_CA_CERTS: caFile, NODE_OPTIONS: '', BROWSER: browser };
-  const args = ['apps/cli/dist/bundle-main.js', ...line.split(' ')];
-  return new Promise((resolve) => {
-    const done = (error: ExecFileException | null, stdout: string, stderr: string): void =>
-      resolve({ exitCode: error === null ? 0 : Number(error.code), stdout, stderr });
-    execFile(process.execPath, args, { env: { ...process.env, ...own, ...trust, ...env } }, done);
-  });
-}
-
-const admin = (line: string): Promise<Result> =>
-  cli(`--cert ${join(certs, 'user-alice.pem')} --key ${join(certs, 'user-alice-key.pem')} ${line}`);
-
-/** The endpoints of the issuer for a login. */
-async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const url = new URL(request.url!, issuer.url);
-  const send = (status: number, body: object): void => {
-    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-  };
-  if (url.pathname === '/authorize') {
-    asked = url.searchParams;
-    const back = new URL(asked.get('redirect_uri')!);
-    back.search = new URLSearchParams({ code: 'code-1', state: asked.get('state')! }).toString();
-    response.writeHead(302, { location: back.href }).end();
-  } else if (url.pathname === '/device') {
-    send(200, {
-      device_code: 'device-1',
-      user_code: 'ABCD',
-      verification_uri: `${issuer.url}/enter`,
-      expires_in: 60,
-      interval: 1,
+/** Starts the command line as its own process. */
+function start(line: string, env: NodeJS.ProcessEnv = {}): Started {
+  const own = { ...settings(), PATH: process.env['PATH'], NODE_EXTRA_CA_CERTS: caFile, BROWSER: '/does/not/exist', ...env };
+  const child = spawn(process.execPath, ['apps/cli/dist/bundle-main.js', ...line.split(' ')], { env: own });
+  children.push(child);
+  const output = { stdout: '', stderr: '' };
+  for (const name of ['stdout', 'stderr'] as const) {
+    child[name].on('data', (data: Buffer) => {
+      output[name] += data.toString();
+      child.emit('printed');
     });
-  } else if (url.pathname === '/token') {
-    const form = new URLSearchParams(await text(request));
-    const isBrowser = form.get('grant_type') === 'authorization_code';
-    const challenge = createHash('sha256')
-      .update(form.get('code_verifier') ?? '')
-      .digest('base64url');
-    if (isBrowser && challenge !== asked.get('code_challenge')) return send(400, { error: 'invalid_grant' });
-    if (form.has('refresh_token')) refreshed.push(form.get('refresh_token')!);
-    const exp = Math.floor(Date.now() / 1_000) + validS;
-    const claims = { aud: 'env-cli-login', exp, ...(isBrowser ? { nonce: asked.get('nonce') } : {}) };
-    const tokens = { id_token: await issuer.sign(claims), refresh_token: `refresh-${refreshed.length + 1}` };
-    send(200, { access_token: 'unused', token_type: 'Bearer', ...tokens });
-  } else if (url.pathname === '/.well-known/openid-configuration') {
-    const endpoints = { authorization: 'authorize', token: 'token', device_authorization: 'device' };
-    const addresses = Object.entries(endpoints).map(([name, path]) => [`${name}_endpoint`, `${issuer.url}/${path}`]);
-    const algorithms = { id_token_signing_alg_values_supported: ['ES256'] };
-    send(200, { ...((await issuer.load(url.href)) as object), ...algorithms, ...Object.fromEntries(addresses) });
-  } else {
-    send(200, (await issuer.load(url.href)) as object);
   }
+  const result = once(child, 'close').then(([exitCode]) => ({ exitCode: exitCode as number, ...output }));
+  const printed = async (pattern: RegExp): Promise<RegExpExecArray> => {
+    const match = pattern.exec(output.stdout + output.stderr);
+    if (match !== null) return match;
+    if (!Array.isArray(await Promise.race([once(child, 'printed'), result]))) throw new Error(`ended with: ${output.stderr}`);
+    return await printed(pattern);
+  };
+  return { result, printed };
+}
+
+const cli = (line: string, env: NodeJS.ProcessEnv = {}): Promise<RunResult> => start(line, env).result;
+
+async function logIn(env: NodeJS.ProcessEnv = {}): Promise<RunResult> {
+  const { result, printed } = start('login', env);
+  await issuer.browse((await printed(/browser: (\S+)\n/))[1]!);
+  return await result;
+}
+
+async function setIssuer(flags: string): Promise<void> {
+  expect(await admin(`issuer create corp --url ${issuer.url} --issuer-ca ${caFile} ${flags}`)).toMatchObject({ exitCode: 0 });
+}
+
+const storedLogin = (): Login => (JSON.parse(readFileSync(tokensFile, 'utf8')) as Record<string, Login>)[cluster.addresses]!;
+
+/** Changes the stored login as if its token had ended. */
+function endToken(): void {
+  writeFileSync(tokensFile, JSON.stringify({ [cluster.addresses]: { ...storedLogin(), endMs: 0 } }));
 }
 
 beforeAll(async () => {
-  await promisify(execFile)(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'create', certs, '--user', 'alice']);
-  const [key, cert] = [readFileSync(join(certs, 'member-1-key.pem')), readFileSync(join(certs, 'member-1.pem'))];
-  server = createServer({ key, cert }, (request, response) => {
-    respond(request, response).catch(() => response.writeHead(404).end());
+  await run(['certs', 'create', certs, '--user', 'alice']);
+  const [certFile, keyFile] = [join(certs, 'member-1.pem'), join(certs, 'member-1-key.pem')];
+  // The provider warns about each default that is meant for development.
+  for (const method of ['info', 'warn'] as const) jest.spyOn(console, method).mockReturnValue();
+  issuer = await OidcIssuer.start({ caFile, certFile, keyFile });
+  const tls = [`--tls-ca=${caFile}`, `--tls-cert=${certFile}`, `--tls-key=${keyFile}`];
+  cluster = await LocalCluster.start({
+    memberCount: 1,
+    flags: ['--client-certificates=optional', '--level-raise-after=0s', ...tls],
   });
-  await new Promise<void>((ready) => server.listen(0, '127.0.0.1', ready));
-  issuer = await TestIssuer.start(`https://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  // The browser follows the redirect of the issuer to the command line.
-  writeFileSync(browser, `#!${process.execPath}\nfetch(process.argv[2]);\n`);
-  chmodSync(browser, 0o700);
-  const tls = [`--tls-ca=${caFile}`, `--tls-cert=${certs}/member-1.pem`, `--tls-key=${certs}/member-1-key.pem`];
-  const flags = ['--client-certificates=optional', '--level-raise-after=0s', ...tls];
-  cluster = await LocalCluster.start({ memberCount: 1, flags });
-  const create = `issuer create corp --url ${issuer.url} --client-id env-cli-login --issuer-ca ${caFile}`;
-  await cluster.until(async () => (await admin(create)).exitCode === 0, 60_000);
+  await cluster.until(async () => (await admin('grant group:corp/payments developer payments/')).exitCode === 0, 60_000);
+  await admin('set payments/prod A=first --create');
 }, 240_000);
 afterAll(async () => {
   await cluster?.close();
-  server?.close();
+  issuer?.close();
   rmSync(folder, { recursive: true, force: true });
 });
-beforeEach(() => {
-  refreshed = [];
-  validS = 600;
+beforeEach(async () => {
+  Object.assign(issuer, { idTokenS: 86_400, isEmailVerified: true, interceptor: null });
+  issuer.received.length = 0;
+  rmSync(dirname(tokensFile), { recursive: true, force: true });
+  await setIssuer(documented);
+});
+afterEach(() => {
+  for (const child of children.splice(0)) child.kill();
 });
 
-test('a login with the browser is stored for its user only, and ends with logout', async () => {
-  const result = await cli('login');
-  expect(result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('You are logged in as corp:alice.\n') });
-  expect(result.stdout + result.stderr).not.toMatch(/eyJ|refresh-/);
-  expect(statSync(tokensFile).mode & 0o777).toBe(0o600);
-  expect((await cli('who-am-i')).stdout).toBe('corp:alice\n');
-  expect(await cli('logout')).toMatchObject({ exitCode: 0, stderr: 'Your login was deleted from this machine.\n' });
-  expect(readFileSync(tokensFile, 'utf8')).toBe('{}\n');
-  expect(await cli('who-am-i')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("'env-cli login'") });
-}, 60_000);
-
-test('a login with a code needs no browser on this machine, and is renewed before it ends', async () => {
-  validS = 5;
-  const result = await cli('login --device', { BROWSER: '/does/not/exist' });
-  expect(result).toMatchObject({
-    exitCode: 0,
-    stderr: expect.stringContaining(`Open ${issuer.url}/enter and enter the code ABCD\n`),
+describe('login', () => {
+  test('a login through a proxy gives the rights of the groups, is stored for its user only, and ends with logout', async () => {
+    const proxy = await TestProxy.start();
+    const result = await logIn({ HTTPS_PROXY: proxy.url, NO_PROXY: '<-loopback>', no_grpc_proxy: '127.0.0.1' }).finally(() =>
+      proxy.close(),
+    );
+    expect(result).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/\nYou are logged in as corp:bob@example.com.\n$/),
+    });
+    expect(proxy.reached).toContain(new URL(issuer.url).host);
+    const { token, refreshToken } = storedLogin();
+    expect([token, refreshToken!].map((each) => (result.stdout + result.stderr).includes(each))).toEqual([false, false]);
+    expect(statSync(tokensFile).mode & 0o777).toBe(0o600);
+    expect((await here('whoami')).stdout).toMatch(/^corp:bob@example.com\n[^]*developer/);
+    expect(await here('logout')).toMatchObject({ exitCode: 0, stderr: 'Your login was deleted from this machine.\n' });
+    expect(readFileSync(tokensFile, 'utf8')).toBe('{}\n');
+    expect(await here('whoami')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("'env-cli login'") });
   });
-  validS = 600;
-  expect((await cli('who-am-i')).stdout).toBe('corp:alice\n');
-  expect((await cli('who-am-i')).stdout).toBe('corp:alice\n');
-  expect(refreshed).toEqual(['refresh-1']);
-}, 60_000);
 
-test('tokens that other users can read are refused', async () => {
-  mkdirSync(dirname(tokensFile), { recursive: true });
-  writeFileSync(tokensFile, '{}');
-  chmodSync(tokensFile, 0o644);
-  expect(await cli('who-am-i')).toMatchObject({
-    exitCode: 1,
-    stderr: expect.stringContaining('other users can read the tokens'),
+  test('a login with a code sends the proof of PKCE, which Keycloak can require', async () => {
+    const proofs: string[] = [];
+    issuer.interceptor = async (context, next) => {
+      await next();
+      const { code_challenge: challenge, code_challenge_method: method, code_verifier: verifier } = context.oidc?.body ?? {};
+      if (typeof verifier === 'string') proofs.push(`S256 ${createHash('sha256').update(verifier).digest('base64url')}`);
+      if (context.path !== '/device/auth') return;
+      proofs.push(`${String(method)} ${String(challenge)}`);
+      Object.assign(context.body as object, { interval: 1 });
+    };
+    const { result, printed } = start('login --device');
+    const [, page, code] = await printed(/Open (\S+) and enter the code (\S+)\n/);
+    await issuer.browse(page!, code);
+    expect(await result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('You are logged in') });
+    expect(proofs.at(-1)).toMatch(/^S256 /);
+    expect(proofs.at(0)).toBe(proofs.at(-1));
   });
-  rmSync(tokensFile);
-}, 60_000);
 
-test('a login is refused with a client certificate, which would count more', async () => {
-  expect(await admin('login')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('counts more than a login') });
-}, 60_000);
+  test('an issuer with the metadata of Microsoft Entra gets no prompt for consent', async () => {
+    issuer.interceptor = async (context, next) => {
+      await next();
+      if (context.path.startsWith('/.well-known'))
+        Object.assign(context.body as object, { cloud_instance_name: 'microsoftonline.com' });
+    };
+    const page = new URL((await start('login').printed(/browser: (\S+)\n/))[1]!);
+    expect([page.searchParams.get('scope'), page.searchParams.get('prompt')]).toEqual([
+      'openid offline_access email groups',
+      null,
+    ]);
+  });
+
+  test('a client with a secret, as Google requires, logs in and is renewed', async () => {
+    await setIssuer('--client-id desktop --public-client-secret public --scope offline_access');
+    expect(await logIn()).toMatchObject({ exitCode: 0 });
+    endToken();
+    expect((await cli('whoami')).stdout).toBe('corp:00u1\n');
+    expect(issuer.received.length).toBe(1);
+  });
+
+  test('an unverified e-mail address gets no login, and the message says why', async () => {
+    issuer.isEmailVerified = false;
+    expect(await logIn()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('Your e-mail address is not verified') });
+    expect((await here('logout')).stderr).toBe('You are not logged in.\n');
+  });
+
+  test('without scopes, a login lasts as long as its token, and reports its end and the missing groups', async () => {
+    await setIssuer('--client-id env-cli --groups-claim groups');
+    expect((await logIn()).stderr).toMatch(/The login ends at .*offline_access.*\nThe token has no claim groups.*--scope groups/);
+    expect(Math.round((storedLogin().endMs - Date.now()) / 3_600_000)).toBe(24);
+    endToken();
+    expect(await here('whoami')).toMatchObject({ exitCode: 1, stderr: "env-cli: your login has ended. Run 'env-cli login'\n" });
+  });
+
+  test('a login is refused with a client certificate, which would count more', async () => {
+    expect(await admin('login')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('counts more than a login') });
+  });
+
+  test('tokens that other users can read are refused', async () => {
+    mkdirSync(dirname(tokensFile), { recursive: true });
+    writeFileSync(tokensFile, '{}');
+    chmodSync(tokensFile, 0o644);
+    expect(await here('whoami')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('other users can read the tokens'),
+    });
+  });
+});
+
+describe('renewal', () => {
+  test('a token for a day is renewed when the cluster refuses it for its age', async () => {
+    // Microsoft Entra also issues tokens with a start five minutes ago.
+    const clock = jest.spyOn(Date, 'now').mockImplementation(() => new Date().getTime() - 300_000);
+    await logIn().finally(() => clock.mockRestore());
+    const { token, endMs } = storedLogin();
+    const { iat } = JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as { readonly iat: number };
+    expect(endMs).toBe((iat + 3_600) * 1_000);
+    await setIssuer(`${documented} --token-age-max 4m`);
+    expect((await cli('whoami')).stdout).toContain(bob);
+    expect(issuer.received.length).toBe(1);
+    expect(storedLogin().endMs).toBeLessThanOrEqual(Date.now() + 3_600_000);
+  });
+
+  test('processes that need a token at the same time send the refresh token once', async () => {
+    await logIn();
+    endToken();
+    // Each process gets the settings of the issuer only when all have read the old login.
+    const waiting: (() => void)[] = [];
+    issuer.interceptor = async (context, next) => {
+      if (context.path.startsWith('/.well-known'))
+        await new Promise<void>((wake) => waiting.push(wake) === 3 && waiting.forEach((each) => each()));
+      await next();
+    };
+    const results = await Promise.all([1, 2, 3].map(() => cli('whoami')));
+    expect(results.map(({ stdout }) => stdout.startsWith(bob))).toEqual([true, true, true]);
+    expect(issuer.received.length).toBe(1);
+  });
+
+  test('a login survives an unavailable issuer and the lock of a killed process, but a lost response ends it', async () => {
+    await logIn();
+    endToken();
+    writeFileSync(`${tokensFile}.lock`, '');
+    utimesSync(`${tokensFile}.lock`, 0, 0);
+    issuer.interceptor = async (context, next) => (context.path === '/token' ? (context.status = 503) : await next());
+    expect(await cli('whoami')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('HTTP status 503. Try again later'),
+    });
+    let isStoredWhileSent = true;
+    issuer.interceptor = async (context, next) => {
+      await next();
+      if (context.path !== '/token') return;
+      isStoredWhileSent = storedLogin().refreshToken !== null;
+      context.socket.destroy();
+    };
+    expect((await cli('whoami')).stderr).toMatch(/your login has ended, because .* Run 'env-cli login'/);
+    expect((await here('whoami')).stderr).toBe("env-cli: your login has ended. Run 'env-cli login'\n");
+    expect([issuer.received.length, isStoredWhileSent]).toEqual([1, false]);
+  });
+
+  test('run --watch follows changes over several renewals, reports the end of the login, and resumes after a new one', async () => {
+    await logIn();
+    issuer.idTokenS = 3;
+    endToken();
+    const script = 'console.log(process.env.A);setInterval(()=>{},1e6)';
+    const { printed } = start(`run --watch payments/prod -- ${process.execPath} -e ${script}`);
+    await printed(/first\n/);
+    while (issuer.received.length < 3) await once(issuer, 'renewed');
+    await admin('set payments/prod A=second');
+    await printed(/second\n/);
+    await issuer.endLogin();
+    await printed(/updates have stopped: .*env-cli login/);
+    await admin('set payments/prod A=third');
+    issuer.idTokenS = 86_400;
+    await logIn();
+    await printed(/third\n[^]*updates have resumed/);
+    expect(issuer.received).toEqual([...new Set(issuer.received)]);
+  });
+});
+
+describe('other proofs at a member with optional certificates', () => {
+  test('a token with a line break works, and a note says when a certificate counts more than the token', async () => {
+    await admin('grant service:default/payments/api consumer payments/');
+    const created = await admin('token create payments/api');
+    expect(created.stderr).not.toContain('require client certificates');
+    const env = { ENV_CLI_TOKEN: created.stdout };
+    expect(created.stdout.endsWith('\n')).toBe(true);
+    expect((await here('whoami', env)).stdout).toMatch(/^service:default\/payments\/api\n/);
+    expect(await admin('whoami', env)).toMatchObject({
+      stdout: 'alice\n',
+      stderr: expect.stringMatching(/^ENV_CLI_TOKEN is ignored, because the client certificate of flag --cert counts more/),
+    });
+  });
+
+  test('an expired client certificate is refused with its end and the command that renews it', async () => {
+    const authority = { certificate: readFileSync(caFile, 'utf8'), key: readFileSync(join(certs, 'ca-key.pem'), 'utf8') };
+    const { certificate, key } = await issue(authority, { user: 'old' }, -1, new Date(0));
+    const file = join(folder, 'old.pem');
+    writeFileSync(file, certificate + key);
+    expect(await here(`list --cert ${file} --key ${file}`)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/your client certificate expired at 20\d\d-.*'env-cli certs user NAME --renew'/),
+    });
+  });
+});

@@ -2,7 +2,7 @@ import { connect, type Client, type Credentials, type ReadOptions, type View } f
 
 import type { Attempt } from './errors/failure.ts';
 import type { Io } from './output/io.ts';
-import { credentialsOf } from './settings/credentials.ts';
+import { noteIgnoredToken, readyCredentialsOf } from './settings/credentials.ts';
 import { requireContextFiles, type Settings } from './settings/settings.ts';
 import type { Style } from './output/style.ts';
 import { untilAborted } from './until-aborted.ts';
@@ -49,11 +49,16 @@ export async function lazyClient(
 export async function withClient<T>(
   { io, settings }: Invocation,
   work: (client: Client) => Promise<T>,
-  { credentials = credentialsOf(io, settings), signal }: ConnectionOptions = {},
+  { credentials, signal }: ConnectionOptions = {},
 ): Promise<T> {
-  const client = await lazyClient(settings, credentials);
+  const wait = <R>(step: Promise<R>): Promise<R> => (signal === undefined ? step : untilAborted(step, signal));
+  if (credentials === undefined) await noteIgnoredToken(io, settings);
+  const client = await lazyClient(
+    settings,
+    credentials === undefined ? await wait(readyCredentialsOf(io, settings)) : credentials,
+  );
   try {
-    await (signal === undefined ? client.ready() : untilAborted(client.ready(), signal));
+    await wait(client.ready());
     return await work(client);
   } finally {
     await client.close();

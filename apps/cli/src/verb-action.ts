@@ -5,6 +5,7 @@ import type { Io } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
 import { styleFor } from './output/style.ts';
 import type { Color } from './settings/global-options.ts';
+import { loginChangesDone } from './settings/logins.ts';
 import { readSettings, type Flags } from './settings/settings.ts';
 
 /** The state of one run of the program, which all verbs share. */
@@ -60,6 +61,7 @@ export function setAction<F extends object>(
           flags,
         )) ?? 0;
     } finally {
+      await loginChangesDone();
       await pager?.end();
     }
   });

@@ -1,8 +1,8 @@
-import type { Credentials } from '@env-cli/client';
+import type { Credentials, TokenFunction } from '@env-cli/client';
 
 import { refusedError } from '../errors/cli-error.ts';
-import type { Io } from '../output/io.ts';
-import { type Login, readLogins } from './logins.ts';
+import { type Io, printMessage } from '../output/io.ts';
+import { readLogins } from './logins.ts';
 import type { Settings } from './settings.ts';
 
 /** A token that ends within this time is replaced before it is used. */
@@ -11,20 +11,56 @@ const leftMsMin = 10_000;
 /**
  * How a call proves its identity: the client certificate, the token in `ENV_CLI_TOKEN`, the token in the file `ENV_CLI_TOKEN_FILE` or
  * the login to this cluster. There is no flag for a token, because other users can see the arguments of a process. Null for a
- * connection without TLS, which never carries a token.
+ * connection without TLS, which never carries a token. Each client needs its own result.
  */
 export function credentialsOf(io: Io, { endpoint, tls }: Pick<Settings, 'endpoint' | 'tls'>): Credentials | null {
   if (tls === null || tls.certFile !== undefined) return null;
   const { ENV_CLI_TOKEN: token = '', ENV_CLI_TOKEN_FILE: path = '' } = io.env;
   if (token !== '') return () => Promise.resolve(token);
   if (path !== '') return { kind: 'file', path };
-  const login = readLogins(io.env)[endpoint];
-  return login === undefined ? null : () => tokenOf(io, endpoint, login);
+  return readLogins(io.env)[endpoint] === undefined ? null : loginTokens(io, endpoint);
 }
 
-async function tokenOf(io: Io, endpoint: string, login: Login): Promise<string> {
-  if (login.endMs - Date.now() > leftMsMin) return login.token;
-  const next = await (await import('./login-tokens.ts')).refreshLogin(io, endpoint, login);
-  if (next === null) throw refusedError("your login has ended. Run 'env-cli login'");
-  return next.token;
+/** Like {@link credentialsOf}, but gets the first token now. A renewal can take longer than the time limit for a connection. */
+export async function readyCredentialsOf(io: Io, settings: Settings): Promise<Credentials | null> {
+  const credentials = credentialsOf(io, settings);
+  if (typeof credentials !== 'function') return credentials;
+  const ready = [await credentials(io.interrupted)];
+  return async (signal) => ready.pop() ?? (await credentials(signal));
+}
+
+/** The variable that contains a token or names its file. */
+export function tokenVariableOf({ env }: Io): string | undefined {
+  return ['ENV_CLI_TOKEN', 'ENV_CLI_TOKEN_FILE'].find((name) => (env[name] ?? '') !== '');
+}
+
+/** The runs of the program that have printed the note. A verb can connect several times. */
+const noted = new WeakSet<Io['env']>();
+
+/** Without this note, an administrator who tests a token would act with the rights of an administrator and not notice it. */
+export async function noteIgnoredToken(io: Io, { tls, origins }: Settings): Promise<void> {
+  const variable = tokenVariableOf(io);
+  if (variable === undefined || (tls !== null && tls.certFile === undefined) || noted.has(io.env)) return;
+  noted.add(io.env);
+  const why =
+    tls === null
+      ? 'a token needs TLS. To use the token, set --ca'
+      : `the client certificate of ${origins.cert.from} counts more. To use the token, select a context without a certificate, and omit --cert and ENV_CLI_CERT`;
+  await printMessage(io, `${variable} is ignored, because ${why}.`);
+}
+
+/**
+ * Reads the stored login at each call, because other processes renew it too. A client calls again only if it needs a newer token: the
+ * last one ends soon, or the cluster has refused it.
+ */
+function loginTokens(io: Io, endpoint: string): TokenFunction {
+  let lastToken: string | null = null;
+  return async () => {
+    const stored = readLogins(io.env)[endpoint];
+    if (stored === undefined) throw refusedError("you have logged out. Run 'env-cli login'");
+    const isUsable = stored.token !== lastToken && stored.endMs - Date.now() > leftMsMin;
+    const { token, endMs } = isUsable ? stored : await (await import('./login-tokens.ts')).renewLogin(io, endpoint, stored);
+    lastToken = token;
+    return { token, expireTime: new Date(endMs) };
+  };
 }

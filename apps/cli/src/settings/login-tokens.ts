@@ -1,54 +1,112 @@
+import { fetchOf, HttpClient, HttpError } from '@env-cli/http';
 import * as oidc from 'openid-client';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { type CliError, refusedError } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
-import { type Login, readLogins, writeLogin } from './logins.ts';
+import { oneLine } from '../output/text.ts';
+import { changeLogin, type Login, readLogins, type StoreLogin } from './logins.ts';
 
 export type IssuerTokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers;
 
+/** The parts of a login that a renewal does not change. */
+type LoginSettings = Omit<Login, 'token' | 'endMs' | 'refreshToken'>;
+
+/** The statuses with which a server says that it did not process a request. */
+const unprocessedStatuses: readonly unknown[] = [429, 503];
+
 /** Loads the addresses of an issuer. */
-export async function discover({ url, clientId }: Pick<Login, 'url' | 'clientId'>): Promise<oidc.Configuration> {
+export async function discover(
+  { env }: Io,
+  { url, clientId, publicClientSecret = '' }: LoginSettings,
+): Promise<oidc.Configuration> {
+  const proof = publicClientSecret === '' ? oidc.None() : oidc.ClientSecretPost(publicClientSecret);
   try {
-    return await oidc.discovery(new URL(url), clientId, undefined, oidc.None());
+    return await oidc.discovery(new URL(url), clientId, undefined, proof, {
+      [oidc.customFetch]: fetchOf(new HttpClient({ env })),
+    });
   } catch (error) {
     throw refusedError(`cannot load the settings of the issuer ${url}: ${issuerErrorText(error)}`);
   }
 }
 
 /** `refreshToken` is the last one, because an issuer can return none with the next tokens. */
-export function loginOf(
-  { issuer, url, clientId }: Pick<Login, 'issuer' | 'url' | 'clientId'>,
-  tokens: IssuerTokens,
-  refreshToken: string | null,
-): Login {
+export function loginOf(settings: LoginSettings, tokens: IssuerTokens, refreshToken: string | null): Login {
   const { id_token: token, refresh_token: next } = tokens;
-  const end = tokens.claims()?.exp;
-  if (token === undefined || end === undefined) throw refusedError(`the issuer ${issuer} returned no ID token`);
-  return { issuer, url, clientId, token, endMs: end * 1_000, refreshToken: next ?? refreshToken };
+  const claims = tokens.claims();
+  if (token === undefined || claims === undefined) throw refusedError(`the issuer ${settings.issuer} returned no ID token`);
+  const endMs = Math.min(claims.exp * 1_000, claims.iat * 1_000 + (settings.ageMsMax ?? Infinity));
+  return { ...settings, token, endMs, refreshToken: next ?? refreshToken };
 }
 
-/** Gets the next token of a login and stores it. Returns null if the issuer refuses, so that the user must log in again. */
-export async function refreshLogin(io: Io, endpoint: string, before: Login): Promise<Login | null> {
-  if (before.refreshToken === null) return null;
-  const config = await discover(before);
+/**
+ * Returns a login with a newer token than `seen`, and stores it. Without a refresh token, it returns the stored login until its end.
+ * Throws a refusal if there is no valid token.
+ */
+export async function renewLogin(io: Io, endpoint: string, seen: Login): Promise<Login> {
+  const stored = (): Login | undefined => readLogins(io.env)[endpoint];
+  // An outage of the issuer shows here, before the refresh token is at risk.
+  const config = seen.refreshToken === null ? null : await discover(io, seen);
+  const result = await changeLogin(io.env, endpoint, async (store) => {
+    const login = stored();
+    if (login === undefined) throw endedError();
+    const isValid = login.endMs > Date.now();
+    if (isValid && (login.token !== seen.token || login.refreshToken === null)) return { login, isDone: true };
+    if (login.refreshToken === null) throw endedError();
+    // Another process has changed the login meanwhile, possibly to another issuer.
+    if (config === null || login.refreshToken !== seen.refreshToken) return { login, isDone: false };
+    // If this process was suspended and lost its lock, a logout or a new login counts more than its result.
+    const storeIfSame: StoreLogin = (next) => (stored()?.token === login.token ? store(next) : undefined);
+    return { login: await spendRefreshToken(config, login, login.refreshToken, storeIfSame), isDone: true };
+  });
+  return result.isDone ? result.login : await renewLogin(io, endpoint, result.login);
+}
+
+/**
+ * Many issuers accept a refresh token once, and treat a second use as theft. So the token leaves the file before it is sent. It returns
+ * only if the issuer cannot have used it.
+ */
+async function spendRefreshToken(
+  config: oidc.Configuration,
+  login: Login,
+  refreshToken: string,
+  store: StoreLogin,
+): Promise<Login> {
+  store({ ...login, refreshToken: null });
+  let next: Login;
   try {
-    const next = loginOf(before, await oidc.refreshTokenGrant(config, before.refreshToken), before.refreshToken);
-    writeLogin(io.env, endpoint, next);
-    return next;
-  } catch {
-    // Another process can have used the refresh token at the same time. Many issuers accept each one only once.
-    const stored = readLogins(io.env)[endpoint];
-    return stored !== undefined && stored.token !== before.token && stored.endMs > Date.now() ? stored : null;
+    next = loginOf(login, await oidc.refreshTokenGrant(config, refreshToken), refreshToken);
+  } catch (error) {
+    const cause = `the issuer ${login.issuer} did not renew it: ${issuerErrorText(error)}`;
+    if (!isUnprocessed(error)) throw endedError(`, because ${cause}`);
+    store(login);
+    throw refusedError(`your login needs a new token, and ${cause}. Try again later`);
   }
+  store(next);
+  return next;
 }
 
-/** The description by the issuer, or the code of the first cause, such as ECONNREFUSED. Other causes can contain tokens. */
+function endedError(why = ''): CliError {
+  return refusedError(`your login has ended${why}. Run 'env-cli login'`);
+}
+
+/** Whether a request certainly had no effect at the issuer. */
+function isUnprocessed(error: unknown): boolean {
+  const { cause } = error as Error;
+  if (!(cause instanceof HttpError)) return unprocessedStatuses.includes(statusOf(error));
+  const isBeforeRequest = ['name-lookup', 'proxy', 'untrusted-server'].includes(cause.failure);
+  return isBeforeRequest || cause.code === 'ECONNREFUSED';
+}
+
+/** The HTTP status of a response that `openid-client` refused. */
+function statusOf(error: unknown): number | undefined {
+  const { status, cause } = error as Error & { readonly status?: number };
+  return cause instanceof Response ? cause.status : status;
+}
+
+/** The description by the issuer, or the failure of the connection. Other causes can contain tokens. */
 export function issuerErrorText(error: unknown): string {
-  const { error_description: described, message, cause } = error as Error & { readonly error_description?: string };
-  if (described !== undefined) return described;
-  let code: unknown;
-  for (let at: unknown = cause; at instanceof Error; at = at.cause) code = (at as NodeJS.ErrnoException).code ?? code;
-  const isUntrusted = typeof code === 'string' && /CERT|SIGNATURE/.test(code);
-  const next = isUntrusted ? '. If a private CA signed its certificate, set NODE_EXTRA_CA_CERTS to the file of the CA' : '';
-  return typeof code === 'string' ? `${message} (${code})${next}` : message;
+  const { message, cause, ...response } = error as Error & { readonly error?: string; readonly error_description?: string };
+  if (cause instanceof HttpError) return cause.message;
+  const status = statusOf(error);
+  return oneLine(response.error_description ?? response.error ?? (status === undefined ? message : `HTTP status ${status}`));
 }

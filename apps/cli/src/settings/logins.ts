@@ -1,8 +1,10 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { CliError, refusedError } from '../errors/cli-error.ts';
+import { inputLimits, readFileWithin } from '../formats/bounded-input.ts';
 import { contextsPath } from './contexts.ts';
+import { withFileLock } from './file-lock.ts';
 import { writePrivateFile } from './private-file.ts';
 
 /** The tokens of a login. */
@@ -12,10 +14,13 @@ export interface Login {
   /** The address of the issuer, and the id of this program there. They are needed for the next token. */
   readonly url: string;
   readonly clientId: string;
+  readonly publicClientSecret?: string;
   readonly token: string;
-  /** Milliseconds since 1970. */
+  /** When the cluster stops accepting the token, in milliseconds since 1970. */
   readonly endMs: number;
-  /** Null if the issuer returned none. The user must then log in again after the end. */
+  /** The age at which the cluster refuses a token that has not ended yet. Missing if no such limit is known. */
+  readonly ageMsMax?: number;
+  /** Null if the issuer returned none, or if it was sent and the next one has not arrived. */
   readonly refreshToken: string | null;
 }
 
@@ -36,19 +41,36 @@ export function readLogins(env: Env): Readonly<Record<string, Login>> {
   try {
     if (process.platform !== 'win32' && (statSync(path).mode & 0o077) !== 0)
       throw refusedError(`other users can read the tokens in ${path}. Delete the file, and run 'env-cli login' again`);
-    return JSON.parse(readFileSync(path, 'utf8')) as Record<string, Login>;
+    const logins: unknown = JSON.parse(readFileWithin(path, inputLimits.settings).toString());
+    if (typeof logins !== 'object' || logins === null) throw new SyntaxError('not an object');
+    return logins as Record<string, Login>;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return {};
     if (error instanceof SyntaxError) throw refusedError(`${path} is damaged. Delete it, and run 'env-cli login' again`);
-    throw error;
+    throw error instanceof CliError ? error : refusedError(`cannot read ${path}: ${(error as Error).message}`);
   }
 }
 
-/** Stores a login, or removes it if `login` is null. */
-export function writeLogin(env: Env, endpoint: string, login: Login | null): void {
+/** Stores the login to a cluster, or removes it if `login` is null. */
+export type StoreLogin = (login: Login | null) => void;
+
+let lastChange: Promise<unknown> = Promise.resolve();
+
+/** Runs `change` while no other process changes a login. */
+export function changeLogin<T>(env: Env, endpoint: string, change: (store: StoreLogin) => T | Promise<T>): Promise<T> {
   const path = pathOf(env);
   if (path === null) throw refusedError('the directory for tokens is unknown. Set HOME or XDG_CONFIG_HOME');
-  const { [endpoint]: _before, ...others } = readLogins(env);
-  const all = login === null ? others : { ...others, [endpoint]: login };
-  writePrivateFile(path, `${JSON.stringify(all, null, 2)}\n`);
+  const store: StoreLogin = (login) => {
+    const { [endpoint]: _before, ...others } = readLogins(env);
+    const all = login === null ? others : { ...others, [endpoint]: login };
+    writePrivateFile(path, `${JSON.stringify(all, null, 2)}\n`);
+  };
+  const result = withFileLock(`${path}.lock`, () => change(store));
+  lastChange = Promise.allSettled([lastChange, result]).then(() => undefined);
+  return result;
+}
+
+/** Waits for the changes that this process has begun. An earlier exit would lose a new refresh token, and with it the login. */
+export async function loginChangesDone(): Promise<void> {
+  await lastChange;
 }

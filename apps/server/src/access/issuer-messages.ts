@@ -83,7 +83,7 @@ export function proofEditOf(edit: ProofMessage, field: string): ProofEdit {
 }
 
 function checkedSettings(message: IssuerMessage, field: string): IssuerSettings {
-  const { name, url, audiences, subjects, groupsClaim, keys, keysUrl, ca, clientId, scopes } = message;
+  const { name, url, audiences, subjects, groupsClaim, keys, keysUrl, ca, clientId, publicClientSecret, scopes } = message;
   const algorithms = message.algorithms.map((algorithm) => {
     const known = signingAlgorithms.find((each) => each === algorithm);
     if (known === undefined) throw invalid(`${field}.algorithms`, `must be some of ${signingAlgorithms.join(', ')}`);
@@ -102,6 +102,8 @@ function checkedSettings(message: IssuerMessage, field: string): IssuerSettings 
     keysUrl,
     ca,
     clientId,
+    // Settings with this key need feature level 4.
+    ...(publicClientSecret !== '' && { publicClientSecret }),
     scopes,
   };
   const problem = issuerProblem(settings);

@@ -50,6 +50,11 @@ export interface IssuerDefinition {
   readonly ca: string;
   /** The id of the command line at the issuer. Empty if people cannot log in with this issuer. */
   readonly clientId: string;
+  /**
+   * The secret that some issuers, such as Google, require from programs on the machines of users. Every caller can read it. Defaults to
+   * none. Needs feature level 4.
+   */
+  readonly publicClientSecret?: string;
   /** Scopes that a login requests besides `openid`. */
   readonly scopes: readonly string[];
 }
@@ -118,7 +123,11 @@ export interface LoginOption {
   readonly issuer: string;
   readonly url: string;
   readonly clientId: string;
+  /** Empty if the issuer needs none. */
+  readonly publicClientSecret: string;
   readonly scopes: readonly string[];
+  /** The claim with the groups of a person. Empty if groups are not used. */
+  readonly groupsClaim: string;
 }
 
 const read = { repeatable: 'repeatable', began: -1 } as const;
@@ -188,8 +197,9 @@ export class Identities {
     const response = await this.#calls.unary(Service.method.issuers, request, this.#calls.bounds(options), read);
     return {
       header: headerOf(response.header),
-      issuers: response.issuers.map(({ $typeName: _type, requiredClaims, ...issuer }) => ({
+      issuers: response.issuers.map(({ $typeName: _type, requiredClaims, publicClientSecret, ...issuer }) => ({
         ...issuer,
+        ...(publicClientSecret !== '' && { publicClientSecret }),
         requiredClaims: requiredClaims.map(({ claim, values }) => ({ claim, values })),
       })),
       limits: response.limits.map(({ subject, blocked, issuedAfter }) => ({
@@ -242,7 +252,20 @@ export class Identities {
   async loginOptions(options: CallOptions = {}): Promise<readonly LoginOption[]> {
     const request = create(AccessLoginOptionsRequestSchema);
     const response = await this.#calls.unary(Service.method.loginOptions, request, this.#calls.bounds(options), read);
-    return response.options.map(({ issuer, url, clientId, scopes }) => ({ issuer, url, clientId, scopes }));
+    return response.options.map(({ issuer, url, clientId, publicClientSecret, scopes, groupsClaim }) => ({
+      issuer,
+      url,
+      clientId,
+      publicClientSecret,
+      scopes,
+      groupsClaim,
+    }));
+  }
+
+  /** Whether the called member refuses connections without a client certificate, so that a token alone is not enough. */
+  async isCertificateRequired(options: CallOptions = {}): Promise<boolean> {
+    const request = create(AccessLoginOptionsRequestSchema);
+    return (await this.#calls.unary(Service.method.loginOptions, request, this.#calls.bounds(options), read)).certificateRequired;
   }
 
   async #change(edit: MessageInitShape<typeof AccessEditSchema>['edit'], options: ChangeIdentitiesOptions): Promise<boolean> {

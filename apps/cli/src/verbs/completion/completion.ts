@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { findCandidates, optionValueIn, type NameSource } from './candidates.ts';
 import { completionScripts, filesMarker, type Shell } from './shell-scripts.ts';
 import { readContexts } from '../../settings/contexts.ts';
+import { credentialsOf } from '../../settings/credentials.ts';
 import { parseDurationMs } from '../../arguments/duration.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printData } from '../../output/io.ts';
@@ -39,7 +40,9 @@ function namesFor(invocation: Invocation, words: readonly string[]): NameSource 
       const settings = readSettings(flagsIn(words), invocation.io.env);
       const timeoutMs = parseDurationMs(invocation.io.env['ENV_CLI_COMPLETION_TIMEOUT'] ?? '') ?? namesTimeoutMsDefault;
       const quickSettings = { ...settings, consistency: 'eventual', timeoutMs, connectTimeoutMs: timeoutMs } as const;
-      return await withClient({ ...invocation, settings: quickSettings }, work);
+      // With explicit credentials, the time limit includes the wait for an issuer that cannot be reached.
+      const credentials = credentialsOf(invocation.io, settings);
+      return await withClient({ ...invocation, settings: quickSettings }, work, { credentials });
     } catch {
       return [];
     }

@@ -96,7 +96,30 @@ describe('issuer create', () => {
   });
 
   test.each([
+    ['--audience a', 3_600],
+    ['--client-id a --scope offline_access', 3_600],
+    ['--client-id a', 86_400],
+    ['--client-id a --token-age-max 10h', 36_000],
+    ['--preset kubernetes --audience a --token-age-max 15m', 900],
+  ])('with "%s", the cluster accepts a token for %d seconds', async (flags, tokenAgeMaxSeconds) => {
+    await cli(`issuer create corp --url https://a ${flags}`);
+    expect(member.calls[0]!.request).toMatchObject({ edits: [{ setIssuer: { tokenAgeMaxSeconds } }] });
+  });
+
+  test.each([
+    ['https://oidc.eks.eu-west-1.amazonaws.com/id/1', true],
+    ['https://kubernetes.default.svc.cluster.local', false],
+    ['https://kubernetes.default.svc', false],
+  ])('fixed keys for %s get a warning: %s', async (url, isWarned) => {
+    const keys = join(folder, 'keys.json');
+    writeFileSync(keys, '{"keys":[]}');
+    const { exitCode, stderr } = await cli(`issuer create k8s --url ${url} --audience a --keys ${keys}`);
+    expect([exitCode, stderr.includes('omit --keys')]).toEqual([0, isWarned]);
+  });
+
+  test.each([
     ['issuer create corp', 2, 'Set --url'],
+    ['issuer create corp --url https://a --token-age-max 25h', 2, 'from 1m to 24h'],
     ['issuer create corp --url https://a --require team', 2, 'CLAIM=VALUE'],
     ['issuer create corp --url https://a --keys /does/not/exist', 1, 'cannot read /does/not/exist: ENOENT'],
   ])('"%s" is refused before a request', async (line, exitCode, message) => {
@@ -132,7 +155,16 @@ describe('issuer test', () => {
       stdout: 'CLAIM  VALUE\nsub    "bob"\n',
       stderr: 'The token proves corp:bob with the groups corp/shop until 2026-12-23 08:02:00Z.\n',
     });
-    expect(member.calls).toEqual([{ method: 'Access.TestToken', request: { token: 'a.b.c' } }]);
+    expect(member.calls[0]).toEqual({ method: 'Access.TestToken', request: { token: 'a.b.c' } });
+  });
+
+  test('issuer test reports a token without the claim for groups', async () => {
+    member.handlers['Access.TestToken'] = () => ({ principal: 'corp:bob', expireTime, claims });
+    member.handlers['Access.Issuers'] = () => ({ issuers: [{ name: 'co' }, { name: 'corp', groupsClaim: 'roles' }] });
+    expect(await cli('issuer test', 'a.b.c')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('has no claim roles'),
+    });
   });
 
   test('a refused token is an error that names the broken rule, but not the token', async () => {

@@ -16,6 +16,12 @@ function claimArgument(text: string, before: IssuerFlags['require'] = []): Issue
   return [...before, { claim: text.slice(0, equals), values: text.slice(equals + 1).split(',') }];
 }
 
+function tokenAgeArgument(text: string): number {
+  const ageMs = durationArgument(text);
+  if (ageMs < 60_000 || ageMs > 86_400_000) throw new InvalidArgumentError('Write a duration from 1m to 24h.');
+  return ageMs;
+}
+
 function portArgument(text: string): number {
   const port = Number(text);
   if (!/^\d+$/.test(text) || port < 1 || port > 65_535) throw new InvalidArgumentError('Write a port from 1 to 65535.');
@@ -84,15 +90,21 @@ function addIssuerVerbs(issuer: Command, state: ProgramState): void {
     .option('--algorithm <name>', 'accepted signature, such as RS256; can be repeated', repeatedArgument)
     .option('--groups-claim <name>', 'claim with the groups of a person')
     .option('--client-id <id>', "id of env-cli at the issuer, for 'env-cli login'")
+    .option('--public-client-secret <text>', 'secret of a desktop client, if the issuer requires one; every user can read it')
+    .option(
+      '--token-age-max <duration>',
+      'age at which a token is refused before its end, 1m to 24h (default: by the preset, or 1h; 24h for logins without offline_access)',
+      tokenAgeArgument,
+    )
     .option('--scope <name>', 'scope that a login requests; can be repeated', repeatedArgument)
-    .option('--keys <file>', 'public keys of the issuer (JSON Web Key Set), if members cannot load them')
+    .option('--keys <file>', 'public keys of the issuer (JSON Web Key Set), if members cannot load them; they are never updated')
     .option('--keys-url <address>', 'address of the public keys, if the issuer does not name it')
     .option('--issuer-ca <file>', "CA certificate (PEM) of the issuer's server, if it is not a public one")
     .option('--why <text>', 'reason for the audit');
   addExamples(create, [
-    'env-cli issuer create corp --url https://login.example.com --client-id env-cli --groups-claim groups',
+    'env-cli issuer create corp --url https://login.example.com --client-id env-cli --scope offline_access',
     'env-cli issuer create github --preset github --audience env-cli --require repository_owner_id=1234',
-    'env-cli issuer create k8s --preset kubernetes --url https://kubernetes.default.svc --audience env-cli --keys keys.json',
+    'env-cli issuer create k8s --preset kubernetes --url https://oidc.example.com/cluster --audience env-cli',
   ]);
   setAction<IssuerFlags>(create, state, async (invocation, { one }, flags) => {
     await (await import('./issuer.ts')).create(invocation, one(0), flags);

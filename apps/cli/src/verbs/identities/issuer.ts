@@ -1,15 +1,14 @@
-import { readFileSync } from 'node:fs';
+import type { Client, IssuerDefinition, RequiredClaim, TokenTest } from '@env-cli/client';
+import { groupsProblem, type IssuerPresetName, issuerPresets, signingAlgorithms } from '@env-cli/identity';
 
-import type { IssuerDefinition, RequiredClaim } from '@env-cli/client';
-import { type IssuerPresetName, issuerPresets, signingAlgorithms } from '@env-cli/identity';
-
-import { readStdin } from '../../arguments/assignments.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
+import { inputLimits, readFileWithin, readInput } from '../../formats/bounded-input.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
+import { issuerNotes, noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface IssuerFlags {
   readonly preset?: IssuerPresetName;
@@ -20,6 +19,9 @@ export interface IssuerFlags {
   readonly algorithm?: readonly string[];
   readonly groupsClaim?: string;
   readonly clientId?: string;
+  readonly publicClientSecret?: string;
+  /** Milliseconds. */
+  readonly tokenAgeMax?: number;
   readonly scope?: readonly string[];
   readonly keys?: string;
   readonly keysUrl?: string;
@@ -35,7 +37,8 @@ const columns: readonly Column[] = [
   { title: 'PRINCIPAL', wraps: true },
 ];
 
-const tokenAgeDefaultS = 3_600;
+const hourS = 3_600;
+const dayS = 86_400;
 
 /** The arguments for the fields of an issuer. */
 const fields = {
@@ -45,6 +48,8 @@ const fields = {
   required_claims: '--require',
   subjects: '--subject',
   scopes: '--scope',
+  public_client_secret: '--public-client-secret',
+  token_age_max_seconds: '--token-age-max',
   keys: '--keys',
   keys_url: '--keys-url',
   ca: '--issuer-ca',
@@ -56,13 +61,16 @@ export async function create(invocation: Invocation, name: string, flags: Issuer
   const { why: reason = '' } = flags;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
   const changed = await withClient(invocation, (client) => client.identities.setIssuer(issuer, { reason }));
-  if (await printAsData(invocation, { changed })) return;
-  await printMessage(
-    invocation.io,
-    changed
-      ? `The cluster accepts tokens of the issuer ${name}. To check a token, run 'env-cli issuer test'.`
-      : `The issuer ${name} has these settings already.`,
-  );
+  if (!(await printAsData(invocation, { changed }))) {
+    await printMessage(
+      invocation.io,
+      changed
+        ? `The cluster accepts tokens of the issuer ${name}. To check a token, run 'env-cli issuer test'.`
+        : `The issuer ${name} has these settings already.`,
+    );
+  }
+  for (const note of issuerNotes(issuer)) await printMessage(invocation.io, note);
+  await noteIfCertificateRequired(invocation);
 }
 
 /** Combines the preset and the flags. */
@@ -78,20 +86,27 @@ function definitionOf(name: string, flags: IssuerFlags): IssuerDefinition {
     requiredClaims: flags.require ?? [],
     subjects: flags.subject ?? preset?.subjects ?? ['{sub}'],
     groupsClaim: flags.groupsClaim ?? '',
-    tokenAgeMaxSeconds: preset?.tokenAgeMaxS ?? tokenAgeDefaultS,
+    tokenAgeMaxSeconds:
+      flags.tokenAgeMax === undefined ? (preset?.tokenAgeMaxS ?? tokenAgeDefaultS(flags)) : Math.ceil(flags.tokenAgeMax / 1_000),
     keys: flags.keys === undefined ? '' : textOf(flags.keys),
     keysUrl: flags.keysUrl ?? '',
     ca: flags.issuerCa === undefined ? '' : textOf(flags.issuerCa),
     clientId: flags.clientId ?? '',
+    publicClientSecret: flags.publicClientSecret ?? '',
     scopes: flags.scope ?? [],
   };
 }
 
+/** A login that cannot be renewed lasts as long as its only token, up to the longest age that the cluster allows. */
+function tokenAgeDefaultS({ clientId = '', scope = [] }: IssuerFlags): number {
+  return clientId === '' || scope.includes('offline_access') ? hourS : dayS;
+}
+
 function textOf(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readFileWithin(path, inputLimits.credential).toString();
   } catch (error) {
-    throw refusedError(`cannot read ${path}: ${(error as NodeJS.ErrnoException).code}`);
+    throw error instanceof CliError ? error : refusedError(`cannot read ${path}: ${(error as NodeJS.ErrnoException).code}`);
   }
 }
 
@@ -124,11 +139,12 @@ export async function remove(invocation: Invocation, name: string, { why: reason
 
 /** `env-cli issuer test`. The token comes from standard input, because other users can see the arguments of a process. */
 export async function test(invocation: Invocation): Promise<void> {
-  const token = Buffer.from(await readStdin(invocation.io))
-    .toString('utf8')
-    .trim();
+  const token = (await readInput(invocation.io, '-', inputLimits.credential)).toString().trim();
   if (token === '') throw usageError("standard input contains no token. Run 'env-cli issuer test < FILE'");
-  const result = await withClient(invocation, (client) => client.identities.testToken(token));
+  const { result, missingGroups } = await withClient(invocation, async (client) => {
+    const tested = await client.identities.testToken(token);
+    return { result: tested, missingGroups: await missingGroupsOf(client, tested) };
+  });
   const { accepted, problem, claims } = result;
   if (!(await printAsData(invocation, result))) {
     const lines = Object.entries(claims ?? {}).map(([claim, value]) => [cell(claim), cell(JSON.stringify(value))]);
@@ -138,4 +154,13 @@ export async function test(invocation: Invocation): Promise<void> {
   if (accepted === null) throw refusedError(`the cluster refuses the token: ${problem}`);
   const groups = accepted.groups.length === 0 ? '' : ` with the groups ${accepted.groups.join(', ')}`;
   await printMessage(invocation.io, `The token proves ${accepted.principal}${groups} until ${formatTime(accepted.expireTime)}.`);
+  if (missingGroups !== null) await printMessage(invocation.io, missingGroups);
+}
+
+/** Explains why the token of a principal has no groups, or fewer than it names. */
+async function missingGroupsOf(client: Client, { accepted, claims }: TokenTest): Promise<string | null> {
+  if (accepted === null || claims === null) return null;
+  const { issuers } = await client.identities.issuers();
+  const issuer = issuers.find(({ name }) => accepted.principal.startsWith(`${name}:`));
+  return issuer === undefined ? null : groupsProblem(claims, issuer);
 }

@@ -3,14 +3,17 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import type { LoginOption } from '@env-cli/client';
+import { EnvCliError, type Identity, type LoginOption } from '@env-cli/client';
+import { groupsProblem, isUnverified } from '@env-cli/identity';
 import * as oidc from 'openid-client';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
+import { tokenVariableOf } from '../../settings/credentials.ts';
 import { discover, issuerErrorText, type IssuerTokens, loginOf } from '../../settings/login-tokens.ts';
-import { readLogins, writeLogin } from '../../settings/logins.ts';
+import { changeLogin, type Login, readLogins } from '../../settings/logins.ts';
 
 export interface LoginFlags {
   readonly issuer?: string;
@@ -27,32 +30,57 @@ const callbackPath = '/callback';
 export async function login(invocation: Invocation, flags: LoginFlags): Promise<void> {
   const { io, settings } = invocation;
   if (settings.tls === null) throw usageError('a login needs TLS. Set --ca, or use a context with a CA');
-  if (settings.tls.certFile !== undefined)
-    throw usageError(`the client certificate of ${settings.origins.cert.from} counts more than a login. Remove it first`);
+  if (settings.tls.certFile !== undefined) {
+    throw usageError(
+      `the client certificate of ${settings.origins.cert.from} counts more than a login. Select a context without a certificate, and omit --cert and ENV_CLI_CERT`,
+    );
+  }
   const options = await withClient(invocation, (client) => client.identities.loginOptions(), { credentials: null });
-  const option = selected(options, flags.issuer);
-  const config = await discover(option);
-  const scope = ['openid', ...option.scopes].join(' ');
+  const { scopes, groupsClaim, ...issuer } = selected(options, flags.issuer);
+  const config = await discover(io, issuer);
+  const scope = ['openid', ...scopes].join(' ');
   const tokens = await (
     flags.device === true ? withDevice(io, config, scope) : withBrowser(io, config, scope, flags.port ?? 0)
   ).catch((error: unknown) => {
     throw error instanceof CliError ? error : refusedError(`the login failed: ${issuerErrorText(error)}`);
   });
-  const next = loginOf(option, tokens, null);
-  const { principal } = await withClient(invocation, (client) => client.access.whoAmI(), {
-    credentials: () => Promise.resolve(next.token),
-  });
-  writeLogin(io.env, settings.endpoint, next);
+  const issued = loginOf(issuer, tokens, null);
+  const claims = tokens.claims()!;
+  const { principal, expireTime } = await identityOf(invocation, issued, claims);
+  // The cluster can limit the age of tokens. The same limit applies to the next tokens of this login.
+  const endMs = expireTime?.getTime() ?? issued.endMs;
+  const next = endMs < issued.endMs ? { ...issued, endMs, ageMsMax: endMs - claims.iat * 1_000 } : issued;
+  await changeLogin(io.env, settings.endpoint, (store) => store(next));
   await printMessage(io, `You are logged in as ${principal}.`);
-  const stronger = ['ENV_CLI_TOKEN', 'ENV_CLI_TOKEN_FILE'].find((name) => (io.env[name] ?? '') !== '');
-  if (stronger !== undefined) await printMessage(io, `The login has no effect while ${stronger} is set.`);
+  const stronger = tokenVariableOf(io);
+  const notes = [
+    next.refreshToken === null
+      ? `The login ends at ${formatTime(new Date(endMs))}, because the issuer returned no refresh token. Most issuers need --scope offline_access in 'env-cli issuer create'.`
+      : null,
+    groupsProblem(claims, { name: issuer.issuer, groupsClaim }),
+    stronger === undefined ? null : `The login has no effect while ${stronger} is set.`,
+  ];
+  for (const note of notes) if (note !== null) await printMessage(io, note);
 }
 
 /** `env-cli logout`. */
 export async function logout({ io, settings }: Invocation): Promise<void> {
   const isKnown = readLogins(io.env)[settings.endpoint] !== undefined;
-  if (isKnown) writeLogin(io.env, settings.endpoint, null);
+  if (isKnown) await changeLogin(io.env, settings.endpoint, (store) => store(null));
   await printMessage(io, isKnown ? 'Your login was deleted from this machine.' : 'You are not logged in.');
+}
+
+/** The cluster does not tell a client why it refuses a token. The claims show one cause that the user can correct. */
+async function identityOf(invocation: Invocation, { issuer, token }: Login, claims: oidc.IDToken): Promise<Identity> {
+  try {
+    return await withClient(invocation, (client) => client.access.whoAmI(), { credentials: () => Promise.resolve(token) });
+  } catch (error) {
+    if (!(error instanceof EnvCliError) || error.reason !== 'TOKEN_REJECTED') throw error;
+    const next = isUnverified(claims, 'email')
+      ? 'Your e-mail address is not verified there. Verify it, and log in again'
+      : `Ask an administrator whether you are blocked, and whether the rules of the issuer fit your claims: ${oneLine(Object.keys(claims).join(', '))}`;
+    throw refusedError(`the cluster refuses your token of the issuer ${issuer}. ${next}`);
+  }
 }
 
 function selected(options: readonly LoginOption[], name: string | undefined): LoginOption {
@@ -82,8 +110,8 @@ async function withBrowser(io: Io, config: oidc.Configuration, scope: string, po
       scope,
       state: expectedState,
       nonce: expectedNonce,
-      code_challenge: await oidc.calculatePKCECodeChallenge(pkceCodeVerifier),
-      code_challenge_method: 'S256',
+      ...(await challengeOf(pkceCodeVerifier)),
+      ...(needsConsent(config, scope) && { prompt: 'consent' }),
     });
     const response = responseOf(server, own, expectedState, io.interrupted);
     await printMessage(io, `Log in with your browser: ${page.href}`);
@@ -96,12 +124,25 @@ async function withBrowser(io: Io, config: oidc.Configuration, scope: string, po
   }
 }
 
-/** Shows a code for a browser on another machine (RFC 8628). */
+/**
+ * An issuer may ignore `offline_access` without a prompt for consent (OpenID Connect Core, section 11). Microsoft Entra needs none, and
+ * refuses the prompt if only administrators may consent. Its metadata names its cloud.
+ */
+function needsConsent(config: oidc.Configuration, scope: string): boolean {
+  return scope.split(' ').includes('offline_access') && config.serverMetadata()['cloud_instance_name'] === undefined;
+}
+
+async function challengeOf(verifier: string): Promise<Readonly<Record<string, string>>> {
+  return { code_challenge: await oidc.calculatePKCECodeChallenge(verifier), code_challenge_method: 'S256' };
+}
+
+/** Shows a code for a browser on another machine (RFC 8628). Keycloak can require PKCE here too, and other issuers ignore it. */
 async function withDevice(io: Io, config: oidc.Configuration, scope: string): Promise<IssuerTokens> {
-  const started = await oidc.initiateDeviceAuthorization(config, { scope });
-  await printMessage(io, `Open ${started.verification_uri} and enter the code ${started.user_code}`);
+  const verifier = oidc.randomPKCECodeVerifier();
+  const started = await oidc.initiateDeviceAuthorization(config, { scope, ...(await challengeOf(verifier)) });
+  await printMessage(io, oneLine(`Open ${started.verification_uri} and enter the code ${started.user_code}`));
   const signal = AbortSignal.any([io.interrupted, AbortSignal.timeout(loginTimeoutMs)]);
-  return await oidc.pollDeviceAuthorizationGrant(config, started, undefined, { signal });
+  return await oidc.pollDeviceAuthorizationGrant(config, started, { code_verifier: verifier }, { signal });
 }
 
 /** Resolves with the address that the issuer sends the browser to. Ignores requests that do not belong to this login. */

@@ -1,11 +1,13 @@
 import type { ServiceToken } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
-import { formatTime, oneLine } from '../../output/text.ts';
+import { formatTime } from '../../output/text.ts';
+import { noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface TokenFlags {
   /** Milliseconds. */
@@ -33,12 +35,14 @@ export async function create(
     reason,
   };
   const fields = { service: `'${service}'`, expire_time: '--for' };
-  invocation.attempt = { checkCommand: `env-cli token list ${oneLine(service)}`, fields };
+  invocation.attempt = { checkCommand: `env-cli token list ${shellWord(service)}`, fields };
   const created = await withClient(invocation, (client) => client.identities.createToken(service, options));
-  if (await printAsData(invocation, created)) return;
-  await printData(invocation.io, `${created.token}\n`);
-  const end = formatTime(created.expireTime);
-  await printMessage(invocation.io, `The token has the id ${created.id} and ends at ${end}. The cluster cannot show it again.`);
+  if (!(await printAsData(invocation, created))) {
+    await printData(invocation.io, `${created.token}\n`);
+    const end = formatTime(created.expireTime);
+    await printMessage(invocation.io, `The token has the id ${created.id} and ends at ${end}. The cluster cannot show it again.`);
+  }
+  await noteIfCertificateRequired(invocation);
 }
 
 /** `env-cli token list [SERVICE]`. */

@@ -1,0 +1,34 @@
+import { isIP } from 'node:net';
+
+import type { IssuerDefinition } from '@env-cli/client';
+
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+
+/** Host names that usually exist only within a Kubernetes cluster or a private network. */
+const privateHostPattern = /^[^.]+$|^kubernetes\.default$|\.(svc|local|internal)$/;
+
+/** Says that no client can use a token yet. Never throws, because the change before it has succeeded. */
+export async function noteIfCertificateRequired(invocation: Invocation): Promise<void> {
+  // A caller without a certificate shows that members accept tokens.
+  if (invocation.settings.tls?.certFile === undefined) return;
+  const isRequired = await withClient(invocation, (client) => client.identities.isCertificateRequired()).catch(() => false);
+  if (!isRequired) return;
+  await printMessage(
+    invocation.io,
+    'The members require client certificates, so no client can connect with a token alone. Start them with --client-certificates optional.',
+  );
+}
+
+/** Warnings about settings that work at first and fail later. */
+export function issuerNotes({ url, keys, clientId, subjects, scopes }: IssuerDefinition): readonly string[] {
+  const host = URL.parse(url)?.hostname ?? '';
+  const isPublic = isIP(host) === 0 && !privateHostPattern.test(host);
+  const usesEmail = subjects.some((template) => template.includes('{email}'));
+  return [
+    keys !== '' &&
+      isPublic &&
+      `The cluster never updates the keys of --keys, and refuses all tokens when the issuer changes its key, as EKS does every seven days. If the members can reach ${host}, omit --keys.`,
+    clientId !== '' && usesEmail && !scopes.includes('email') && 'Most issuers send the claim email only with --scope email.',
+  ].filter((note) => note !== false);
+}
