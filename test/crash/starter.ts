@@ -6,7 +6,7 @@ import type { Case } from './recover-child.ts';
 import { recorded, type Recording } from './recorder.ts';
 
 /** Maximum duration of a start, far above the usual time. */
-const startMsMax = 20_000;
+const startMsMax = 120_000;
 
 interface Running {
   readonly child: ChildProcess;

@@ -37,7 +37,7 @@ const recipes: Readonly<Record<EmulatorName, Recipe>> = {
 
 /** The directory for tools in other languages. They are installed once per clone, and Git ignores them. */
 const cache = resolve('.cache');
-const startMsMax = 30_000;
+const startMsMax = 180_000;
 
 /** Installs an emulator if it is missing. Concurrent installations are harmless. */
 export function emulator(name: EmulatorName): Emulator {

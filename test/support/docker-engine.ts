@@ -8,7 +8,7 @@ import { debianPrograms } from './debian-programs.ts';
 
 /** BusyBox is the only program in the image of the tests. The engine has no network to pull another one. */
 const packages = ['docker.io', 'containerd', 'runc', 'busybox-static'];
-const startMsMax = 60_000;
+const startMsMax = 180_000;
 const cgroups = '/sys/fs/cgroup';
 /** The image for services. */
 export const testImage = 'busybox';

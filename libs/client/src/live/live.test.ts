@@ -594,10 +594,12 @@ describe('a program can start from the cache while the cluster is not available'
   }
 
   test('the cache file is encrypted with mode 0600, and is used only while the cluster is not available', async () => {
-    const fake = await memberWithCache();
+    // The file contains random bytes, in which a short string can occur by chance.
+    const variable = 'PLANTED_NAME';
+    const fake = await memberWithCache({ KEY: { secret }, [variable]: 'x' });
     const { address } = fake.member;
     const bytes = readFileSync(fileOf());
-    for (const word of [secret, 'KEY', 'shop', fake.clusterId, address]) expect(bytes.includes(word)).toBe(false);
+    expect([secret, variable, 'shop/prod', fake.clusterId, address].filter((word) => bytes.includes(word))).toEqual([]);
     expect(statSync(fileOf()).mode & 0o777).toBe(0o600);
     expect(statSync(join(folder, 'cache')).mode & 0o777).toBe(0o700);
     const live = await (await impatientClientOf(address)).live('shop/prod', options()).ready;
@@ -653,7 +655,7 @@ describe('a program can start from the cache while the cluster is not available'
         /it has format version 254, and this client supports version 1/,
       ],
       ['encrypted with another key', () => undefined, { key: randomBytes(32) }, /encrypted with another key/],
-      ['of another cluster', () => undefined, { clusterId: 'c2' }, /it belongs to cluster c1, not to c2/],
+      ['of another cluster', () => undefined, { clusterId: 'cluster-2' }, /it belongs to cluster cluster-1, not to cluster-2/],
       ['too old', () => undefined, { ageMsMax: 0 }, /s old, and the maximum is 0 s/],
       ['missing', (path) => rmSync(path), {}, /it does not exist yet/],
       ['too large', (path) => truncateSync(path, 64 * 1024 * 1024), {}, /it has 67108864 bytes, and the limit is 33554432 bytes/],
@@ -750,8 +752,8 @@ describe('a program can start from the cache while the cluster is not available'
 
   test('the state of another cluster than the expected one is followed but not cached', async () => {
     const fake = await memberOf({ A: '1' });
-    const live = await (await impatientClientOf(fake.member.address)).live('shop/prod', options({ clusterId: 'c2' })).ready;
-    await seen(() => live.status.cache?.problem === 'the state is not cached: the cluster is c1, not c2');
+    const live = await (await impatientClientOf(fake.member.address)).live('shop/prod', options({ clusterId: 'cluster-2' })).ready;
+    await seen(() => live.status.cache?.problem === 'the state is not cached: the cluster is cluster-1, not cluster-2');
     expect(readdirSync(folder)).toEqual([]);
   });
 });

@@ -18,7 +18,7 @@ type Change = MessageInitShape<typeof ChangeSchema>;
 export class FakeEnvironmentMember {
   readonly name: string;
   member!: FakeMember;
-  clusterId = 'c1';
+  clusterId = 'cluster-1';
   epoch = 1;
   revision = 0;
   /** The oldest revision at which a watch can start. */
