@@ -9,27 +9,22 @@ import { fileURLToPath } from 'node:url';
 
 import { build } from 'esbuild';
 
+import { moduleOptions } from './bundling.mjs';
+
 const folder = fileURLToPath(new URL('../apps/cli/dist', import.meta.url));
 mkdirSync(folder, { recursive: true });
 const before = new Set(readdirSync(folder).filter((name) => /^bundle-.*\.js$/.test(name)));
 const { metafile } = await build({
+  ...moduleOptions,
   entryPoints: [{ in: fileURLToPath(new URL('../apps/cli/src/main.ts', import.meta.url)), out: 'bundle-main' }],
   outdir: folder,
   chunkNames: 'bundle-[name]-[hash]',
-  bundle: true,
-  splitting: true,
   metafile: true,
-  platform: 'node',
-  format: 'esm',
   target: 'node22',
   conditions: ['@env-cli/source'],
   // One rarely used verb needs this package. It stays outside the bundle and is loaded on use.
   // The adapters of mirrors run only in members.
   external: ['@peculiar/x509', 'reflect-metadata', '*/adapter.ts'],
-  // Bundled CommonJS code calls `require` for modules of Node.js, and an ES module has none.
-  banner: { js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);" },
-  legalComments: 'none',
-  logLevel: 'warning',
 });
 // Removes chunks of earlier bundles.
 for (const output of Object.keys(metafile.outputs)) before.delete(output.split('/').at(-1));

@@ -78,10 +78,9 @@ const { metafile } = await build({
   // The oldest Node.js that the command line runs on.
   target: 'node20',
   conditions: ['@env-cli/source'],
-  // Its CommonJS variant, the default of esbuild, has no named exports in a bundle.
-  alias: { '@peculiar/x509': '@peculiar/x509/build/x509.es.js' },
   external: [...Object.keys(dependencies), ...absentPackages, ...unusedPolyfills],
   plugins: [
+    ...moduleOptions.plugins,
     movedPackages,
     cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' }),
   ],

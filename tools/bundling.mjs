@@ -1,6 +1,8 @@
-/** The esbuild options that tools/bundle-package.mjs and tools/pack-build.mjs share. */
+/** The esbuild options that all bundles share. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+import { namedImports } from './bundle-imports.mjs';
 
 /** Optional packages of Nest. The server does not use them. */
 export const absentPackages = [
@@ -25,6 +27,7 @@ export const moduleOptions = {
   splitting: true,
   platform: 'node',
   format: 'esm',
+  plugins: [namedImports],
   // Bundled CommonJS code calls `require` for modules of Node.js, and an ES module has none.
   banner: {
     js: "import { createRequire as requireOfBundle } from 'node:module';\nconst require = requireOfBundle(import.meta.url);",

@@ -57,7 +57,6 @@ const { outputFiles, metafile } = await build({
   write: false,
   minify: true,
   keepNames: true,
-  alias: { '@peculiar/x509': '@peculiar/x509/build/x509.es.js' },
   target: 'node24',
   external: [...outside, ...cloudClients, ...absentPackages],
   metafile: true,

@@ -9,6 +9,7 @@ import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
 import { git, install, repositoryOfWorkingTree, sh, StartedCluster, userEnv } from './installation.ts';
+import { describeOutsideCalls } from './outside-tests.ts';
 
 const readme = readFileSync('README.md', 'utf8');
 const tour = /## First steps[\s\S]*?```sh\n([\s\S]*?)```/.exec(readme)?.[1]?.trimEnd().split('\n') ?? [];
@@ -34,24 +35,38 @@ interface Component {
   readonly licenses?: readonly unknown[];
 }
 
+/** A way to install the package: the Node.js of the user, and the argument of `npm install`. */
+interface Installation {
+  readonly node: string | null;
+  readonly spec: () => string;
+}
+
 let folder: string;
-/** Each way to install the package: the Node.js of the user, and the directory that npm installed it into. */
-const installations = {
-  'the file that npm run pack makes, with the oldest Node.js': { node: pathOf(oldestNode()), user: '' },
-  'a Git URL, with the Node.js of this repository': { node: pathOf(git()) && process.execPath, user: '' },
+const packed: Installation = {
+  node: pathOf(oldestNode()),
+  spec: () => sh(`"${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env).split('\n')[0]!,
 };
-const [packed, cloned] = Object.values(installations);
+const cloned: Installation = {
+  node: pathOf(git()) && process.execPath,
+  spec: () => `git+file://${repositoryOfWorkingTree(folder)}`,
+};
+const installations = {
+  'the file that npm run pack makes, with the oldest Node.js': packed,
+  'a Git URL, with the Node.js of this repository': cloned,
+};
+const users = new Map<Installation, string>();
+const installMsMax = 600_000;
+
+/** The directory that npm has installed the package into. The first call installs it. */
+function userOf(installation: Installation): string {
+  const user = users.get(installation) ?? install(installation.spec(), folder, userEnv(installation.node ?? process.execPath));
+  users.set(installation, user);
+  return user;
+}
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-  if (packed?.node) {
-    const [tarball = ''] = sh(`"${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env).split('\n');
-    packed.user = install(tarball, folder, userEnv(packed.node));
-  }
-  if (cloned?.node) {
-    cloned.user = install(`git+file://${repositoryOfWorkingTree(folder)}`, folder, userEnv(cloned.node));
-  }
-}, 600_000);
+});
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function filesBelow(root: string): string[] {
@@ -73,10 +88,10 @@ function contentOf(user: string): Readonly<Record<string, string>> {
   return Object.fromEntries(hashed.filter(([path]) => path !== 'package.json')) as Readonly<Record<string, string>>;
 }
 
-if (packed?.node && cloned?.node) {
+if (cloned.node !== null) {
   test('an installation from a Git URL has the same files as one from the packed file', () => {
-    expect(contentOf(cloned.user)).toEqual(contentOf(packed.user));
-  });
+    expect(contentOf(userOf(cloned))).toEqual(contentOf(userOf(packed)));
+  }, installMsMax);
 }
 
 describe.each(Object.entries(installations).filter(([, { node }]) => node !== null))(
@@ -84,28 +99,30 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
   (_name, installation) => {
     let cluster: StartedCluster | null = null;
     let env: NodeJS.ProcessEnv;
+    let user: string;
 
     beforeAll(async () => {
+      user = userOf(installation);
       const [port = 0] = await freePorts(9);
       env = userEnv(installation.node!);
-      cluster = new StartedCluster(installation.user, port, env);
+      cluster = new StartedCluster(user, port, env);
       await cluster.ready();
       env['ENV_CLI_ENDPOINT'] = [port, port + 1, port + 2].map((each) => `127.0.0.1:${each}`).join(',');
-    }, 120_000);
-    afterAll(() => cluster?.stop(), 60_000);
+    }, installMsMax);
+    afterAll(() => cluster?.stop());
 
     test('the package needs at most the disk space that the README states', () => {
-      expect(allocatedBytes(join(installation.user, 'node_modules'))).toBeLessThan(installedBytesMax);
+      expect(allocatedBytes(join(user, 'node_modules'))).toBeLessThan(installedBytesMax);
     });
 
     test('env-cli-server starts, or names the Node.js version that it needs', () => {
       const runsMember = installation.node === process.execPath;
-      const output = sh(`npx env-cli-server --help 2>&1${runsMember ? '' : ' || true'}`, installation.user, env);
+      const output = sh(`npx env-cli-server --help 2>&1${runsMember ? '' : ' || true'}`, user, env);
       expect(output).toContain(runsMember ? '--data-dir' : 'Install Node.js 22.19 or newer');
     });
 
     test('the bill of materials names every package with its licence', () => {
-      const path = join(installation.user, 'node_modules', 'env-cli', 'dist', 'sbom.cdx.json');
+      const path = join(user, 'node_modules', 'env-cli', 'dist', 'sbom.cdx.json');
       const { components } = JSON.parse(readFileSync(path, 'utf8')) as { components: readonly Component[] };
       const names = components.map(({ group, name }) => (group === undefined ? name : `${group}/${name}`));
       // One package is in the bundle, npm installs the other one.
@@ -114,26 +131,26 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     });
 
     test('every verb of the installed package can be loaded', () => {
-      const programs = join(installation.user, 'node_modules', 'env-cli', 'dist', 'lib');
+      const programs = join(user, 'node_modules', 'env-cli', 'dist', 'lib');
       const verbs = readFileSync(join(programs, 'env-cli.js'), 'utf8').matchAll(/import\("(\.\/[^"]+)"\)/g);
       const paths = [...new Set([...verbs].map(([, path]) => join(programs, path!)))];
       expect(paths.length).toBeGreaterThan(15);
-      writeFileSync(join(installation.user, 'verbs.mjs'), `for (const path of ${JSON.stringify(paths)}) await import(path);`);
-      expect(sh('node verbs.mjs', installation.user, env)).toBe('');
+      writeFileSync(join(user, 'verbs.mjs'), `for (const path of ${JSON.stringify(paths)}) await import(path);`);
+      expect(sh('node verbs.mjs', user, env)).toBe('');
     });
 
     test('every SDK of a cloud in the installed package can be loaded', () => {
-      const programs = join(installation.user, 'node_modules', 'env-cli', 'dist', 'lib');
+      const programs = join(user, 'node_modules', 'env-cli', 'dist', 'lib');
       // The providers load these modules with their first call.
       const paths = readdirSync(programs).filter((name) => /^[a-z-]+-(calls|client)-\w+\.js$/.test(name));
       expect(paths.length).toBeGreaterThan(3);
       const imports = paths.map((name) => `await import(${JSON.stringify(join(programs, name))});`);
-      writeFileSync(join(installation.user, 'sdks.mjs'), imports.join('\n'));
-      expect(sh('node sdks.mjs', installation.user, env)).toBe('');
+      writeFileSync(join(user, 'sdks.mjs'), imports.join('\n'));
+      expect(sh('node sdks.mjs', user, env)).toBe('');
     });
 
     test.each(tour)('the README command works: %s', (line) => {
-      const output = sh(line, installation.user, env);
+      const output = sh(line, user, env);
       const [, shown = /^/, hidden = /sk_demo_1234/] = shows.find(([start]) => line.startsWith(start)) ?? [];
       expect(output).toMatch(shown);
       expect(output).not.toMatch(hidden);
@@ -141,9 +158,11 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
 
     test('a trial cluster needs at most the disk space that the README states, and Ctrl-C stops it', async () => {
       expect(tour.length).toBeGreaterThan(8);
-      expect(allocatedBytes(join(installation.user, '.data'))).toBeLessThan(dataBytesMax);
+      expect(allocatedBytes(join(user, '.data'))).toBeLessThan(dataBytesMax);
       await cluster!.stop();
       expect(cluster!.output).toContain('all members have stopped');
     }, 60_000);
   },
 );
+
+describeOutsideCalls(() => join(userOf(packed), 'node_modules', '.bin', 'env-cli-server'));

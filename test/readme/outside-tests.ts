@@ -1,0 +1,124 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { type Client, connect, type MirrorTarget } from '@env-cli/client';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { TestProxy } from '../../libs/http/src/testing/index.ts';
+import { keyServiceProblem, mirrorProviders } from '../../libs/providers/registry/src/index.ts';
+import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
+import { keyCases, targetCases } from './outside-cases.ts';
+import { missingServers, type Routes, routesTo, type ServerName, type Servers, startServers, stopServers } from './outside-world.ts';
+
+/** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
+const waitMs = 90_000;
+const testMs = 3 * waitMs;
+
+function testOf(server: ServerName | null): typeof test | typeof test.skip {
+  return server !== null && missingServers.includes(server) ? test.skip : test;
+}
+
+/**
+ * Tests a member of the installed package with every kind of mirror target and every key service. A bundle can break code that works
+ * in the clone, and a member loads most of that code only with its first call.
+ */
+export function describeOutsideCalls(installedServer: () => string): void {
+  describe('a member of the installed package', () => {
+    let folder: string;
+    let servers: Servers;
+
+    beforeAll(async () => {
+      installedServer();
+      folder = mkdtempSync(join(tmpdir(), 'env-cli-outside-'));
+      servers = await startServers();
+    }, 600_000);
+    afterAll(async () => {
+      await stopServers(servers);
+      rmSync(folder, { recursive: true, force: true });
+    });
+
+    test('every kind of target and every key service has a case', () => {
+      const providers = Object.values(mirrorProviders).map(({ name }) => name);
+      expect(Object.keys(targetCases).toSorted()).toEqual(providers.toSorted());
+      // The message lists the form of each key service.
+      expect(Object.keys(keyCases)).toEqual(keyServiceProblem('')?.match(/(?<= )\w+(?=:)/g));
+    });
+
+    describe.each(['direct', 'proxied'] as const)('with %s connections', (way) => {
+      let proxy: TestProxy;
+      let routes: Routes;
+      let options: ClusterOptions;
+      let cluster: LocalCluster;
+      let client: Client;
+
+      beforeAll(async () => {
+        proxy = await TestProxy.start();
+        routes = await routesTo(servers, join(folder, way));
+        const env = { ...routes.env, ...(way === 'proxied' ? proxy.env : {}) };
+        options = { memberCount: 1, program: installedServer, env, flags: routes.flags };
+        cluster = await LocalCluster.start(options);
+        client = await connect(cluster.addresses, { timeoutMs: waitMs });
+      });
+      afterAll(async () => {
+        await client?.close();
+        await cluster?.close();
+        for (const relay of routes.relays.values()) relay.close();
+        proxy.close();
+      });
+
+      const proxiedCount = (port: number | string): number => proxy.reached.filter((each) => each.endsWith(`:${port}`)).length;
+
+      /** A server was called. If a proxy is set, no connection to the server or to its source of tokens has bypassed the proxy. */
+      function expectWay(server: ServerName | null): void {
+        if (server === null) return;
+        expect(routes.relays.get(server)!.connectionCount).toBeGreaterThan(0);
+        if (way === 'direct') return;
+        for (const name of [server, 'googleTokens'] as const) {
+          const { connectionCount, port } = routes.relays.get(name)!;
+          expect({ name, bypassed: connectionCount > proxiedCount(port) }).toEqual({ name, bypassed: false });
+        }
+        // Only the calls for tokens use the own address of this fake.
+        if (server === 'azure') expect(proxiedCount(new URL(servers.azure.url).port)).toBeGreaterThan(0);
+      }
+
+      for (const [index, [provider, [server, prepare]]] of Object.entries(targetCases).entries()) {
+        testOf(server)(`a mirror delivers to ${provider}`, async () => {
+          const name = `${way}-${index + 10}`;
+          const { options: given, read } = await prepare(servers, name, folder);
+          await client.environments.create(name, { variables: { MODE: `value-of-${name}` } });
+          await client.mirrors.create({ name, prefix: name, target: { provider, ...given } as MirrorTarget });
+          let delivery: { readonly state: string; readonly error: string } | undefined;
+          // `mirrors.wait` would not end at an error that the mirror retries.
+          await cluster.until(async () => {
+            for await (const { state, error } of client.mirrors.status(name)) delivery = { state, error };
+            return delivery !== undefined && delivery.state !== 'pending';
+          }, waitMs);
+          expect(delivery).toEqual({ state: 'synced', error: '' });
+          expect(JSON.stringify(await read())).toContain(`value-of-${name}`);
+          expectWay(server);
+        }, testMs);
+      }
+
+      for (const [kind, [server, createKey]] of Object.entries(keyCases)) {
+        testOf(server)(`the key service ${kind} holds the master key across a restart`, async () => {
+          const key = await createKey(servers, `${way}-key`, folder);
+          const alone = await LocalCluster.start({ ...options, masterKeyFlags: () => [`--master-key-kms=${kind}:${key}`] });
+          const user = await connect(alone.addresses, { timeoutMs: waitMs, lazy: true });
+          try {
+            await user.environments.create('shop', { variables: { KEY: { value: 'hush', secret: true } } });
+            await alone.end(1);
+            alone.startMember(1);
+            await alone.ready();
+            const { environment } = await user.environments.get('shop', { view: 'full' });
+            expect(environment.variables).toMatchObject([{ value: 'hush' }]);
+            expectWay(server);
+          } finally {
+            await user.close();
+            await alone.close();
+          }
+        }, testMs);
+      }
+    });
+  });
+}
