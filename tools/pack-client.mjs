@@ -2,8 +2,9 @@
  * Creates the package of the SDK in libs/client/dist/package, and its tarball beside it: `npm run pack:client`. With a path as
  * argument, the tarball goes to that folder.
  *
- * Code of other workspaces is bundled into one index.js and one index.d.ts. Packages from the registry stay dependencies. The
- * script generates the manifest, because the package.json of the workspace refers to other workspaces, which are not published.
+ * Code of other workspaces is bundled into one index.cjs and one index.d.cts. The ES module only exports them again, so a program
+ * that uses both forms has each class once. Packages from the registry stay dependencies. The script generates the manifest,
+ * because the package.json of the workspace refers to other workspaces, which are not published.
  */
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ const read = (path) => JSON.parse(readFileSync(path, 'utf8'));
 
 /** The oldest supported version of Node.js. */
 const nodeMajorMin = 20;
-const workspaces = ['libs/client', 'libs/wire', 'libs/support'];
+const workspaces = ['libs/client', 'libs/wire', 'libs/support', 'libs/http'];
 const target = 'libs/client/dist/package';
 const types = 'libs/client/dist/package-types';
 const tarballs = process.argv[2] ?? 'libs/client/dist';
@@ -35,8 +36,8 @@ function compile() {
 /** Whether a module stays outside the bundle. Only workspaces are bundled. */
 const external = (id) => !id.startsWith('.') && !id.startsWith('/') && !id.startsWith('@env-cli/');
 
-/** Returns the packages that the bundled code imports. */
-async function bundle(input, output, plugins) {
+/** Writes one file. Returns the names that it exports, and the packages that it imports. */
+async function bundle(input, file, format, plugins) {
   const bundled = await rolldown({
     input,
     external,
@@ -47,12 +48,25 @@ async function bundle(input, output, plugins) {
       throw new Error(`${level}: ${log.message}`);
     },
   });
-  const { output: chunks } = await bundled.write({ dir: target, format: 'es', entryFileNames: output });
+  const { output: chunks } = await bundled.generate({ format, codeSplitting: false, strict: format === 'cjs' });
   await bundled.close();
   if (chunks.length !== 1) throw new Error(`${input} became ${chunks.length} files, not one`);
-  return new Set(
-    chunks[0].imports.filter((id) => !id.startsWith('node:')).map((id) => id.split('/', id.startsWith('@') ? 2 : 1).join('/')),
-  );
+  const [{ code, exports, imports }] = chunks;
+  writeFileSync(join(target, file), code);
+  const packages = imports.filter((id) => !id.startsWith('node:'));
+  return { exports, packages: packages.map((id) => id.split('/', id.startsWith('@') ? 2 : 1).join('/')) };
+}
+
+/** Writes the ES module and its types. */
+function writeModule(names) {
+  const lines = [
+    "import { withdrawRequire } from './require.js';",
+    `export { ${names.join(', ')} } from './index.cjs';`,
+    'withdrawRequire();',
+  ];
+  writeFileSync(`${target}/index.js`, `${lines.join('\n')}\n`);
+  writeFileSync(`${target}/index.d.ts`, "export * from './index.cjs';\n");
+  copyFileSync('tools/pack-client-require.js', `${target}/require.js`);
 }
 
 /** Returns a manifest with the dependencies that the bundle imports, at the tested version or a later compatible one. */
@@ -72,7 +86,14 @@ function manifestOf(imported) {
     license,
     type,
     engines: { node: `>=${nodeMajorMin}` },
-    exports: { '.': { types: './index.d.ts', default: './index.js' } },
+    // For tools that do not read `exports`.
+    main: './index.cjs',
+    types: './index.d.ts',
+    exports: {
+      // Only bundlers use the condition `module`, also for `require`.
+      '.': { module: './index.js', require: './index.cjs', default: './index.js' },
+      './package.json': './package.json',
+    },
     dependencies,
   };
 }
@@ -82,9 +103,12 @@ rmSync(types, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
 mkdirSync(tarballs, { recursive: true });
 compile();
-const imported = await bundle('libs/client/dist/index.js', 'index.js', []);
-const typed = await bundle(`${types}/index.d.ts`, 'index.js', [dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false })]);
-const manifest = manifestOf(new Set([...imported, ...typed]));
+const code = await bundle('libs/client/dist/index.js', 'index.cjs', 'cjs', []);
+const typed = await bundle(`${types}/index.d.ts`, 'index.d.cts', 'es', [
+  dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false }),
+]);
+writeModule(code.exports);
+const manifest = manifestOf(new Set([...code.packages, ...typed.packages]));
 writeFileSync(`${target}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
 copyFileSync('libs/client/README.md', `${target}/README.md`);
 copyFileSync('LICENSE', `${target}/LICENSE`);

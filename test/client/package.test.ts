@@ -1,18 +1,23 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { build } from 'esbuild';
 
 import { pathOf } from '../clients/tools.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { oldestNode } from './oldest-node.ts';
 
 const tsc = resolve('node_modules/typescript/bin/tsc');
-const oldest = pathOf(oldestNode());
+const oldest = pathOf(oldestNode('20.0.0'));
+const programs: readonly (readonly [name: string, node: string])[] = [
+  ...(oldest === null ? [] : [['the oldest Node.js that is supported', oldest] as const]),
+  ['the Node.js of this repository', process.execPath],
+];
 let folder: string;
 
 /** Runs the same npm that started the test. */
@@ -44,20 +49,29 @@ const installed = (...path: readonly string[]): string => join(folder, 'user', '
 
 describe('the SDK package can be installed without other workspaces', () => {
   test('the package contains one program, its types, its README and its license', () => {
-    expect(readdirSync(installed()).toSorted()).toEqual(['LICENSE', 'README.md', 'index.d.ts', 'index.js', 'package.json']);
+    expect(readdirSync(installed()).toSorted()).toEqual([
+      'LICENSE',
+      'README.md',
+      'index.cjs',
+      'index.d.cts',
+      'index.d.ts',
+      'index.js',
+      'package.json',
+      'require.js',
+    ]);
   });
 
   test('the package depends only on two packages of the registry', () => {
     const manifest = JSON.parse(readFileSync(installed('package.json'), 'utf8')) as Readonly<Record<string, object>>;
     expect(Object.keys(manifest['dependencies']!)).toEqual(['@bufbuild/protobuf', '@grpc/grpc-js']);
     expect(manifest['engines']).toEqual({ node: '>=20' });
-    for (const file of ['index.js', 'index.d.ts', 'package.json']) {
+    for (const file of ['index.cjs', 'index.d.cts', 'package.json']) {
       expect(readFileSync(installed(file), 'utf8')).not.toMatch(/@env-cli\/(?!client)|env-cli\/source|workspace:/);
     }
   });
 
   test('the type declarations have no other imports and contain no internal members', () => {
-    const types = readFileSync(installed('index.d.ts'), 'utf8');
+    const types = readFileSync(installed('index.d.cts'), 'utf8');
     expect(types).not.toMatch(/^import /m);
     expect(types).not.toMatch(/@internal|WatchCarrier|Pipeline/);
   });
@@ -108,16 +122,12 @@ describe('a program that uses the package', () => {
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
 
-  const programs = [
-    ['the oldest Node.js that is supported', oldest],
-    ['the Node.js of this repository', process.execPath],
-  ] as const;
-  test.each(programs.filter(([, program]) => program !== null))(
+  test.each(programs)(
     'a program runs on %s with a real cluster, including a failure of the cluster',
     async (_name, program) => {
       const cluster = await LocalCluster.start({ memberCount: 1 });
       try {
-        expect(await output(program!, cluster)).toEqual({
+        expect(await output(program, cluster)).toEqual({
           lines: [
             'API_KEY=(secret) PORT=8080',
             'ENVIRONMENT_EXISTS',
@@ -137,6 +147,92 @@ describe('a program that uses the package', () => {
       } finally {
         await cluster.close();
       }
+    },
+    120_000,
+  );
+});
+
+describe('the ways to load the package', () => {
+  let cluster: LocalCluster;
+  let user: string;
+
+  /** Runs Node.js with the address of the cluster, and without the options of this test run. */
+  function run(node: string, cwd: string, ...args: readonly string[]): object {
+    const env = { PATH: process.env['PATH'], ADDRESS: cluster.addresses };
+    const { status, stdout, stderr } = spawnSync(node, args, { cwd, env, encoding: 'utf8' });
+    return { status, stdout, stderr };
+  }
+
+  /** The output of `commonjs/first-calls.cjs`. */
+  const success = {
+    status: 0,
+    stdout: 'no access token: the source was called\ntrue ENVIRONMENT_NOT_FOUND\ntrue INVALID_FIELD\n8080\n',
+    stderr: '',
+  };
+
+  beforeAll(async () => {
+    user = join(folder, 'user', 'commonjs');
+    cpSync('test/client/installed/commonjs', user, { recursive: true });
+    writeFileSync(join(user, 'package.json'), '{}');
+    cluster = await LocalCluster.start({ memberCount: 1 });
+  });
+  afterAll(() => cluster?.close());
+
+  test.each(programs)('require and import give the same classes on %s', (_name, node) =>
+    expect(run(node, user, 'both-forms.cjs')).toEqual(success),
+  );
+
+  test('the package works in Jest without configuration', () => {
+    writeFileSync(join(user, 'sdk.test.js'), "test('calls', () => require('./first-calls.cjs')(require('@env-cli/client')));");
+    const cache = `--cacheDirectory=${join(folder, 'jest')}`;
+    expect(run(process.execPath, user, resolve('node_modules/jest/bin/jest.js'), cache)).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining('true ENVIRONMENT_NOT_FOUND'),
+    });
+  }, 120_000);
+
+  test.each([
+    ['esm', 'both-forms.cjs', 'bundle.mjs'],
+    ['esm', 'imports.mjs', 'bundle.mjs'],
+    ['cjs', 'both-forms.cjs', 'bundle.cjs'],
+  ] as const)('the package works in a bundle of esbuild in the format %s, from %s', async (format, entry, name) => {
+    // No `node_modules` lies above the bundle.
+    const outfile = join(folder, name);
+    const { warnings } = await build({ entryPoints: [join(user, entry)], outfile, format, bundle: true, platform: 'node' });
+    expect(warnings).toEqual([]);
+    expect(run(oldest ?? process.execPath, folder, name)).toEqual(success);
+  });
+
+  test.each([
+    ['node16', 'node16'],
+    ['commonjs', 'node10'],
+    ['preserve', 'bundler'],
+  ])(
+    'a CommonJS file and an ES module get the same types with the module %s and the resolution %s',
+    (module, moduleResolution) => {
+      writeFileSync(
+        join(user, 'required.cts'),
+        "import { connect } from '@env-cli/client';\nexport const client = connect('a');",
+      );
+      writeFileSync(
+        join(user, 'imported.mts'),
+        `import type { Client } from '@env-cli/client';
+      import { client } from './required.cjs';
+      export const same: Promise<Client> = client;
+      // @ts-expect-error The type is known.
+      export const other: Promise<string> = client;`,
+      );
+      const compilerOptions = {
+        strict: true,
+        noEmit: true,
+        target: 'es2022',
+        types: [],
+        ignoreDeprecations: '6.0',
+        module,
+        moduleResolution,
+      };
+      writeFileSync(join(user, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['required.cts', 'imported.mts'] }));
+      expect(run(process.execPath, user, tsc)).toEqual({ status: 0, stdout: '', stderr: '' });
     },
     120_000,
   );

@@ -36,7 +36,10 @@ async function callAws<Result>({ aws }: Servers, service: string, target: string
 }
 
 async function callHashicorp(url: string, init: RequestInit = {}): Promise<string> {
-  const response = await fetch(url, { ...init, headers: { 'x-consul-token': managementToken, 'x-vault-token': managementToken } });
+  const response = await fetch(url, {
+    ...init,
+    headers: { 'x-consul-token': managementToken, 'x-vault-token': managementToken },
+  });
   if (!response.ok) throw new Error(`${url}: HTTP ${response.status}`);
   return response.text();
 }
@@ -55,7 +58,10 @@ export const targetCases: Readonly<Record<MirrorTarget['provider'], Case<Prepare
   ],
   'aws-ssm': [
     'aws',
-    (servers, name) => ({ options: { prefix: name }, read: () => new RawParameters(awsPlace(servers), `/${name}/`).parameters() }),
+    (servers, name) => ({
+      options: { prefix: name },
+      read: () => new RawParameters(awsPlace(servers), `/${name}/`).parameters(),
+    }),
   ],
   'aws-secrets-manager': [
     'aws',
@@ -157,7 +163,10 @@ export const targetCases: Readonly<Record<MirrorTarget['provider'], Case<Prepare
   ],
   'consul-kv': [
     'consul',
-    ({ consul }, name) => ({ options: { prefix: name }, read: () => callHashicorp(`${consul.address}/v1/kv/${name}/${name}/MODE?raw`) }),
+    ({ consul }, name) => ({
+      options: { prefix: name },
+      read: () => callHashicorp(`${consul.address}/v1/kv/${name}/${name}/MODE?raw`),
+    }),
   ],
   'nomad-variables': [
     'nomad',
@@ -168,7 +177,8 @@ export const targetCases: Readonly<Record<MirrorTarget['provider'], Case<Prepare
     ({ docker }) => ({
       // Docker returns the content of configs, but not that of secrets.
       options: { configs: true },
-      read: async () => (await docker.call<{ Spec: { Data: string } }[]>('GET', '/configs'))?.map(({ Spec }) => decoded(Spec.Data)),
+      read: async () =>
+        (await docker.call<{ Spec: { Data: string } }[]>('GET', '/configs'))?.map(({ Spec }) => decoded(Spec.Data)),
     }),
   ],
 };
@@ -177,7 +187,8 @@ export const targetCases: Readonly<Record<MirrorTarget['provider'], Case<Prepare
 export const keyCases: Readonly<Record<string, Case<string>>> = {
   aws: [
     'aws',
-    async (servers) => (await callAws<{ KeyMetadata: { Arn: string } }>(servers, 'kms', 'TrentService.CreateKey', {})).KeyMetadata.Arn,
+    async (servers) =>
+      (await callAws<{ KeyMetadata: { Arn: string } }>(servers, 'kms', 'TrentService.CreateKey', {})).KeyMetadata.Arn,
   ],
   azure: ['azure', ({ azure }, name) => `https://clusters.vault.azure.net${azure.vault('clusters').keys.create(name)}`],
   gcp: ['cloudkms', ({ cloudkms }, name) => cloudkms.createKey(name)],

@@ -9,7 +9,15 @@ import { TestProxy } from '../../libs/http/src/testing/index.ts';
 import { keyServiceProblem, mirrorProviders } from '../../libs/providers/registry/src/index.ts';
 import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { keyCases, targetCases } from './outside-cases.ts';
-import { missingServers, type Routes, routesTo, type ServerName, type Servers, startServers, stopServers } from './outside-world.ts';
+import {
+  missingServers,
+  type Routes,
+  routesTo,
+  type ServerName,
+  type Servers,
+  startServers,
+  stopServers,
+} from './outside-world.ts';
 
 /** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
 const waitMs = 90_000;
@@ -83,41 +91,49 @@ export function describeOutsideCalls(installedServer: () => string): void {
       }
 
       for (const [index, [provider, [server, prepare]]] of Object.entries(targetCases).entries()) {
-        testOf(server)(`a mirror delivers to ${provider}`, async () => {
-          const name = `${way}-${index + 10}`;
-          const { options: given, read } = await prepare(servers, name, folder);
-          await client.environments.create(name, { variables: { MODE: `value-of-${name}` } });
-          await client.mirrors.create({ name, prefix: name, target: { provider, ...given } as MirrorTarget });
-          let delivery: { readonly state: string; readonly error: string } | undefined;
-          // `mirrors.wait` would not end at an error that the mirror retries.
-          await cluster.until(async () => {
-            for await (const { state, error } of client.mirrors.status(name)) delivery = { state, error };
-            return delivery !== undefined && delivery.state !== 'pending';
-          }, waitMs);
-          expect(delivery).toEqual({ state: 'synced', error: '' });
-          expect(JSON.stringify(await read())).toContain(`value-of-${name}`);
-          expectWay(server);
-        }, testMs);
+        testOf(server)(
+          `a mirror delivers to ${provider}`,
+          async () => {
+            const name = `${way}-${index + 10}`;
+            const { options: given, read } = await prepare(servers, name, folder);
+            await client.environments.create(name, { variables: { MODE: `value-of-${name}` } });
+            await client.mirrors.create({ name, prefix: name, target: { provider, ...given } as MirrorTarget });
+            let delivery: { readonly state: string; readonly error: string } | undefined;
+            // `mirrors.wait` would not end at an error that the mirror retries.
+            await cluster.until(async () => {
+              for await (const { state, error } of client.mirrors.status(name)) delivery = { state, error };
+              return delivery !== undefined && delivery.state !== 'pending';
+            }, waitMs);
+            expect(delivery).toEqual({ state: 'synced', error: '' });
+            expect(JSON.stringify(await read())).toContain(`value-of-${name}`);
+            expectWay(server);
+          },
+          testMs,
+        );
       }
 
       for (const [kind, [server, createKey]] of Object.entries(keyCases)) {
-        testOf(server)(`the key service ${kind} holds the master key across a restart`, async () => {
-          const key = await createKey(servers, `${way}-key`, folder);
-          const alone = await LocalCluster.start({ ...options, masterKeyFlags: () => [`--master-key-kms=${kind}:${key}`] });
-          const user = await connect(alone.addresses, { timeoutMs: waitMs, lazy: true });
-          try {
-            await user.environments.create('shop', { variables: { KEY: { value: 'hush', secret: true } } });
-            await alone.end(1);
-            alone.startMember(1);
-            await alone.ready();
-            const { environment } = await user.environments.get('shop', { view: 'full' });
-            expect(environment.variables).toMatchObject([{ value: 'hush' }]);
-            expectWay(server);
-          } finally {
-            await user.close();
-            await alone.close();
-          }
-        }, testMs);
+        testOf(server)(
+          `the key service ${kind} holds the master key across a restart`,
+          async () => {
+            const key = await createKey(servers, `${way}-key`, folder);
+            const alone = await LocalCluster.start({ ...options, masterKeyFlags: () => [`--master-key-kms=${kind}:${key}`] });
+            const user = await connect(alone.addresses, { timeoutMs: waitMs, lazy: true });
+            try {
+              await user.environments.create('shop', { variables: { KEY: { value: 'hush', secret: true } } });
+              await alone.end(1);
+              alone.startMember(1);
+              await alone.ready();
+              const { environment } = await user.environments.get('shop', { view: 'full' });
+              expect(environment.variables).toMatchObject([{ value: 'hush' }]);
+              expectWay(server);
+            } finally {
+              await user.close();
+              await alone.close();
+            }
+          },
+          testMs,
+        );
       }
     });
   });

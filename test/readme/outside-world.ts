@@ -28,13 +28,19 @@ const programs = {
 };
 
 /** The servers that this machine cannot run. With `CI=true`, a missing server is an error instead. */
-export const missingServers: readonly string[] = Object.entries(programs).flatMap(([name, found]) => (found === null ? [name] : []));
+export const missingServers: readonly string[] = Object.entries(programs).flatMap(([name, found]) =>
+  found === null ? [name] : [],
+);
 
 export const awsRegion = 'eu-west-1';
 
 /** Our own fake of the service of Google that exchanges tokens. */
 async function startTokenService(): Promise<{ readonly port: number; stop(): void }> {
-  const token = { access_token: 'federated', issued_token_type: 'urn:ietf:params:oauth:token-type:access_token', expires_in: 3_600 };
+  const token = {
+    access_token: 'federated',
+    issued_token_type: 'urn:ietf:params:oauth:token-type:access_token',
+    expires_in: 3_600,
+  };
   const server = createServer((request, response) => {
     request.resume();
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(token));
@@ -118,7 +124,8 @@ export async function routesTo(servers: Servers, folder: string): Promise<Routes
     credential_source: { file: written('subject-token', 'a token of another identity provider') },
   };
   const { aws, azure, kubernetes } = servers as Partial<Servers> & Pick<Servers, 'azure'>;
-  const kubeconfig = kubernetes && readFileSync(kubernetes.kubeconfig('members'), 'utf8').replace(kubernetes.address, urlOf('kubernetes'));
+  const kubeconfig =
+    kubernetes && readFileSync(kubernetes.kubeconfig('members'), 'utf8').replace(kubernetes.address, urlOf('kubernetes'));
   const env = {
     ...aws?.clientEnv,
     AWS_ENDPOINT_URL: urlOf('aws'),
@@ -142,7 +149,9 @@ export async function routesTo(servers: Servers, folder: string): Promise<Routes
     // gRPC would prefer the certificates in this variable.
     GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: '',
     // The proxy of this machine must not apply.
-    ...Object.fromEntries(['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].map((name) => [name, ''])),
+    ...Object.fromEntries(
+      ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].map((name) => [name, '']),
+    ),
   };
   const flags = [
     ...(aws === undefined ? [] : [`--aws-region=${awsRegion}`, `--aws-account-id=${aws.account}`]),

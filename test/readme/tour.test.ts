@@ -89,9 +89,13 @@ function contentOf(user: string): Readonly<Record<string, string>> {
 }
 
 if (cloned.node !== null) {
-  test('an installation from a Git URL has the same files as one from the packed file', () => {
-    expect(contentOf(userOf(cloned))).toEqual(contentOf(userOf(packed)));
-  }, installMsMax);
+  test(
+    'an installation from a Git URL has the same files as one from the packed file',
+    () => {
+      expect(contentOf(userOf(cloned))).toEqual(contentOf(userOf(packed)));
+    },
+    installMsMax,
+  );
 }
 
 describe.each(Object.entries(installations).filter(([, { node }]) => node !== null))(

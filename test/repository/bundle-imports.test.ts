@@ -21,7 +21,9 @@ function bundled(files: Readonly<Record<string, string>>): { readonly stdout: st
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', bundler, folder], { encoding: 'utf8' });
+    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', bundler, folder], {
+      encoding: 'utf8',
+    });
     return { stdout, stderr };
   } finally {
     rmSync(folder, { recursive: true });
@@ -50,7 +52,8 @@ test('every script that calls esbuild uses the shared options, and keeps their p
   const scripts = readdirSync('tools').map((name) => ({ name, text: readFileSync(join('tools', name), 'utf8') }));
   const bundlers = scripts.filter(({ text }) => text.includes("from 'esbuild'"));
   const careless = bundlers.filter(
-    ({ text }) => !text.includes('...moduleOptions,') || (text.includes('plugins:') && !text.includes('...moduleOptions.plugins')),
+    ({ text }) =>
+      !text.includes('...moduleOptions,') || (text.includes('plugins:') && !text.includes('...moduleOptions.plugins')),
   );
   expect(bundlers.length).toBeGreaterThan(0);
   expect(careless.map(({ name }) => name)).toEqual([]);

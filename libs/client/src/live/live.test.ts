@@ -752,7 +752,8 @@ describe('a program can start from the cache while the cluster is not available'
 
   test('the state of another cluster than the expected one is followed but not cached', async () => {
     const fake = await memberOf({ A: '1' });
-    const live = await (await impatientClientOf(fake.member.address)).live('shop/prod', options({ clusterId: 'cluster-2' })).ready;
+    const live = await (await impatientClientOf(fake.member.address)).live('shop/prod', options({ clusterId: 'cluster-2' }))
+      .ready;
     await seen(() => live.status.cache?.problem === 'the state is not cached: the cluster is cluster-1, not cluster-2');
     expect(readdirSync(folder)).toEqual([]);
   });
