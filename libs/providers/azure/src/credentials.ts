@@ -11,6 +11,7 @@ import { TargetError } from '@env-cli/outbox';
 
 import type { AzureIdentityOptions } from './identity.ts';
 import type { AzureSettings } from './settings.ts';
+import { transportOf } from './transport.ts';
 
 /** The credentials of one mirror. They keep their tokens and renew them before they expire. Throws {@link TargetError}. */
 export function credentialOf(identity: AzureIdentityOptions, settings: AzureSettings): TokenCredential {
@@ -26,14 +27,15 @@ export function credentialOf(identity: AzureIdentityOptions, settings: AzureSett
 function openCredential(identity: AzureIdentityOptions, settings: AzureSettings): TokenCredential {
   const { tenantId, clientId, subscriptionId } = identity;
   const tenant = tenantId === '' ? {} : { tenantId };
-  const options = { ...authorityOf(settings), ...tenant };
+  const transport = transportOf(settings);
+  const options = { ...transport, ...authorityOf(settings), ...tenant };
   switch (identity.credential) {
     case 'environment':
       return new EnvironmentCredential(options);
     case 'workload-identity':
       return new WorkloadIdentityCredential({ ...options, ...(clientId === '' ? {} : { clientId }) });
     case 'managed-identity':
-      return clientId === '' ? new ManagedIdentityCredential() : new ManagedIdentityCredential({ clientId });
+      return new ManagedIdentityCredential({ ...transport, ...(clientId === '' ? {} : { clientId }) });
     case 'azure-cli':
       return new AzureCliCredential({ ...tenant, ...(subscriptionId === '' ? {} : { subscription: subscriptionId }) });
     default:
@@ -64,6 +66,7 @@ function configuredCredential(tenantId: string, settings: AzureSettings): TokenC
   }
   const retryOptions = { maxRetries: 0 };
   return new ClientSecretCredential(tenantId, env[clientIdEnv]!, env[clientSecretEnv]!, {
+    ...transportOf(settings),
     ...authorityOf(settings),
     retryOptions,
   });

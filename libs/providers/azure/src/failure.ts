@@ -1,3 +1,4 @@
+import { retryAfterMsOf } from '@env-cli/http';
 import type { FailureClass } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
 
@@ -79,6 +80,8 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
         'if a proxy or an endpoint of your own presents it, name the file of its CA in NODE_EXTRA_CA_CERTS and restart the member';
       return failed(['unavailable', `the certificate of the endpoint is not accepted (${code}): ${solution}`]);
     }
+    // These messages are from our own agent.
+    if (code.startsWith('ERR_PROXY_')) return failed(['connection-lost', textOf(field(error, 'message'))]);
     if (code === 'PARSE_ERROR') return failed(proxyPage);
     if (connectionCodes.has(code))
       return failed(['connection-lost', `the connection failed or was lost before the response (${code})`]);
@@ -116,6 +119,8 @@ function credentialProblem(error: unknown): string {
   const message = textOf(field(error, 'message'));
   if (/acquire tokens for tenant/.test(message))
     return 'the vault belongs to another tenant than the identity: set its tenant in the mirror';
+  if (/network_error|endpoints_resolution_error/.test(message))
+    return 'the service that issues tokens cannot be reached: check the tenant, the network, HTTPS_PROXY and NO_PROXY';
   const codes = [/^[a-z]+(?:_[a-z]+)+(?=:)/, /AADSTS\d{1,9}/].flatMap((pattern) => pattern.exec(message)?.[0] ?? []);
   const what = codes.length === 0 ? 'there are no credentials' : `Microsoft Entra issues no token (${codes.join(' ')})`;
   return `${what}: see docs/mirrors-azure.md, Credentials`;
@@ -141,7 +146,7 @@ function partsOf(error: unknown): Parts {
     status: Number(field(error, 'statusCode') ?? 0),
     reason: header(reasonHeader),
     requestId: /^[A-Za-z0-9-]{1,64}$/.exec(header('x-ms-request-id'))?.[0] ?? '',
-    retryAfterMs: durationOf(header('retry-after-ms'), 1) ?? durationOf(header('retry-after'), 1_000),
+    retryAfterMs: millisecondsOf(header('retry-after-ms')) ?? retryAfterMsOf(header('retry-after')),
   };
 }
 
@@ -153,6 +158,6 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-function durationOf(header: string, unitMs: number): number | null {
-  return /^\d{1,9}$/.test(header) ? Number(header) * unitMs : null;
+function millisecondsOf(header: string): number | null {
+  return /^\d{1,9}$/.test(header) ? Number(header) : null;
 }

@@ -1,6 +1,5 @@
 import {
   bearerTokenAuthenticationPolicy,
-  createDefaultHttpClient,
   createHttpHeaders,
   createPipelineFromOptions,
   createPipelineRequest,
@@ -14,6 +13,7 @@ import type { AzureIdentityOptions } from './identity.ts';
 import { clientOptionsOf, unreadable } from './pipeline.ts';
 import { RenewedClient } from './renewed-client.ts';
 import type { AzureSettings } from './settings.ts';
+import { transportOf } from './transport.ts';
 
 /** A request with its complete URL. */
 export interface JsonRequest {
@@ -25,13 +25,14 @@ export interface JsonRequest {
 /** Calls a REST API of Azure. The responses are plain JSON, so that no field of a resource gets lost. */
 export class JsonClient {
   readonly #pipelines: RenewedClient<Pipeline>;
-  readonly #http: HttpClient = createDefaultHttpClient();
+  readonly #http: HttpClient;
 
   /** `resource` is the URL for which Azure issues the tokens. */
   constructor(resource: string, identity: AzureIdentityOptions, settings: AzureSettings) {
+    this.#http = transportOf(settings).httpClient;
     this.#pipelines = new RenewedClient((onRejected) => {
-      const { additionalPolicies, retryOptions } = clientOptionsOf(settings, onRejected);
-      const pipeline = createPipelineFromOptions({ retryOptions });
+      const { additionalPolicies, retryOptions, proxyOptions } = clientOptionsOf(settings, onRejected);
+      const pipeline = createPipelineFromOptions({ retryOptions, proxyOptions });
       const scopes = `${resource}/.default`;
       pipeline.addPolicy(bearerTokenAuthenticationPolicy({ credential: credentialOf(identity, settings), scopes }));
       for (const { policy } of additionalPolicies) pipeline.addPolicy(policy, { afterPhase: 'Sign' });

@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import type { SecretClientOptions } from '@azure/keyvault-secrets';
 
 import { type AzureSettings, endpointOf, usesEmulator } from './settings.ts';
+import { transportOf } from './transport.ts';
 
 type AddedPolicy = NonNullable<SecretClientOptions['additionalPolicies']>[number];
 type PipelinePolicy = AddedPolicy['policy'];
@@ -15,6 +16,7 @@ export function clientOptionsOf(settings: AzureSettings, onRejected: () => void)
   const endpoint = endpointOf(settings);
   const policies = [keepReasons(onRejected), ...(endpoint === null ? [] : [sendTo(endpoint, usesEmulator(settings))])];
   return {
+    ...transportOf(settings),
     retryOptions: { maxRetries: 0 },
     additionalPolicies: policies.map((policy): AddedPolicy => ({ policy, position: 'perRetry' })),
   };
@@ -98,11 +100,7 @@ function sendTo(endpoint: URL, isEmulator: boolean): PipelinePolicy {
       request.url = url.href;
       // Node.js would expect a certificate for the name in `Host`. An address has no server name.
       request.requestOverrides = { ...request.requestOverrides, servername: isIP(address) === 0 ? address : '' };
-      if (isEmulator) {
-        request.allowInsecureConnection = true;
-        // An emulator on this machine is not behind a proxy.
-        delete request.agent;
-      }
+      if (isEmulator) request.allowInsecureConnection = true;
       try {
         return await next(request);
       } finally {

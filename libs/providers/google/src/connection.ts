@@ -1,9 +1,14 @@
+import type { Proxy } from '@env-cli/http';
+import { TargetError } from '@env-cli/outbox';
+import type { GoogleAuth } from 'google-auth-library';
 import { type CancellablePromise, type ClientOptions, grpc } from 'google-gax';
 
 import { abortable } from './abortable.ts';
+import { channelOptionsOf, grpcProxyFor } from './channel-options.ts';
 import { credentialsOf, noCredentials } from './credentials.ts';
+import { credentialsError } from './credentials-failure.ts';
 import { endpointOf, type GoogleService } from './endpoint.ts';
-import { codeOf, credentialsError, type Precondition, targetErrorOf, unauthenticated, unknown } from './failure.ts';
+import { codeOf, type Precondition, targetErrorOf, unauthenticated, unknown } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GooglePlace } from './google-target.ts';
 import { callMsMax } from './stores.ts';
@@ -13,6 +18,11 @@ interface SdkClient {
   initialize(): Promise<unknown>;
   readonly innerApiCalls: Readonly<Record<string, unknown>>;
   close(): Promise<void>;
+}
+
+interface OpenClient {
+  readonly sdk: SdkClient;
+  readonly auth: GoogleAuth;
 }
 
 /** A method of `innerApiCalls`. Its result is a list that starts with the response. */
@@ -56,7 +66,8 @@ export type Outcome<Response> =
  */
 export class Connection {
   readonly #options: ConnectionOptions;
-  #client: Promise<SdkClient> | null = null;
+  #client: Promise<OpenClient> | null = null;
+  #proxy: Proxy | null = null;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -71,7 +82,7 @@ export class Connection {
       // The next attempt reads the credentials again, because they can have been replaced.
       if (code === unauthenticated || code === unknown) await this.close();
       if (code !== null && call.expected?.includes(code) === true) return { code, response: null };
-      throw targetErrorOf(error, call.doing, call.precondition);
+      throw error instanceof TargetError ? error : this.#withRoute(targetErrorOf(error, call.doing, call.precondition));
     }
   }
 
@@ -79,11 +90,11 @@ export class Connection {
     const client = this.#client;
     this.#client = null;
     // The call that opened the client has reported its failure. A client that cannot be closed is not used again.
-    await client?.then((open) => open.close()).catch(() => {});
+    await client?.then(({ sdk }) => sdk.close()).catch(() => {});
   }
 
   async #call({ method, request, routing, doing, isPage }: GoogleCall, signal: AbortSignal): Promise<unknown> {
-    const client = await abortable(this.#connected(), signal, doing);
+    const client = await abortable(this.#authorized(), signal, doing);
     const running = (client.innerApiCalls[method] as InnerCall)(request, {
       timeout: callMsMax,
       // The mirror worker decides about retries. `maxRetries: 0` is not enough: it hides the code of the first failure.
@@ -102,24 +113,49 @@ export class Connection {
     }
   }
 
-  #connected(): Promise<SdkClient> {
+  /** Names the proxy after a lost connection, because gRPC does not say which of the two servers failed. */
+  #withRoute(error: unknown): unknown {
+    if (this.#proxy === null || !(error instanceof TargetError) || error.class !== 'connection-lost') return error;
+    return new TargetError(
+      error.class,
+      `${error.message}. The call used the proxy ${this.#proxy.url.origin} in ${this.#proxy.variable}`,
+    );
+  }
+
+  /** Gets the token before the call, because gRPC would hide why there is none. The credentials keep it for the call. */
+  async #authorized(): Promise<SdkClient> {
+    const { sdk, auth } = await this.#connected();
+    try {
+      await auth.getRequestHeaders();
+      return sdk;
+    } catch (error) {
+      // The next attempt reads the credentials again.
+      await this.close();
+      throw credentialsError(error, this.#options.settings);
+    }
+  }
+
+  #connected(): Promise<OpenClient> {
     this.#client ??= this.#connect().catch((error: unknown) => {
       this.#client = null;
-      throw credentialsError(error, 'reading the credentials', this.#options.settings.credentialsFile);
+      throw credentialsError(error, this.#options.settings);
     });
     return this.#client;
   }
 
-  async #connect(): Promise<SdkClient> {
+  async #connect(): Promise<OpenClient> {
     const { client: Client, service, place, settings } = this.#options;
     const endpoint = endpointOf(service, place, settings.env);
     const isEmulator = endpoint?.isEmulator === true;
-    const client = new Client({
-      auth: isEmulator ? noCredentials() : await credentialsOf(place, settings),
+    this.#proxy = grpcProxyFor(endpoint?.origin ?? `https://${service}.googleapis.com`, settings.env);
+    const auth = isEmulator ? noCredentials() : await credentialsOf(place, settings);
+    const sdk = new Client({
+      auth,
+      ...channelOptionsOf(this.#proxy, settings.env),
       ...(endpoint === null ? {} : { apiEndpoint: endpoint.host, port: endpoint.port }),
       ...(isEmulator ? { sslCreds: grpc.credentials.createInsecure() } : {}),
     });
-    await client.initialize();
-    return client;
+    await sdk.initialize();
+    return { sdk, auth };
   }
 }

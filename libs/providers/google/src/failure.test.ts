@@ -1,7 +1,8 @@
 import { TargetError } from '@env-cli/outbox';
 import { expect, test } from '@jest/globals';
 
-import { credentialsError, targetErrorOf } from './failure.ts';
+import { credentialsError } from './credentials-failure.ts';
+import { targetErrorOf } from './failure.ts';
 
 const noConnection = 'No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:9';
 const badCertificate = 'No connection established. Last error: Error: unable to verify the first certificate';
@@ -51,8 +52,8 @@ test('an error without a gRPC code is a fault in env-cli', () => {
 
 test('an error of the credentials names the file and never quotes it', () => {
   const error = Object.assign(new Error('Unexpected token in "-----BEGIN PRIVATE KEY-----"'), { code: 'ENOENT' });
-  expect(credentialsError(error, 'reading the credentials', '/etc/key.json')).toEqual(
+  expect(credentialsError(error, { credentialsFile: '/etc/key.json', env: {} })).toEqual(
     new TargetError('unavailable', 'reading the credentials: the credentials file /etc/key.json cannot be used (ENOENT)'),
   );
-  expect(credentialsError(error, 'reading the credentials', '').message).toContain('Application Default Credentials');
+  expect(credentialsError(error, { credentialsFile: '', env: {} }).message).toContain('Application Default Credentials');
 });

@@ -118,19 +118,21 @@ export function restCodeOf(body: unknown): number | null {
 }
 
 /** Converts the body of a failed REST call. `code` is the result of {@link restCodeOf}. */
-export function restErrorOf(code: number, body: unknown, doing: string): unknown {
+export function restErrorOf(code: number, body: unknown, doing: string, retryAfterMs: number | null = null): unknown {
   const details = (body as RestError).error?.details;
   const all = Array.isArray(details) ? details : [];
   const reason = all.find((detail) => typeof detail.reason === 'string')?.reason;
   // A duration in JSON is a string such as `2.5s`.
   const seconds = Number.parseFloat(String(all.find(({ retryDelay }) => retryDelay !== undefined)?.retryDelay));
-  const delays = Number.isFinite(seconds) ? [{ retryDelay: { seconds } }] : [];
+  const delays = [seconds, (retryAfterMs ?? Number.NaN) / 1_000]
+    .filter(Number.isFinite)
+    .map((each) => ({ retryDelay: { seconds: each } }));
   const statusDetails = [...delays, ...all.map(({ violations }) => ({ violations }))];
   return targetErrorOf({ code, reason: reason ?? '', statusDetails }, doing);
 }
 
 /** Converts the failure of a connection. Its message only decides about the class. */
-export function connectionErrorOf(message: string, doing: string): TargetError {
+function connectionErrorOf(message: string, doing: string): TargetError {
   if (!certificateMessages.test(message)) {
     return new TargetError('connection-lost', `${doing}: the connection failed or was lost before the response`);
   }
@@ -154,15 +156,4 @@ function retryDelayMsOf(details: unknown): number | null {
     if (delay !== undefined && delay !== null && Number.isFinite(ms) && ms >= 0) return Math.ceil(ms);
   }
   return null;
-}
-
-/** Converts an error of the credentials. It never contains the message of the SDK, which can quote the file. */
-export function credentialsError(error: unknown, doing: string, credentialsFile: string): TargetError {
-  if (error instanceof TargetError) return error;
-  const code = typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : '';
-  const what =
-    credentialsFile === ''
-      ? `there are no Application Default Credentials: ${documentation}, Credentials`
-      : `the credentials file ${credentialsFile} cannot be used${/^E[A-Z]+$/.test(code) ? ` (${code})` : ''}`;
-  return new TargetError('unavailable', `${doing}: ${what}`);
 }

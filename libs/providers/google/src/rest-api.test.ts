@@ -95,6 +95,6 @@ test('missing credentials are a temporary failure, and no call is made', async (
 test('a closed port is a lost connection', async () => {
   await expect(apiAt(9).attempt(read, signal)).rejects.toMatchObject({
     class: 'connection-lost',
-    message: 'reading shop: the connection failed or was lost before the response',
+    message: expect.stringContaining('reading shop: the connection failed (ECONNREFUSED)'),
   });
 });

@@ -1,21 +1,13 @@
-import { Readable } from 'node:stream';
-
+import { HttpClient, HttpError, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
-import { gaxios, type GoogleAuth } from 'google-auth-library';
+import type { GoogleAuth } from 'google-auth-library';
 
 import { abortable } from './abortable.ts';
 import type { Outcome } from './connection.ts';
 import { credentialsOf } from './credentials.ts';
+import { credentialsError } from './credentials-failure.ts';
 import { type Endpoint, endpointOf, type GoogleService } from './endpoint.ts';
-import {
-  cancelled,
-  connectionErrorOf,
-  credentialsError,
-  restCodeOf,
-  restErrorOf,
-  targetErrorOf,
-  unauthenticated,
-} from './failure.ts';
+import { cancelled, restCodeOf, restErrorOf, targetErrorOf, unauthenticated } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GooglePlace } from './google-target.ts';
 
@@ -43,13 +35,14 @@ export class RestApi {
   readonly #service: GoogleService;
   readonly #place: GooglePlace;
   readonly #settings: GoogleSettings;
-  readonly #http = new gaxios.Gaxios();
+  readonly #http: HttpClient;
   #auth: Promise<GoogleAuth> | null = null;
 
   constructor(service: GoogleService, place: GooglePlace, settings: GoogleSettings) {
     this.#service = service;
     this.#place = place;
     this.#settings = settings;
+    this.#http = new HttpClient({ env: settings.env });
   }
 
   /** Makes one attempt of a call. Rejects with a `TargetError`, except for expected codes. */
@@ -57,14 +50,14 @@ export class RestApi {
     const { doing, expected } = call;
     const endpoint = endpointOf(this.#service, this.#place, this.#settings.env);
     const headers = endpoint?.isEmulator === true ? new Headers() : await abortable(this.#authorization(), signal, doing);
-    const { status, body } = await this.#send(call, endpoint, headers, signal);
+    const { status, body, headers: received } = await this.#send(call, endpoint, headers, signal);
     if (status === 200 && body !== null) return { code: 0, response: body as Response };
     const code = restCodeOf(body);
     if (code === null) throw new TargetError('connection-lost', `${doing}: the response is not from Google (HTTP ${status})`);
     // The next attempt reads the credentials again, because they can have been replaced.
     if (code === unauthenticated) this.#auth = null;
     if (expected?.includes(code) === true) return { code, response: null };
-    throw restErrorOf(code, body, doing);
+    throw restErrorOf(code, body, doing, retryAfterMsOf(received['retry-after']));
   }
 
   async #authorization(): Promise<Headers> {
@@ -73,7 +66,7 @@ export class RestApi {
       return new Headers(await (await this.#auth).getRequestHeaders());
     } catch (error) {
       this.#auth = null;
-      throw credentialsError(error, 'reading the credentials', this.#settings.credentialsFile);
+      throw credentialsError(error, this.#settings);
     }
   }
 
@@ -82,32 +75,29 @@ export class RestApi {
     endpoint: Endpoint | null,
     headers: Headers,
     signal: AbortSignal,
-  ): Promise<{ readonly status: number; readonly body: unknown }> {
+  ): Promise<HttpResponse<unknown>> {
     const url = new URL(path, endpoint?.origin ?? `https://${this.#service}.googleapis.com`);
     url.search = new URLSearchParams(query).toString();
-    const content = body === undefined ? null : Buffer.from(JSON.stringify(body));
-    if (content !== null) {
-      headers.set('content-type', 'application/json');
-      headers.set('content-length', String(content.length));
-    }
+    if (body !== undefined) headers.set('content-type', 'application/json');
     try {
-      const { status, data } = await this.#http.request<string>({
+      const response = await this.#http.send({
         url,
         method,
-        headers,
+        headers: Object.fromEntries(headers),
+        body: body === undefined ? undefined : JSON.stringify(body),
         signal,
-        // Without a stream, an abort before the request starts would cause an error event that ends the member.
-        ...(content === null ? {} : { data: Readable.from([content]) }),
-        responseType: 'text',
-        maxContentLength: responseBytesMax,
-        redirect: 'error',
-        validateStatus: () => true,
-        ...(endpoint?.isEmulator === true ? { noProxy: [endpoint.origin] } : {}),
+        // The caller limits the time with the signal.
+        timeoutMs: null,
+        responseBytesMax,
       });
-      return { status, body: parsed(data) };
+      return { ...response, body: parsed(response.body.toString()) };
     } catch (error) {
+      if (!(error instanceof HttpError)) throw error;
       if (signal.aborted) throw targetErrorOf({ code: cancelled }, doing);
-      throw connectionErrorOf(String(error), doing);
+      throw new TargetError(
+        error.failure === 'untrusted-server' ? 'unavailable' : 'connection-lost',
+        `${doing}: ${error.message}`,
+      );
     }
   }
 }
