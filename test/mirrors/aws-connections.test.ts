@@ -59,7 +59,7 @@ describe('connections to AWS through a proxy', () => {
 
   test('an untrusted certificate is reported with a solution', async () => {
     const failure = await failureAt(`https://${host}:${endpointPort}`, { HTTPS_PROXY: proxyUrl });
-    expect(failure).toContain('the certificate of the endpoint was not signed by a trusted CA');
+    expect(failure).toContain('the certificate of the server is not trusted');
     expect(failure).toContain('NODE_EXTRA_CA_CERTS');
   }, 60_000);
 
@@ -68,10 +68,10 @@ describe('connections to AWS through a proxy', () => {
     expect(reached).toEqual([`http://${host}/`]);
   }, 60_000);
 
-  test('the hosts in NO_PROXY are reached without a proxy', async () => {
+  test('the ranges in NO_PROXY are reached without a proxy', async () => {
     const direct = createHttpServer(denying('the endpoint'));
     const url = `http://127.0.0.1:${await listening(direct)}`;
-    expect(await failureAt(url, { HTTP_PROXY: proxyUrl, NO_PROXY: '127.0.0.1' })).toContain('AccessDenied');
+    expect(await failureAt(url, { HTTP_PROXY: proxyUrl, NO_PROXY: '<-loopback>,127.0.0.0/8' })).toContain('AccessDenied');
     expect(reached).toEqual([]);
     direct.close();
   }, 60_000);
@@ -79,7 +79,7 @@ describe('connections to AWS through a proxy', () => {
   test('a proxy that rejects connections is reported', async () => {
     proxy.removeAllListeners('connect');
     proxy.on('connect', (_, client) => client.end('HTTP/1.1 407 Proxy Authentication Required\r\ncontent-length: 0\r\n\r\n'));
-    expect(await failureAt(`https://${host}`, { HTTPS_PROXY: proxyUrl })).toContain('the proxy in HTTPS_PROXY does not connect');
+    expect(await failureAt(`https://${host}`, { HTTPS_PROXY: proxyUrl })).toContain('in HTTPS_PROXY does not connect');
   }, 60_000);
 });
 

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { TestProxy } from '@env-cli/http/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { loadJson } from './https-document.ts';
@@ -35,12 +36,31 @@ test('a document is loaded from a server with a certificate of the given CA', as
 
 test.each([
   ['/moved', 'the server returned the status 302'],
-  ['/large', 'the document has more than 1048576 bytes'],
+  ['/large', 'the response has more than 1 MiB'],
   ['/page', 'the document is not JSON'],
 ])('the document at %s is refused: %s', async (path, problem) => {
   await expect(loadJson(`${address}${path}`, ca)).rejects.toThrow(problem);
 });
 
 test('a server with a certificate of an unknown CA is refused', async () => {
-  await expect(loadJson(`${address}/keys`, '')).rejects.toThrow('self-signed certificate');
+  await expect(loadJson(`${address}/keys`, '')).rejects.toThrow('the certificate of the server is not trusted');
+});
+
+test('a document is not loaded without TLS', async () => {
+  await expect(loadJson(address.replace('https', 'http'), '')).rejects.toThrow('must start with https://');
+});
+
+test('a document is loaded through HTTPS_PROXY, and a refusal of the proxy names NO_PROXY', async () => {
+  const proxy = await TestProxy.start();
+  const { env } = process;
+  process.env = { ...proxy.env };
+  try {
+    expect(await loadJson(`${address}/keys`, ca)).toEqual({ keys: [] });
+    expect(proxy.reached).toEqual([new URL(address).host]);
+    proxy.refusal = 403;
+    await expect(loadJson(`${address}/keys`, ca)).rejects.toThrow('add 127.0.0.1 to NO_PROXY');
+  } finally {
+    process.env = env;
+    proxy.close();
+  }
 });

@@ -1,6 +1,6 @@
-import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
+import { StringDecoder } from 'node:string_decoder';
 
+import { HttpClient, retryAfterMsOf } from '@env-cli/http';
 import type { ClusterAccess } from '@env-cli/provider-kubernetes/access';
 
 import { type FailureStatus, KubeError } from './kube-error.ts';
@@ -16,6 +16,8 @@ export interface KubeRequest {
 }
 
 const callMsMax = 30_000;
+/** Longer than the time between two renewals of the lease, so that they share a connection. */
+const idleMsMax = 30_000;
 /** The longest response or event. A page of a list is much shorter. */
 const charactersMax = 128 * 2 ** 20;
 
@@ -23,12 +25,12 @@ const charactersMax = 128 * 2 ** 20;
 export class Connection {
   readonly #access: ClusterAccess;
   readonly #onResponse: (method: string, status: number) => void;
-  readonly #agent: Agent;
+  readonly #client: HttpClient;
 
   constructor(access: ClusterAccess, onResponse: (method: string, status: number) => void) {
     this.#access = access;
     this.#onResponse = onResponse;
-    this.#agent = new Agent({ keepAlive: true, proxyEnv: access.proxyEnv });
+    this.#client = new HttpClient({ env: access.proxyEnv, idleMsMax });
   }
 
   /** Returns the body of a successful response. Rejects with a {@link KubeError} for other responses. */
@@ -41,53 +43,55 @@ export class Connection {
     const response = await this.#open(sent, timeoutMs);
     onOpen();
     let rest = '';
-    for await (const chunk of response as AsyncIterable<string>) {
+    for await (const chunk of response) {
       const lines = limited(rest + chunk).split('\n');
       rest = lines.pop()!;
       for (const line of lines) yield parsed(line) as T;
     }
   }
 
-  async #open(sent: KubeRequest, timeoutMs: number): Promise<IncomingMessage> {
+  async #open(sent: KubeRequest, timeoutMs: number): Promise<AsyncIterable<string>> {
     const { method, path, body, accept = 'application/json', contentType = 'application/json' } = sent;
-    const { server, serverName } = this.#access;
+    const { server, serverName, impersonation } = this.#access;
     const { token, ...tls } = await this.#access.identity(sent.signal ?? new AbortController().signal);
     const url = new URL(`${server}${path}`);
     for (const [name, value] of Object.entries(sent.query ?? {})) if (value !== undefined) url.searchParams.set(name, value);
-    const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const headers = {
       accept,
       'user-agent': 'env-cli-operator',
-      // Node.js sends the body of a DELETE without its length, and the server would ignore the preconditions in it.
-      ...(content && { 'content-type': contentType, 'content-length': content.length }),
+      ...impersonation,
+      ...(body && { 'content-type': contentType }),
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
-    const options = {
+    const response = await this.#client.open({
+      url,
       method,
       headers,
+      body: body && JSON.stringify(body),
+      tls: { ...tls, serverName },
       signal: sent.signal,
-      agent: this.#agent,
-      ...tls,
-      ...(serverName !== '' && { servername: serverName }),
-    };
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing = request(url, options, resolve).on('error', reject);
-      const timer = setTimeout(() => outgoing.destroy(new Error(`${method} ${path}: no response in ${timeoutMs} ms`)), timeoutMs);
-      outgoing.once('close', () => clearTimeout(timer)).end(content);
+      timeoutMs,
+      // A watch has no end. The readers limit each response or event.
+      responseBytesMax: Infinity,
     });
-    response.setEncoding('utf8');
-    const status = response.statusCode ?? 0;
+    const { status } = response;
     this.#onResponse(method, status);
-    if (status < 300) return response;
+    if (status < 300) return decoded(response.body);
     if (status === 401) this.#access.renew();
-    const text = await textOf(response);
-    throw new KubeError(`${method} ${path}`, status, text.startsWith('{') ? (parsed(text) as FailureStatus) : {});
+    const text = await textOf(decoded(response.body));
+    const failure = text.startsWith('{') ? (parsed(text) as FailureStatus) : {};
+    throw new KubeError(`${method} ${path}`, status, failure, retryAfterMsOf(response.headers['retry-after']));
   }
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function* decoded(body: AsyncIterable<Buffer>): AsyncIterable<string> {
+  const decoder = new StringDecoder();
+  for await (const chunk of body) yield decoder.write(chunk);
+}
+
+async function textOf(response: AsyncIterable<string>): Promise<string> {
   let text = '';
-  for await (const chunk of response as AsyncIterable<string>) text = limited(text + chunk);
+  for await (const chunk of response) text = limited(text + chunk);
   return text;
 }
 

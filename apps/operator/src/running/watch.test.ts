@@ -1,5 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 
+import { KubeError } from '../kube/kube-error.ts';
 import type { ObjectEvent, ObjectPage } from '../kube/kube.ts';
 import type { KubeObject } from '../kube/resource.ts';
 import { silentContext } from '../testing/silent-context.ts';
@@ -70,4 +71,15 @@ test('an interrupted list reports no deletion', async () => {
     [[expired]],
   );
   expect(seen.slice(4)).toEqual(['watch 2', 'list', 'list', 'watch 2']);
+});
+
+test('after the status 429, a watch waits as long as the server requests, and continues without a list', async () => {
+  jest.useFakeTimers({ now: 0 });
+  try {
+    const seen = observed([[page('1')]], [[new KubeError('watch', 429, {}, 30_000)]]);
+    await jest.runAllTimersAsync();
+    expect([await seen, Date.now()]).toEqual([['list', 'listed', 'watch 1', 'watch 1'], 30_000]);
+  } finally {
+    jest.useRealTimers();
+  }
 });

@@ -1,4 +1,4 @@
-import { hasStatus, KubeError } from '../kube/kube-error.ts';
+import { hasStatus, KubeError, requestedWaitMsOf } from '../kube/kube-error.ts';
 import type { Kube, Selection } from '../kube/kube.ts';
 import { keyOf, type KubeObject, type Resource } from '../kube/resource.ts';
 import { backoffMs, pause } from './backoff.ts';
@@ -18,6 +18,7 @@ type WatchContext = Omit<OperatorContext, 'kube'> & { readonly kube: Pick<Kube, 
 
 const retryMsMax = 10_000;
 const gone = 410;
+const tooManyRequests = 429;
 
 /** Reports all objects of a kind and then their changes, until the operator stops. No error ends it, and no error is reported as a deletion. */
 export async function watch<T extends KubeObject>(
@@ -54,6 +55,7 @@ class NamespaceWatch<T extends KubeObject> {
   async run(): Promise<void> {
     const { signal, log } = this.#context;
     for (let failures = 0; !signal.aborted;) {
+      let requestedWaitMs = 0;
       try {
         this.#position ??= await this.#list();
         await this.#follow(this.#position);
@@ -61,11 +63,13 @@ class NamespaceWatch<T extends KubeObject> {
       } catch (error) {
         if (signal.aborted) return;
         // After a lost connection, the watch continues. After a refusal, its position can be too old, or too new for a restored server.
-        if (error instanceof KubeError) this.#position = null;
+        // An overloaded server has not looked at the position, and a list would add to its load.
+        if (error instanceof KubeError && error.status !== tooManyRequests) this.#position = null;
+        requestedWaitMs = requestedWaitMsOf(error);
         if (!hasStatus(error, gone)) log.warn({ kind: this.#resource.kind, why: messageOf(error) }, 'cannot watch; trying again');
         failures++;
       }
-      await pause(backoffMs(failures, retryMsMax), signal);
+      await pause(Math.max(backoffMs(failures, retryMsMax), requestedWaitMs), signal);
     }
   }
 

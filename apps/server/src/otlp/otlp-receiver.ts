@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { Agent as HttpAgent, request as requestPlain } from 'node:http';
-import { Agent as HttpsAgent, request as requestSecure } from 'node:https';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+
+import { HttpClient, HttpError } from '@env-cli/http';
 
 import { isLoopback } from '../lifecycle/addresses.ts';
 import { HeadersProblem, readHeaders } from './receiver-headers.ts';
@@ -35,12 +35,12 @@ const compress = promisify(gzip);
 export class OtlpReceiver {
   readonly #options: ReceiverOptions;
   readonly #url: URL;
-  readonly #agent: HttpAgent;
+  readonly #client: HttpClient;
 
   constructor(options: ReceiverOptions) {
     this.#options = options;
     this.#url = options.signal.urlOf(options.endpoint);
-    this.#agent = new (this.#isSecure ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1, timeout: idleMsMax });
+    this.#client = new HttpClient({ env: process.env, connectionsMax: 1, idleMsMax, names: { ca: options.signal.caKey } });
   }
 
   get address(): string {
@@ -49,77 +49,56 @@ export class OtlpReceiver {
 
   /** Whether other machines cannot read the requests. */
   get isPrivate(): boolean {
-    return this.#isSecure || isLoopback(this.#url.hostname.replace(/^\[|\]$/g, ''));
-  }
-
-  get #isSecure(): boolean {
-    return this.#url.protocol === 'https:';
+    return this.#url.protocol === 'https:' || isLoopback(this.#url.hostname.replace(/^\[|\]$/g, ''));
   }
 
   /** Sends an export request: a string is OTLP in JSON, and bytes are the Thrift of Jaeger. Never rejects. */
   async send(request: string | Uint8Array, stop: AbortSignal): Promise<ReceiverReply> {
-    const { signal, timeoutMs = defaultTimeoutMs } = this.#options;
-    const timeout = AbortSignal.timeout(timeoutMs);
+    const { signal } = this.#options;
     try {
       const [body, format] = typeof request === 'string' ? [await compress(request), jsonHeaders] : [request, thriftHeaders];
-      return replyOf(await this.#exchange(body, format, AbortSignal.any([stop, timeout])), signal, Date.now());
+      return replyOf(await this.#exchange(body, format, stop), signal, Date.now());
     } catch (error) {
-      const problem = timeout.aborted ? `it did not respond within ${timeoutMs / 1_000} s` : problemOf(error, signal);
-      return { kind: 'failed', problem, retryAfterMs: null };
+      return { kind: 'failed', problem: problemOf(error, signal), retryAfterMs: null };
     }
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#client.close();
   }
 
   /** Reads the files for each request, so that new credentials and certificates need no restart. */
-  #exchange(body: Uint8Array, format: object, signal: AbortSignal): Promise<HttpResponse> {
-    const { headersFile, caFile } = this.#options;
-    const headers = {
-      ...(headersFile === '' ? {} : readHeaders(headersFile)),
-      ...format,
-      'content-length': body.length,
-    };
-    const ca = caFile === '' ? {} : { ca: readFileSync(caFile) };
-    const options = { method: 'POST', headers, signal, agent: this.#agent, ...ca };
-    return new Promise((resolve, reject) => {
-      const sent = (this.#isSecure ? requestSecure : requestPlain)(this.#url, options, (response) => {
-        const { statusCode: status = 0, headers: received } = response;
-        const chunks: Buffer[] = [];
-        let bytes = 0;
-        const finish = () => resolve({ status, headers: received, text: Buffer.concat(chunks).toString() });
-        response.on('data', (chunk: Buffer) => {
-          bytes += chunk.length;
-          chunks.push(chunk);
-          if (bytes <= responseBytesMax) return;
-          finish();
-          response.destroy();
-        });
-        response.on('error', reject);
-        response.on('end', finish);
-      });
-      sent.on('error', reject);
-      sent.end(body);
+  async #exchange(body: Uint8Array, format: object, signal: AbortSignal): Promise<HttpResponse> {
+    const { headersFile, caFile, timeoutMs = defaultTimeoutMs } = this.#options;
+    const response = await this.#client.open({
+      url: this.#url,
+      method: 'POST',
+      headers: { ...(headersFile === '' ? {} : readHeaders(headersFile)), ...format },
+      body,
+      tls: { ca: caFile === '' ? '' : readFileSync(caFile, 'utf8') },
+      signal,
+      timeoutMs,
+      responseBytesMax,
     });
+    const chunks: Buffer[] = [];
+    try {
+      for await (const chunk of response.body) chunks.push(chunk);
+    } catch (error) {
+      if ((error as HttpError).failure !== 'too-large') throw error;
+    }
+    return { ...response, text: Buffer.concat(chunks).toString() };
   }
 }
-
-/** The problem and the next step for error codes of Node.js. The first match counts. */
-const adviceByCode = (signal: Signal): readonly (readonly [RegExp, string, string])[] => [
-  // The port for gRPC does not return HTTP/1.1.
-  [/^HPE_/, 'it does not support HTTP/1.1', 'Use the port for OTLP over HTTP, usually 4318'],
-  [/^ERR_SSL|^EPROTO$/, 'TLS failed', 'Check whether the receiver uses https'],
-  [/ALTNAME/, 'its certificate is for another host name', `Check ${signal.endpointKey}`],
-  [/CERT|ISSUER|SIGNATURE/, 'its certificate is not trusted', `Name the file of its CA in ${signal.caKey}`],
-  [/^ENOTFOUND$|^ECONNREFUSED$/, 'the connection failed', `Check ${signal.endpointKey}, and whether the receiver is running`],
-];
 
 /** Describes why there was no response. */
 function problemOf(error: unknown, signal: Signal): string {
   if (error instanceof HeadersProblem) return `${signal.headersKey} ${error.message}`;
-  const { code = 'no response', path } = error as NodeJS.ErrnoException;
-  if (path !== undefined) return `${path} cannot be read (${code})`;
-  const [, problem, next] = adviceByCode(signal).find(([pattern]) => pattern.test(code)) ?? [];
-  return problem === undefined ? `the connection was lost before the response (${code})` : `${problem} (${code}). ${next}`;
+  if (error instanceof HttpError) {
+    // The port for gRPC does not return HTTP/1.1.
+    if (error.code.startsWith('HPE_'))
+      return `it does not support HTTP/1.1 (${error.code}). Use the port for OTLP over HTTP, usually 4318`;
+    return `${error.message}. The address is in ${signal.endpointKey}`;
+  }
+  const { code, path } = error as NodeJS.ErrnoException;
+  return path === undefined ? `the request cannot be sent (${code})` : `${path} cannot be read (${code})`;
 }

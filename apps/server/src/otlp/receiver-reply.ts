@@ -1,5 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 
+import { retryAfterMsOf } from '@env-cli/http';
+
 import type { Signal } from './signals.ts';
 
 /** What a receiver has done with a request. */
@@ -72,11 +74,4 @@ function parsed(text: string): unknown {
   } catch {
     return null;
   }
-}
-
-/** A number of seconds, or a date. */
-function retryAfterMsOf(header: string | undefined, nowMs: number): number | null {
-  if (header === undefined) return null;
-  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs;
-  return Number.isNaN(ms) ? null : Math.max(ms, 0);
 }

@@ -1,6 +1,8 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { TargetError } from '@env-cli/outbox';
 
+import { RequestHandler } from './request-handler.ts';
+
 /** Where a member finds its own credentials. */
 export interface AwsSettings {
   /**
@@ -41,7 +43,11 @@ export interface AccountCredentials {
 export function ownCredentials(settings: AwsSettings): CredentialSource {
   const { accessKeyIdEnv, secretAccessKeyEnv, sessionTokenEnv, env } = settings;
   // A chain caches its result, so each read needs a new chain. `ignoreCache` does the same for profile files.
-  if (accessKeyIdEnv === '' && secretAccessKeyEnv === '') return (options) => defaultProvider({ ignoreCache: true })(options);
+  if (accessKeyIdEnv === '' && secretAccessKeyEnv === '') {
+    // The clients for SSO do not inherit the handler of their caller, and would bypass the proxy.
+    const clientConfig = { requestHandler: new RequestHandler(env) };
+    return (options) => defaultProvider({ ignoreCache: true, clientConfig })(options);
+  }
   return async () => {
     const missing = [accessKeyIdEnv, secretAccessKeyEnv].find((name) => (env[name] ?? '') === '');
     if (missing !== undefined) {

@@ -27,6 +27,7 @@ import {
 } from '@env-cli/provider-common';
 
 import { definitionBytesMax, definitionProblem } from './ecs-rules.ts';
+import { plannedWaitMsOf } from './ecs-strategy.ts';
 import { readCall, writeCall } from './sdk-call.ts';
 
 /** A task definition and its tags. */
@@ -109,7 +110,7 @@ export class EcsPlatform implements WorkloadPlatform<EcsService> {
     const { controller, version } = workload;
     if (controller !== 'ECS') {
       const problem = `the deployment controller ${controller} of ${name} decides which task definition runs`;
-      throw new TargetError('refused', `${problem}: use a service with rolling updates`);
+      throw new TargetError('refused', `${problem}: use a service with the controller ECS`);
     }
     const input = this.#changed(name, workload, changes);
     const bytes = Buffer.byteLength(JSON.stringify(input));
@@ -308,12 +309,12 @@ function newestFirst(a: { readonly createdAt?: Date | undefined }, b: { readonly
   return (b.createdAt?.getTime() ?? 0) - (a.createdAt?.getTime() ?? 0);
 }
 
-function rolloutOf({ deployments = [], desiredCount = 0 }: Service): WorkloadRollout {
+function rolloutOf({ deployments = [], desiredCount = 0, deploymentConfiguration }: Service): WorkloadRollout {
   const { rolloutState, runningCount = 0 } = deployments.find(({ status }) => status === 'PRIMARY') ?? {};
   const progress = `${runningCount} of ${desiredCount} tasks run`;
   if (rolloutState === 'FAILED') return { state: 'failed', progress: `${progress}, and ECS starts no more` };
   // ECS reports no state for services behind a Classic Load Balancer.
   const isComplete =
     rolloutState === undefined ? deployments.length === 1 && runningCount >= desiredCount : rolloutState === 'COMPLETED';
-  return { state: isComplete ? 'healthy' : 'progressing', progress };
+  return { state: isComplete ? 'healthy' : 'progressing', progress, plannedWaitMs: plannedWaitMsOf(deploymentConfiguration) };
 }

@@ -169,6 +169,28 @@ const undone = { createdAt: 9_999, status: 'ROLLBACK_SUCCESSFUL', targetServiceR
     expect(proxy.operations('UpdateService')).toHaveLength(1);
   });
 
+  test('a canary is not rolled back during the time in which ECS waits on purpose', async () => {
+    await services.create('shop');
+    await start({ rollout_timeout_ms: '1' });
+    const deploymentConfiguration = { strategy: 'CANARY', canaryConfiguration: { canaryBakeTimeInMinutes: 60 } };
+    const transform = (body: string): string => {
+      const found = JSON.parse(body.replaceAll('"COMPLETED"', '"IN_PROGRESS"'));
+      return JSON.stringify({ services: [{ ...found.services[0], deploymentConfiguration }] });
+    };
+    harness.cluster.write('shop', { TOKEN: 'first' });
+    await harness.settled();
+    proxy.fate = ({ operation }) =>
+      operation === 'DescribeServices' && proxy.operations('UpdateService').length === 2
+        ? { kind: 'rewrite', transform }
+        : { kind: 'pass' };
+    harness.cluster.write('shop', { TOKEN: 'second' });
+    await harness.until(() => harness.events.filter(({ status }) => status.reason.includes('tasks run')).length >= 3);
+    proxy.fate = () => ({ kind: 'pass' });
+    await harness.settled();
+    expect(await services.variables('shop')).toEqual({ TOKEN: 'second' });
+    expect(proxy.operations('UpdateService')).toHaveLength(2);
+  });
+
   const restarts = [
     // reason                                              delay of the deployment  writes
     ['a restart long after the write causes no rollback', 200_000, 1],

@@ -1,3 +1,4 @@
+import { HttpError } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
 import { describe, expect, test } from '@jest/globals';
 
@@ -26,10 +27,8 @@ describe('an SDK error has a failure class, and its message is never passed on',
     ['a wrong clock that the SDK corrected', sdkError('AccessDeniedException', skewed), 'unavailable'],
     ['an access key that AWS does not know yet', sdkError('InvalidClientTokenId', http(403)), 'unavailable'],
     ['an access key without its secret', sdkError('SignatureDoesNotMatch', http(403)), 'unavailable'],
-    ['a certificate of an unknown CA', sdkError('Error', { code: 'SELF_SIGNED_CERT_IN_CHAIN' }), 'unavailable'],
-    ['a certificate that has expired', sdkError('Error', { code: 'CERT_HAS_EXPIRED' }), 'unavailable'],
-    ['a certificate of another host', sdkError('Error', { code: 'ERR_TLS_CERT_ALTNAME_INVALID' }), 'unavailable'],
-    ['a proxy that refuses', sdkError('Error', { code: 'ERR_PROXY_TUNNEL' }), 'connection-lost'],
+    ['a certificate that is not trusted', new HttpError('untrusted-server', 'CERT_HAS_EXPIRED', 'it has expired'), 'unavailable'],
+    ['a proxy that refuses', new HttpError('proxy', 'ERR_PROXY_TUNNEL', 'it refuses'), 'connection-lost'],
     ['a page of a proxy', sdkError('SyntaxError', http(403)), 'connection-lost'],
     ['a page of a proxy in place of an answer in XML', sdkError('Unknown', http(403)), 'connection-lost'],
     ['a quota that no wait restores', sdkError('LimitExceededException', http(400)), 'refused'],

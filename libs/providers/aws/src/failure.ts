@@ -1,6 +1,8 @@
 import { isClockSkewCorrectedError, isThrottlingError, isTransientError } from '@smithy/core/retry';
+import { HttpError, retryAfterMsOf } from '@env-cli/http';
 import type { FailureClass } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
+import { unansweredCall } from '@env-cli/provider-common';
 
 /** The class and explanation of errors, by name. The SDK and the HTTP status classify all other errors. */
 const failuresByName: Readonly<Record<string, readonly [FailureClass, string]>> = {
@@ -59,6 +61,7 @@ const credentialErrors: Readonly<Record<string, string>> = {
 /** The explanation for an incomplete or invalid response. */
 export const unreadableResponse = 'the response could not be read';
 
+/** The SDK reads the credentials of containers and instances with its own client. */
 const connectionCodes = [
   'ECONNREFUSED',
   'ECONNRESET',
@@ -72,6 +75,7 @@ const connectionCodes = [
 
 /** Converts an error of the SDK. Keeps only its name, status and request ID, because the message of AWS can quote the value. */
 export function targetErrorOf(error: unknown, doing: string): unknown {
+  if (error instanceof HttpError) return unansweredCall(error, doing);
   if (error instanceof TargetError || !isErrorLike(error)) return error;
   const { name, code, status, requestId, retryAfterMs } = partsOf(error);
   const where = requestId === '' ? '' : ` (request ${requestId})`;
@@ -84,8 +88,6 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   if (isCredentialError(error)) return failed('unavailable', `${name}: ${credentialErrors[name]}`);
   if (isThrottlingError(error)) return failed('throttled', `${name}: AWS requests fewer calls`);
   if (status >= 500) return failed('unavailable', `${name}: AWS has a fault (HTTP ${status})`);
-  if (certificateCodes.test(code)) return failed('unavailable', certificateProblem(code));
-  if (code.startsWith('ERR_PROXY')) return failed('connection-lost', `the proxy in HTTPS_PROXY does not connect (${code})`);
   // Only credentials are read from files.
   if (code === 'ENOENT' || code === 'EACCES') return failed('unavailable', `a credentials file cannot be read (${code})`);
   // The SDK also classifies a reset connection as a time-out.
@@ -111,21 +113,6 @@ export function isCredentialError(error: unknown): boolean {
   return Object.hasOwn(credentialErrors, nameOfError(error));
 }
 
-/** Codes of Node.js for certificates that it does not accept. */
-const certificateCodes = /CERT|INVALID_CA|INVALID_PURPOSE|UNABLE_TO_(GET|VERIFY|DECODE)|HOSTNAME_MISMATCH/;
-
-const certificateProblems: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: 'has expired',
-  CERT_NOT_YET_VALID: 'is not valid yet: check the clock of this member',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'is for another host',
-};
-
-function certificateProblem(code: string): string {
-  const untrusted =
-    'was not signed by a trusted CA: if a proxy or an endpoint of your own presents it, name the file of its CA in NODE_EXTRA_CA_CERTS and restart the member';
-  return `the certificate of the endpoint ${certificateProblems[code] ?? untrusted} (${code})`;
-}
-
 /** The name of an error in the API of AWS. */
 export function nameOfError(error: unknown): string {
   return isErrorLike(error) ? error.name : '';
@@ -149,13 +136,12 @@ type SdkError = Parameters<typeof isTransientError>[0] & { readonly code?: unkno
 
 function partsOf(error: SdkError): Parts {
   const { $metadata, $response } = error;
-  const seconds = Number($response?.headers?.['retry-after'] ?? Number.NaN);
   const id = $metadata?.requestId ?? '';
   return {
     name: /^[A-Za-z0-9_.]{1,80}$/.test(error.name) ? error.name : 'an unknown error',
     code: typeof error.code === 'string' ? error.code : '',
     status: $metadata?.httpStatusCode ?? $response?.statusCode ?? 0,
     requestId: /^[A-Za-z0-9-]{1,64}$/.test(id) ? id : '',
-    retryAfterMs: Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : null,
+    retryAfterMs: retryAfterMsOf($response?.headers?.['retry-after']),
   };
 }

@@ -242,11 +242,12 @@ export class SecretsCalls implements StoreCalls {
     if (secret.DeletedDate !== undefined) {
       // A deleted secret of this mirror counts as removed, unless it is wanted again. Then it is restored.
       if (!wanted) return null;
-      if (!ours) {
+      // Only a deletion by the mirror leaves its tag `deleting`.
+      if (!ours || !deleting) {
         const remark = 'another program deleted it, and the name is free at the end of the recovery window';
-        return { key, stamps, landed: true, valueHash: scheduledForDeletion, version: '', remark };
+        return { key, stamps: ours ? [] : stamps, landed: true, valueHash: scheduledForDeletion, version: '', remark };
       }
-      return { key, stamps, landed: !deleting, valueHash: null, version: '' };
+      return { key, stamps, landed: false, valueHash: null, version: '' };
     }
     const version = currentVersionOf(secret);
     if (value === null && version !== '') throw changedMeanwhile(key);

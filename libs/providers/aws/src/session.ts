@@ -1,11 +1,9 @@
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
-
 import { checkedCredentials } from './account-check.ts';
 import type { AwsAccountAccess } from './aws-target.ts';
 import { CachedCredentials } from './cached-credentials.ts';
 import { type AwsSettings, ownCredentials } from './credentials.ts';
 import { renewRejected } from './renew-rejected.ts';
+import { RequestHandler } from './request-handler.ts';
 import { roleCredentials } from './role-credentials.ts';
 
 /** The part of the SDK clients that a session uses. */
@@ -49,14 +47,5 @@ export class AwsSession {
 
 /** The configuration of all SDK clients. They make one attempt per call, because their callers decide about retries. */
 export function commonConfigOf({ region }: Pick<AwsAccountAccess, 'region'>, { env, endpoint }: AwsSettings) {
-  return { region, maxAttempts: 1, requestHandler: agentsOf(env), ...(endpoint === undefined ? {} : { endpoint }) };
-}
-
-/** Maximum number of connections per mirror and host. This is also the default of the SDK. */
-const connectionsMax = 50;
-
-/** Agents that use the proxy in `HTTPS_PROXY` or `HTTP_PROXY`, except for the hosts in `NO_PROXY`. */
-function agentsOf(proxyEnv: AwsSettings['env']): { readonly httpAgent: HttpAgent; readonly httpsAgent: HttpsAgent } {
-  const options = { keepAlive: true, maxSockets: connectionsMax, proxyEnv };
-  return { httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent(options) };
+  return { region, maxAttempts: 1, requestHandler: new RequestHandler(env), ...(endpoint === undefined ? {} : { endpoint }) };
 }

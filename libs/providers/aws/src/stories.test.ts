@@ -466,6 +466,23 @@ const region = 'eu-west-1';
     expect(proxy.operations('RestoreSecret', 'CreateSecret')).toEqual(['RestoreSecret']);
   });
 
+  test('a secret of the mirror that an operator deleted is not restored', async () => {
+    harness.defineStore('aws-secrets-manager');
+    const worker = await harness.startLeader();
+    harness.cluster.write('shop', { A: 'leaked' });
+    await harness.settled();
+    await secrets.client.send(new DeleteSecretCommand({ SecretId: name('shop/A'), RecoveryWindowInDays: 7 }));
+    proxy.reset();
+    await harness.advance(1_500_000);
+    harness.cluster.write('shop', { A: 'new' });
+    await harness.settled();
+    expect(proxy.writes()).toEqual([]);
+    expect(worker.status(1, 'shop', null)?.status).toMatchObject({
+      state: 'BLOCKED_BY_POLICY',
+      reason: expect.stringContaining('another program deleted it'),
+    });
+  });
+
   test('a soft-deleted secret of another program is not restored', async () => {
     await secrets.put(name('shop/A'), 'theirs');
     await secrets.client.send(

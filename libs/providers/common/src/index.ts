@@ -51,3 +51,4 @@ export { WorkloadStore } from './workloads/workload-store.ts';
 export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './workloads/workload-target.ts';
 export { wireWorkloadsOf, workloadValuesOf } from './workloads/wire-workloads.ts';
 export { rolloutValuesOf, type WireRollouts, wireRolloutsOf } from './wire-rollouts.ts';
+export { unansweredCall } from './unanswered-call.ts';

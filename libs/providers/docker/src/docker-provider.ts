@@ -32,7 +32,7 @@ export function openDockerTarget(
   env: MemberEnvironment,
 ): CloudProvider {
   const target = dockerTargetOf(definition);
-  const api = new EngineApi(engineAddressOf(target.server, env));
+  const api = new EngineApi(engineAddressOf(target.server, env), env);
   const objects = new SwarmObjects(target.kind, api, context.owner);
   const rollouts = new Rollouts(objects, new Services(target.kind, api), context.owner, target.rollout);
   const store = new ObjectStore(target, context, objects, rollouts, () => api.close());

@@ -22,14 +22,15 @@ export function engineAddressOf(server: string, env: MemberEnvironment): EngineA
   const path = /^unix:\/\/(\/.+)$/.exec(value)?.[1];
   if (path !== undefined) return { kind: 'socket', path };
   const [, host, port] = /^tcp:\/\/([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])(?::(\d{1,5}))?\/?$/.exec(value) ?? [];
-  if (host === undefined) {
+  if (host === undefined || !URL.canParse(`http://${host}:${port ?? ''}`)) {
     const allowed = 'unix:///var/run/docker.sock or tcp://manager.example.com:2376';
     throw new TargetError('refused', `DOCKER_HOST${suffix} must be an address such as ${allowed}`);
   }
   const certificates = valueOf('DOCKER_CERT_PATH');
-  const hasTls = certificates !== '' || valueOf('DOCKER_TLS_VERIFY') !== '';
-  if (hasTls && certificates === '') {
-    throw new TargetError('refused', `DOCKER_TLS_VERIFY${suffix} is set, but DOCKER_CERT_PATH${suffix} is not`);
+  const tlsSwitch = ['DOCKER_TLS_VERIFY', 'DOCKER_TLS'].find((name) => valueOf(name) !== '');
+  const hasTls = certificates !== '';
+  if (tlsSwitch !== undefined && !hasTls) {
+    throw new TargetError('refused', `${tlsSwitch}${suffix} is set, but DOCKER_CERT_PATH${suffix} is not`);
   }
   return {
     kind: 'tcp',

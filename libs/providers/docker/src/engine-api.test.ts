@@ -8,8 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 
+import { TestProxy } from '@env-cli/http/testing';
 import { afterEach, describe, expect, test } from '@jest/globals';
 
+import type { MemberEnvironment } from './engine-address.ts';
 import { EngineApi } from './engine-api.ts';
 
 let servers: Server[] = [];
@@ -25,8 +27,8 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function sendTo(port: number, certificates: string | null): Promise<unknown> {
-  const api = new EngineApi({ kind: 'tcp', host: '127.0.0.1', port, certificates });
+async function sendTo(port: number, certificates: string | null, env: MemberEnvironment = {}): Promise<unknown> {
+  const api = new EngineApi({ kind: 'tcp', host: '127.0.0.1', port, certificates }, env);
   try {
     return await api.send({ method: 'GET', path: '/secrets', doing: 'listing secrets' }, new AbortController().signal);
   } finally {
@@ -73,10 +75,16 @@ test('over TLS, the member shows its certificate, and accepts only an engine tha
   const options = { requestCert: true, ca: member!.cert };
   const port = await listening(createServer({ ...engine, ...options }, sendClientName));
   const strange = await listening(createServer({ ...other, ...options }, sendClientName));
+  const plain = await listening(createHttpServer((_request, response) => response.end('[]')));
+  const proxy = await TestProxy.start();
   try {
-    expect(await sendTo(port, folder)).toEqual({ status: 200, body: 'member' });
+    expect(await sendTo(port, folder, proxy.env)).toEqual({ status: 200, body: 'member' });
+    // Only the call with TLS uses the proxy.
+    expect(await sendTo(plain, null, proxy.env)).toEqual({ status: 200, body: [] });
+    expect(proxy.reached).toEqual([`127.0.0.1:${port}`]);
     await expect(sendTo(strange, folder)).rejects.toMatchObject({ class: 'unavailable' });
   } finally {
+    proxy.close();
     rmSync(folder, { recursive: true });
   }
 });

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { Agent, request } from 'node:http';
-import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import { join } from 'node:path';
 
+import { HttpClient, type HttpError, type HttpRequest, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
+import { unansweredCall } from '@env-cli/provider-common';
 
-import type { EngineAddress } from './engine-address.ts';
+import type { EngineAddress, MemberEnvironment } from './engine-address.ts';
 
 /** A response that the caller has to interpret: a success, 400, 404 or 409. */
 export interface ApiResponse {
@@ -16,7 +16,10 @@ export interface ApiResponse {
 
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** The path, already encoded, with its query. Without a version, the engine uses its newest API. */
+  /**
+   * The path, already encoded, with its query. It has no version, so the engine uses its newest API. An older API would drop newer fields from a
+   * service that the mirror reads and writes back.
+   */
   readonly path: string;
   readonly body?: object;
   /** Names the call in error messages. */
@@ -25,24 +28,31 @@ export interface ApiRequest {
 
 const connectionsMax = 20;
 /** The largest response: a list of configs contains their values. An endless response must not fill the memory of the member. */
-const responseMiBMax = 64;
+const responseBytesMax = 64 * 1_048_576;
 
 /** The API of one Docker engine. The messages of its errors contain no text of a response, because that can quote a value. */
 export class EngineApi {
   readonly #address: EngineAddress;
-  /** The agent, and the certificates with which it was created. */
-  #agent: { readonly agent: Agent | TlsAgent; readonly tls: string } | null = null;
+  readonly #client: HttpClient;
 
-  constructor(address: EngineAddress) {
+  constructor(address: EngineAddress, env: MemberEnvironment) {
     this.#address = address;
+    const names = { ca: 'ca.pem', clientCertificate: 'cert.pem and key.pem' };
+    // Without TLS, a proxy could read the secrets.
+    this.#client = new HttpClient({
+      env: address.kind === 'tcp' && address.certificates !== null ? env : {},
+      connectionsMax,
+      names,
+    });
   }
 
   /** Rejects with a {@link TargetError} if the engine did not process the request. */
   async send(sent: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
     const { doing } = sent;
-    const { status, text } = await this.#exchange(sent, signal);
+    const { status, headers, body: content } = await this.#exchange(sent, signal);
+    const text = content.toString();
     const failed = (failure: 'throttled' | 'unavailable' | 'refused' | 'connection-lost', problem: string) =>
-      new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`);
+      new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(headers['retry-after']));
     if (status === 429) throw failed('throttled', 'the engine requests fewer calls');
     if (status === 401 || status === 403) {
       throw failed('refused', 'the member has no permission for it: see the permissions in docs/mirrors-docker.md');
@@ -58,53 +68,27 @@ export class EngineApi {
   }
 
   close(): void {
-    this.#agent?.agent.destroy();
+    this.#client.close();
   }
 
-  #exchange(
-    { method, path, body, doing }: ApiRequest,
-    signal: AbortSignal,
-  ): Promise<{ readonly status: number; readonly text: string }> {
-    const address = this.#address;
-    const content = body === undefined ? null : Buffer.from(JSON.stringify(body));
-    const headers = content === null ? {} : { 'content-type': 'application/json', 'content-length': content.length };
-    const place = address.kind === 'socket' ? { socketPath: address.path } : { host: address.host, port: address.port };
-    const options = { ...place, method, path, headers, signal, agent: this.#currentAgent() };
-    const hasTls = address.kind === 'tcp' && address.certificates !== null;
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown) => reject(connectionErrorOf(error, doing, signal));
-      const outgoing = (hasTls ? tlsRequest : request)(options, (response) => {
-        const chunks: Buffer[] = [];
-        let size = 0;
-        response.on('data', (chunk: Buffer) => {
-          size += chunk.length;
-          if (size <= responseMiBMax * 1_048_576) {
-            chunks.push(chunk);
-            return;
-          }
-          reject(new TargetError('connection-lost', `${doing}: the response has more than ${responseMiBMax} MiB`));
-          response.destroy();
-        });
-        response.on('error', fail);
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') }));
-      });
-      outgoing.on('error', fail);
-      outgoing.end(content ?? undefined);
+  async #exchange({ method, path, body, doing }: ApiRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const content = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
+    const request = { ...placeOf(this.#address), ...content, method, path, signal, responseBytesMax };
+    return await this.#client.send(request).catch((error: HttpError) => {
+      if (error.code !== 'EACCES') throw unansweredCall(error, doing);
+      throw new TargetError('refused', `${doing}: the user of the member must not open the socket of the engine`);
     });
   }
+}
 
-  /** Certificates are replaced while a member runs. New ones need new connections. */
-  #currentAgent(): Agent | TlsAgent {
-    const folder = this.#address.kind === 'tcp' ? this.#address.certificates : null;
-    const [ca, cert, key] = folder === null ? [] : ['ca.pem', 'cert.pem', 'key.pem'].map((name) => certificateIn(folder, name));
-    const tls = JSON.stringify([ca, cert, key]);
-    if (this.#agent?.tls === tls) return this.#agent.agent;
-    const options = { keepAlive: true, maxSockets: connectionsMax };
-    // Running calls of the old agent end by themselves.
-    const agent = folder === null ? new Agent(options) : new TlsAgent({ ...options, ca, cert, key });
-    this.#agent = { agent, tls };
-    return agent;
-  }
+/** Reads the certificates for each call, because they are replaced while a member runs. */
+function placeOf(address: EngineAddress): Pick<HttpRequest, 'url' | 'socketPath' | 'tls'> {
+  if (address.kind === 'socket') return { url: 'http://localhost', socketPath: address.path };
+  const { host, port, certificates } = address;
+  const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  if (certificates === null) return { url: `http://${authority}` };
+  const [ca, cert, key] = ['ca.pem', 'cert.pem', 'key.pem'].map((name) => certificateIn(certificates, name));
+  return { url: `https://${authority}`, tls: { ca, cert, key } };
 }
 
 /** Throws {@link TargetError} (`unavailable`): a file can be missing while it is replaced. */
@@ -123,17 +107,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function connectionErrorOf(error: unknown, doing: string, signal: AbortSignal): TargetError {
-  if (signal.aborted) return new TargetError('timed-out', `${doing}: there was no response in time`);
-  const code = typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : 'no response';
-  if (code === 'EACCES')
-    return new TargetError('refused', `${doing}: the user of the member must not open the socket of the engine`);
-  if (/CERT|SSL|TLS/.test(code)) {
-    return new TargetError('unavailable', `${doing}: the certificate of the engine is not trusted (${code}): check ca.pem`);
-  }
-  return new TargetError('connection-lost', `${doing}: the connection failed or was lost before the response (${code})`);
 }
 
 /** The error for a status that a call does not expect. */

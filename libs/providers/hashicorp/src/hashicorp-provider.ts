@@ -6,7 +6,7 @@ import { HttpApi } from './http-api.ts';
 import { consulValueBytesMax, nomadItemsBytesMax } from './limits.ts';
 import { ConsulStore } from './consul-store.ts';
 import { NomadStore, stampItem } from './nomad-store.ts';
-import { addressOf, type MemberEnvironment, tokenOf, variablesOf } from './server-access.ts';
+import { type MemberEnvironment, variablesOf } from './server-access.ts';
 
 /** The limit of concurrent deliveries allows a target to take a second for each call. */
 function limitsOf(program: string, { optionValues }: HashicorpTarget): TargetLimits {
@@ -65,13 +65,12 @@ export function openNomadTarget(definition: TargetDefinition, context: ProviderC
 }
 
 function apiOf(program: 'consul' | 'nomad', { optionValues }: HashicorpTarget, env: MemberEnvironment): HttpApi {
-  const variables = variablesOf(program, optionValues['server']!);
   return new HttpApi({
-    address: addressOf(variables, env),
+    variables: variablesOf(program, optionValues['server']!),
+    env,
     tokenHeader: program === 'consul' ? 'x-consul-token' : 'x-nomad-token',
     help: 'docs/mirrors-hashicorp.md',
     indexHeader: program === 'consul' ? 'x-consul-index' : 'x-nomad-index',
-    token: () => tokenOf(variables, env),
   });
 }
 

@@ -1,20 +1,15 @@
-import { Agent as HttpAgent, type IncomingHttpHeaders, request as requestPlain } from 'node:http';
-import { Agent as HttpsAgent, request as requestSecure } from 'node:https';
-
+import { HttpClient, type HttpError, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
+import { unansweredCall } from '@env-cli/provider-common';
+
+import { addressOf, type MemberEnvironment, type ServerVariables, tlsOf, tokenOf } from './server-access.ts';
 
 /** A response with a status below 500, except 401, 403 and 429. */
 export interface ApiResponse {
   readonly status: number;
   /** The parsed JSON; null for an empty body and for a body that is not JSON. */
   readonly body: unknown;
-  readonly headers: IncomingHttpHeaders;
-}
-
-interface RawResponse {
-  readonly status: number;
-  readonly text: string;
-  readonly headers: IncomingHttpHeaders;
+  readonly headers: HttpResponse['headers'];
 }
 
 export interface ApiRequest {
@@ -27,7 +22,8 @@ export interface ApiRequest {
 }
 
 export interface ApiAccess {
-  readonly address: string;
+  readonly variables: ServerVariables;
+  readonly env: MemberEnvironment;
   readonly tokenHeader: string;
   /** The header of every response that the server itself made, in lower case. Proxies do not send it. */
   readonly indexHeader: string;
@@ -35,46 +31,47 @@ export interface ApiAccess {
   readonly headers?: Readonly<Record<string, string>>;
   /** The page about the permissions of the token. */
   readonly help: string;
-  /** Reads the token for every call, so that a new token needs no restart. Null: none. */
-  readonly token: () => string | null;
 }
 
 /** The largest response: a list of all keys below a prefix, or the values of a transaction. */
 const responseBytesMax = 64 * 1024 * 1024;
 
-/** Time in milliseconds after which an unused connection is closed. Servers close theirs later. */
-const idleMsMax = 4_000;
-
-/**
- * The HTTP API of Consul, Nomad or Vault. The messages of its errors contain no text of a response, because that can quote a value.
- *
- * It does not use `fetch`, which needs twice the processor time for a short call.
- */
+/** The HTTP API of Consul, Nomad or Vault. The messages of its errors contain no text of a response, because that can quote a value. */
 export class HttpApi {
   readonly #access: ApiAccess;
-  readonly #agent: HttpAgent;
-  readonly #request: typeof requestPlain;
-  readonly #server: { readonly hostname: string; readonly port: string };
+  readonly #url: URL;
+  readonly #client: HttpClient;
 
+  /** Throws {@link TargetError} (`refused`) if the variables name no server. */
   constructor(access: ApiAccess) {
-    const isSecure = access.address.startsWith('https:');
-    const { hostname, port } = new URL(access.address);
+    const { variables, env } = access;
     this.#access = access;
-    this.#server = { hostname: hostname.replace(/^\[|\]$/g, ''), port };
-    this.#agent = new (isSecure ? HttpsAgent : HttpAgent)({ keepAlive: true, timeout: idleMsMax });
-    this.#request = isSecure ? requestSecure : requestPlain;
+    this.#url = new URL(addressOf(variables, env));
+    const names = {
+      ca: variables.caFile,
+      clientCertificate: `${variables.certFile} and ${variables.keyFile}`,
+      serverName: variables.serverName,
+    };
+    // Without TLS, a proxy could read the token and the values.
+    this.#client = new HttpClient({ env: this.#url.protocol === 'https:' ? env : {}, names });
   }
 
   /** Rejects with a {@link TargetError} if the server did not process the request. */
   async send(sent: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
     const { doing } = sent;
     const { indexHeader } = this.#access;
-    const { status, text, headers } = await this.#exchange(sent, signal);
+    const { status, body, headers } = await this.#exchange(sent, signal);
+    const text = body.toString();
     const failed = (failure: 'throttled' | 'unavailable' | 'refused' | 'connection-lost', problem: string) =>
       new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(headers['retry-after']));
     // The page of a proxy must not count as a missing key.
     if ((status === 404 && headers[indexHeader] === undefined) || (status >= 300 && status < 400)) {
       throw failed('connection-lost', 'the response is not from the server');
+    }
+    // This is the response of Go to a request without TLS at a port with TLS.
+    if (status === 400 && text.startsWith('Client sent an HTTP request to an HTTPS server')) {
+      const next = `start ${this.#access.variables.address} with https://, and replace the token, which was sent without encryption`;
+      throw failed('refused', `the server requires TLS: ${next}`);
     }
     if (status === 429) throw failed('throttled', 'the server requests fewer calls');
     if (status === 401 || status === 403)
@@ -84,40 +81,22 @@ export class HttpApi {
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#client.close();
   }
 
-  #exchange({ method, path, body, doing }: ApiRequest, signal: AbortSignal): Promise<RawResponse> {
-    const { tokenHeader, token } = this.#access;
-    const value = token();
+  /** Reads the token and the certificates for every call, so that new ones need no restart. */
+  async #exchange({ method, path, body, doing }: ApiRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const { tokenHeader, variables, env } = this.#access;
+    const token = tokenOf(variables, env);
     const headers = {
       ...this.#access.headers,
-      ...(body === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
-      ...(value === null ? {} : { [tokenHeader]: value }),
+      ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+      ...(token === null ? {} : { [tokenHeader]: token }),
     };
-    const options = { ...this.#server, path, method, headers, signal, agent: this.#agent };
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown) => reject(connectionErrorOf(error, doing, signal));
-      const outgoing = this.#request(options, (response) => {
-        const chunks: Buffer[] = [];
-        let bytes = 0;
-        response.on('data', (chunk: Buffer) => {
-          bytes += chunk.length;
-          if (bytes <= responseBytesMax) {
-            chunks.push(chunk);
-            return;
-          }
-          reject(new TargetError('connection-lost', `${doing}: the response has more than ${responseBytesMax} bytes`));
-          response.destroy();
-        });
-        response.on('error', fail);
-        response.on('end', () => {
-          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString(), headers: response.headers });
-        });
-      });
-      outgoing.on('error', fail);
-      outgoing.end(body);
-    });
+    const tls = this.#url.protocol === 'https:' ? tlsOf(variables, env) : undefined;
+    return await this.#client
+      .send({ url: this.#url, path, method, headers, body, tls, signal, responseBytesMax })
+      .catch((error: HttpError) => Promise.reject(unansweredCall(error, doing)));
   }
 }
 
@@ -128,19 +107,4 @@ function parsed(text: string): unknown {
   } catch {
     return null;
   }
-}
-
-function retryAfterMsOf(header: string | undefined): number | null {
-  const seconds = Number(header ?? Number.NaN);
-  return Number.isFinite(seconds) && seconds >= 0 ? seconds * 1_000 : null;
-}
-
-function connectionErrorOf(error: unknown, doing: string, signal: AbortSignal): TargetError {
-  if (signal.aborted) return new TargetError('timed-out', `${doing}: there was no response in time`);
-  const code = typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : 'no response';
-  if (/CERT|SSL|TLS/.test(code)) {
-    const next = 'name the file of its CA in NODE_EXTRA_CA_CERTS, and restart the member';
-    return new TargetError('unavailable', `${doing}: the certificate of the server is not trusted (${code}): ${next}`);
-  }
-  return new TargetError('connection-lost', `${doing}: the connection failed or was lost before the response (${code})`);
 }

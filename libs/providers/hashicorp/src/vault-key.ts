@@ -3,9 +3,9 @@ import type { KeyService } from '@env-cli/provider-common';
 
 import type { HashicorpProviderSettings } from './adapter.ts';
 import { HttpApi } from './http-api.ts';
-import { addressOf, type MemberEnvironment, tokenOf } from './server-access.ts';
+import { addressOf, isPrivate, variablesOf } from './server-access.ts';
 
-const variables = { address: 'VAULT_ADDR', token: 'VAULT_TOKEN' } as const;
+const variables = variablesOf('vault', '');
 
 /** Errors of Vault for a wrapped key that belongs to another key or to another cluster. */
 const foreign = /unable to decrypt|message authentication failed/;
@@ -18,16 +18,22 @@ interface Content {
 /** A key of the transit secrets engine of HashiCorp Vault or OpenBao. `path` is the mount, then the name of the key. */
 export function vaultKey(path: string, { hashicorp }: HashicorpProviderSettings): KeyService {
   const { env } = hashicorp;
+  if (!isPrivate(addressOf(variables, env))) {
+    throw new TargetError(
+      'refused',
+      'VAULT_ADDR must start with https://, because the master key would be sent without encryption',
+    );
+  }
   const mount = path.slice(0, path.lastIndexOf('/'));
   const key = path.slice(mount.length + 1);
   const namespace = env['VAULT_NAMESPACE'] ?? '';
   const api = new HttpApi({
-    address: secureAddressOf(env),
+    variables,
+    env,
     tokenHeader: 'x-vault-token',
     indexHeader: 'cache-control',
     headers: namespace === '' ? {} : { 'x-vault-namespace': namespace },
     help: 'docs/security.md',
-    token: () => tokenOf(variables, env),
   });
   /** Null: the key did not encrypt the content. */
   const call = async (
@@ -62,14 +68,4 @@ export function vaultKey(path: string, { hashicorp }: HashicorpProviderSettings)
 function textOf(text: string | undefined): string {
   if (text !== undefined) return text;
   throw new TargetError('connection-lost', 'Vault returned no key');
-}
-
-/** The address of the server. The master key must not pass through a network without encryption. */
-function secureAddressOf(env: MemberEnvironment): string {
-  const address = addressOf(variables, env);
-  if (address.startsWith('https:') || /^http:\/\/(localhost|127\.0\.0\.1|\[::1\])(:|$)/.test(address)) return address;
-  throw new TargetError(
-    'refused',
-    'VAULT_ADDR must start with https://, because the master key would be sent without encryption',
-  );
 }

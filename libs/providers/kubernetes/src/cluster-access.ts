@@ -20,6 +20,8 @@ export interface ClusterAccess {
   readonly serverName: string;
   /** The variables `HTTPS_PROXY` and `NO_PROXY`. */
   readonly proxyEnv: MemberEnvironment;
+  /** The headers with which the credentials act as another user. */
+  readonly impersonation?: Readonly<Record<string, string[]>>;
   /** Reads the credentials for each call, because they are replaced while the member runs. */
   identity(signal: AbortSignal): Promise<ClusterIdentity>;
   /** The server rejected the credentials. Returns whether the next ones can be others. */

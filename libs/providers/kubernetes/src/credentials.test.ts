@@ -1,9 +1,8 @@
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 
+import { TestProxy } from '@env-cli/http/testing';
 import { StoreHarness } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
@@ -93,28 +92,40 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
     const KUBECONFIG = server.kubeconfig('untrusted', { token: memberToken });
     const access = kubeconfigAccess('tests', { KUBECONFIG });
     const withoutCa = { ...access, identity: async () => ({ token: memberToken }) };
-    expect(await callWith(withoutCa)).toContain('the certificate of the API server is not trusted');
+    expect(await callWith(withoutCa)).toContain('the certificate of the server is not trusted');
   });
 
-  test('HTTPS_PROXY is used to reach the API server', async () => {
-    const hosts: string[] = [];
-    const proxy = createServer();
-    proxy.on('connect', ({ url = '' }, client) => {
-      hosts.push(url);
-      const upstream = connect(Number(new URL(server.address).port), '127.0.0.1', () => {
-        client.write('HTTP/1.1 200 OK\r\n\r\n');
-        upstream.pipe(client).pipe(upstream);
-      });
-      upstream.on('error', () => client.destroy());
-      client.on('error', () => upstream.destroy());
-    });
-    await new Promise<void>((done) => void proxy.listen(0, '127.0.0.1', done));
-    const { port } = proxy.address() as AddressInfo;
+  test('HTTPS_PROXY is used to reach the API server, except for a range in NO_PROXY', async () => {
+    const proxy = await TestProxy.start();
     const KUBECONFIG = server.kubeconfig('proxy', { token: memberToken });
-    const access = kubeconfigAccess('tests', { KUBECONFIG, HTTPS_PROXY: `http://127.0.0.1:${port}` });
-    expect(await callWith({ ...access, server: 'https://kubernetes.invalid:6443', serverName: 'kubernetes.default' })).toBe(404);
-    expect(hosts).toEqual(['kubernetes.invalid:6443']);
+    const host = `kubernetes.invalid:${new URL(server.address).port}`;
+    const access = kubeconfigAccess('tests', { KUBECONFIG, HTTPS_PROXY: new URL(proxy.url).host });
+    expect(await callWith({ ...access, server: `https://${host}`, serverName: 'kubernetes.default' })).toBe(404);
+    expect(await callWith(kubeconfigAccess('tests', { KUBECONFIG, ...proxy.env, no_proxy: '127.0.0.0/8' }))).toBe(404);
+    expect(proxy.reached).toEqual([host]);
     proxy.close();
+  });
+
+  test('missing and empty files in KUBECONFIG are skipped', async () => {
+    const [missing, empty] = [join(folder, 'missing'), join(folder, 'empty')];
+    writeFileSync(empty, '');
+    const KUBECONFIG = [missing, empty, server.kubeconfig('last', { token: memberToken })].join(delimiter);
+    expect(await callWith(kubeconfigAccess('tests', { KUBECONFIG }))).toBe(404);
+    expect(() => kubeconfigAccess('tests', { KUBECONFIG: missing })).toThrow(`${missing} of the member cannot be read`);
+  });
+
+  test('with `as` in a kubeconfig, the mirror has the permissions of that user and its groups', async () => {
+    const rbac = '/apis/rbac.authorization.k8s.io/v1';
+    const metadata = { name: 'impersonator' };
+    const rules = [{ apiGroups: [''], resources: ['users', 'groups'], verbs: ['impersonate'] }];
+    await server.call('POST', `${rbac}/clusterroles`, { metadata, rules });
+    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', ...metadata };
+    await server.call('POST', `${rbac}/clusterrolebindings`, { metadata, subjects: [{ kind: 'User', name: 'member' }], roleRef });
+    const callAs = (user: object): Promise<number | string> =>
+      callWith(kubeconfigAccess('tests', { KUBECONFIG: server.kubeconfig('as', { token: memberToken, ...user }) }));
+    // The server applies a new binding a moment after it has stored it.
+    while ((await callAs({ as: 'guest', 'as-groups': ['guests', 'system:masters'] })) !== 404);
+    expect(await callAs({ as: 'guest' })).toContain('the permission is missing');
   });
 
   test('the Role in docs/mirrors-kubernetes.md is sufficient for all operations of a mirror', async () => {
@@ -156,6 +167,15 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
 
 describe('a kubeconfig file that cannot be used', () => {
   const cases = [
+    [
+      'has only an auth-provider',
+      {
+        contexts: [{ name: 'prod', context: { cluster: 'c', user: 'u' } }],
+        clusters: [{ name: 'c', cluster: { server: 'https://127.0.0.1' } }],
+        users: [{ name: 'u', user: { 'auth-provider': { name: 'oidc' } } }],
+      },
+      'has a user with auth-provider, which mirrors do not support',
+    ],
     ['has no context', { contexts: [] }, 'has no context prod'],
     [
       'does not verify the server',

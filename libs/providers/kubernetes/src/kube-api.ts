@@ -1,6 +1,6 @@
-import { Agent, request } from 'node:https';
-
+import { HttpClient, type HttpError, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
 import { TargetError } from '@env-cli/outbox';
+import { unansweredCall } from '@env-cli/provider-common';
 
 import type { ClusterAccess, ClusterIdentity } from './cluster-access.ts';
 
@@ -22,24 +22,23 @@ export interface ApiRequest {
   readonly doing: string;
 }
 
-interface RawResponse {
-  readonly status: number;
-  readonly text: string;
-  readonly retryAfter: string | undefined;
-}
-
 const connectionsMax = 20;
 /** The longest response. A page of a list is much shorter, and an endless response must not fill the memory of the member. */
-const responseMiBMax = 64;
+const responseBytesMax = 64 * 1_048_576;
+const names = {
+  ca: 'certificate-authority of the kubeconfig file',
+  clientCertificate: 'client-certificate and client-key of the kubeconfig file',
+  serverName: 'tls-server-name',
+};
 
 /** The API of one cluster. The messages of its errors contain no text of a response, because that can quote a value. */
 export class KubeApi {
   readonly #access: ClusterAccess;
-  /** The agent, and the certificates with which it was created. */
-  #agent: { readonly agent: Agent; readonly tls: string } | null = null;
+  readonly #client: HttpClient;
 
   constructor(access: ClusterAccess) {
     this.#access = access;
+    this.#client = new HttpClient({ env: access.proxyEnv, connectionsMax, names });
   }
 
   /** Rejects with a {@link TargetError} if the server did not process the request. */
@@ -49,83 +48,48 @@ export class KubeApi {
     if (response.status === 401 && this.#access.renew()) {
       response = await this.#exchange(sent, await this.#access.identity(signal), signal);
     }
-    const { status, text, retryAfter } = response;
+    const { status, headers } = response;
     const failed = (failure: 'throttled' | 'unavailable' | 'refused' | 'connection-lost', problem: string) =>
-      new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(retryAfter));
+      new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(headers['retry-after']));
     if (status === 429) throw failed('throttled', 'the API server requests fewer calls');
-    if (status === 401) throw failed('refused', 'the API server does not accept the credentials of the member');
-    if (status === 403) throw failed('refused', 'the permission is missing: see the Role in docs/mirrors-kubernetes.md');
+    // For a short time after its start, an API server returns 401 and 403 for valid calls.
+    if (status === 401) throw failed('unavailable', 'the API server does not accept the credentials of the member');
+    if (status === 403) throw failed('unavailable', 'the permission is missing: see the Role in docs/mirrors-kubernetes.md');
     if (status >= 500 || status === 410) throw failed('unavailable', 'the API server has a temporary fault');
-    const body = parsed(text);
+    const body = parsed(response.body.toString());
     if (body === null) throw failed('connection-lost', 'the response is not from an API server of Kubernetes');
     if (status >= 400 && ![404, 409, 422].includes(status)) throw failed('refused', 'the API server rejects the request');
     return { status, body };
   }
 
   close(): void {
-    this.#agent?.agent.destroy();
+    this.#client.close();
   }
 
-  #exchange(
-    { method, path, body, contentType, accept, doing }: ApiRequest,
-    identity: ClusterIdentity,
+  async #exchange(
+    { method, path, body, contentType = 'application/json', accept = 'application/json', doing }: ApiRequest,
+    { token, ...certificates }: ClusterIdentity,
     signal: AbortSignal,
-  ): Promise<RawResponse> {
-    const { server, serverName } = this.#access;
-    const content = body === undefined ? null : Buffer.from(JSON.stringify(body));
+  ): Promise<HttpResponse> {
+    const { server, serverName, impersonation } = this.#access;
     const headers = {
-      accept: accept ?? 'application/json',
-      // Node.js sends the body of a DELETE without its length. The server would ignore the preconditions in it, and read it as the next request.
-      ...(content === null ? {} : { 'content-type': contentType ?? 'application/json', 'content-length': content.length }),
-      ...(identity.token === undefined ? {} : { authorization: `Bearer ${identity.token}` }),
+      accept,
+      ...impersonation,
+      ...(body === undefined ? {} : { 'content-type': contentType }),
+      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     };
-    const options = {
-      method,
-      headers,
-      signal,
-      agent: this.#agentFor(identity),
-      ...(serverName === '' ? {} : { servername: serverName }),
-    };
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown) => reject(connectionErrorOf(error, doing, signal));
-      const outgoing = request(`${server}${path}`, options, (response) => {
-        const chunks: Buffer[] = [];
-        let size = 0;
-        response.on('data', (chunk: Buffer) => {
-          size += chunk.length;
-          if (size <= responseMiBMax * 1_048_576) {
-            chunks.push(chunk);
-            return;
-          }
-          reject(new TargetError('connection-lost', `${doing}: the response has more than ${responseMiBMax} MiB`));
-          response.destroy();
-        });
-        response.on('error', fail);
-        response.on('end', () => {
-          const text = Buffer.concat(chunks).toString('utf8');
-          resolve({ status: response.statusCode ?? 0, text, retryAfter: response.headers['retry-after'] });
-        });
-      });
-      outgoing.on('error', fail);
-      outgoing.end(content ?? undefined);
-    });
-  }
-
-  /** Certificates are replaced while a member runs. New ones need new connections. */
-  #agentFor({ ca, cert, key }: ClusterIdentity): Agent {
-    const tls = JSON.stringify([ca, cert, key]);
-    if (this.#agent?.tls === tls) return this.#agent.agent;
-    // Running calls of the old agent end by themselves.
-    const agent = new Agent({
-      keepAlive: true,
-      maxSockets: connectionsMax,
-      proxyEnv: this.#access.proxyEnv,
-      ...(ca === undefined ? {} : { ca }),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-    });
-    this.#agent = { agent, tls };
-    return agent;
+    const content = body === undefined ? undefined : JSON.stringify(body);
+    return await this.#client
+      .send({
+        url: `${server}${path}`,
+        method,
+        headers,
+        body: content,
+        tls: { ...certificates, serverName },
+        signal,
+        responseBytesMax,
+      })
+      .catch((error: HttpError) => Promise.reject(unansweredCall(error, doing)));
   }
 }
 
@@ -135,18 +99,4 @@ function parsed(text: string): unknown {
   } catch {
     return null;
   }
-}
-
-function retryAfterMsOf(header: string | undefined): number | null {
-  const seconds = Number(header ?? Number.NaN);
-  return Number.isFinite(seconds) && seconds >= 0 ? seconds * 1_000 : null;
-}
-
-function connectionErrorOf(error: unknown, doing: string, signal: AbortSignal): TargetError {
-  if (signal.aborted) return new TargetError('timed-out', `${doing}: there was no response in time`);
-  const code = typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : 'no response';
-  if (/CERT|SSL|TLS/.test(code)) {
-    return new TargetError('unavailable', `${doing}: the certificate of the API server is not trusted (${code}): check the CA`);
-  }
-  return new TargetError('connection-lost', `${doing}: the connection failed or was lost before the response (${code})`);
 }

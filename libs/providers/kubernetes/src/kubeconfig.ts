@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 
@@ -17,18 +18,26 @@ interface Entry {
 }
 
 /**
- * The access that a context of the kubeconfig files describes. As for kubectl, `KUBECONFIG` can name several files, and the first entry with a
- * name counts. The files are read once: a new token in them needs `tokenFile` or `exec`, or a restart of the member.
+ * The access that a context of the kubeconfig files describes. As for kubectl, `KUBECONFIG` can name several files, missing ones are skipped, and
+ * the first entry with a name counts. The files are read once: a new token in them needs `tokenFile` or `exec`, or a restart of the member.
  */
 export function kubeconfigAccess(context: string, env: MemberEnvironment): ClusterAccess {
   const paths = (env['KUBECONFIG'] || join(env['HOME'] ?? homedir(), '.kube', 'config'))
     .split(delimiter)
     .filter((path) => path !== '');
-  const files = paths.map((path) => ({ fields: documentOf(path), folder: dirname(resolve(path)) }));
+  const files = paths
+    .filter((path) => existsSync(path))
+    .map((path) => ({ fields: documentOf(path), folder: dirname(resolve(path)) }));
+  if (files.length === 0) {
+    throw new TargetError(
+      'unavailable',
+      `the kubeconfig file ${paths.join(', ')} of the member cannot be read: check KUBECONFIG`,
+    );
+  }
   const find = (list: string, name: unknown, part: string): Entry => {
     for (const { fields, folder } of files) {
-      const entries = Array.isArray(fields[list]) ? (fields[list] as Fields[]) : [];
-      const found = entries.find((entry) => entry['name'] === name)?.[part];
+      const entries = Array.isArray(fields[list]) ? (fields[list] as (Fields | null)[]) : [];
+      const found = entries.find((entry) => entry?.['name'] === name)?.[part];
       if (typeof found === 'object' && found !== null) return { fields: found as Fields, folder };
     }
     throw invalid(`has no ${part} ${String(name)}`);
@@ -38,12 +47,14 @@ export function kubeconfigAccess(context: string, env: MemberEnvironment): Clust
   const user = find('users', chosen['user'], 'user');
 
   const server = textOf(cluster.fields, 'server').replace(/\/$/, '');
-  if (!server.startsWith('https://')) throw invalid(`must name an https:// server for the context ${context}`);
+  if (!server.startsWith('https://') || !URL.canParse(server))
+    throw invalid(`must name an https:// server for the context ${context}`);
   if (cluster.fields['insecure-skip-tls-verify'] === true) {
     throw invalid(
       'has insecure-skip-tls-verify, and a mirror sends secrets only to a verified server: set certificate-authority',
     );
   }
+  checkCredentials(user.fields);
   const plugin = user.fields['exec'] as ExecPlugin | undefined;
   const serverName = textOf(cluster.fields, 'tls-server-name');
   const info = {
@@ -63,6 +74,7 @@ export function kubeconfigAccess(context: string, env: MemberEnvironment): Clust
     server,
     serverName,
     proxyEnv: env,
+    impersonation: impersonationOf(user.fields),
     identity: async (signal) => ({ ...read(), ...(await exec?.identity(signal)) }),
     renew: () => exec?.forget() ?? false,
   };
@@ -76,8 +88,30 @@ function documentOf(path: string): Fields {
     if (error instanceof TargetError) throw error;
     throw invalid(`${path} is not valid YAML`);
   }
-  if (typeof document !== 'object' || document === null) throw invalid(`${path} is empty`);
-  return document as Fields;
+  if (typeof document !== 'object') throw invalid(`${path} is not a mapping`);
+  return (document ?? {}) as Fields;
+}
+
+/** Without this check, the mirror would call the server anonymously. */
+function checkCredentials(user: Fields): void {
+  const has = (field: string): boolean => Boolean(user[field]);
+  const unsupported = ['auth-provider', 'username'].find(has);
+  if (unsupported === undefined || ['token', 'tokenFile', 'exec', 'client-certificate', 'client-certificate-data'].some(has))
+    return;
+  throw invalid(`has a user with ${unsupported}, which mirrors do not support: use exec, a token or a client certificate`);
+}
+
+function impersonationOf(user: Fields): Readonly<Record<string, string[]>> {
+  const extras = Object.entries(user['as-user-extra'] ?? {});
+  const headers: readonly (readonly [string, unknown])[] = [
+    ['impersonate-user', user['as']],
+    ['impersonate-uid', user['as-uid']],
+    ['impersonate-group', user['as-groups']],
+    ...extras.map(([name, values]) => [`impersonate-extra-${encodeURIComponent(name)}`, values] as const),
+  ];
+  return Object.fromEntries(
+    headers.filter(([, values]) => Boolean(values)).map(([name, values]) => [name, [values].flat().map(String)]),
+  );
 }
 
 /** The content of a field that is either in the file, as Base64 with the suffix `-data`, or in another file. */

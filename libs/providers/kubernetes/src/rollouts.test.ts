@@ -1,10 +1,11 @@
+import type { WorkloadManifest } from '@env-cli/delivering';
 import type { OpenProvider } from '@env-cli/outbox';
 import { StoreHarness } from '@env-cli/provider-common/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { kubernetesOrSkip, KubernetesServer } from '../../../../test/support/kubernetes-server.ts';
 import type { ObjectMetadata } from './stamped-object.ts';
-import { healthOf, type WorkloadStatus } from './workload-health.ts';
+import { healthOf } from './workload-health.ts';
 import { FakeKubelet } from './testing/fake-kubelet.ts';
 import { type KubernetesUnderTest, kubernetesUnderTest } from './testing/kubernetes-stores.ts';
 
@@ -59,6 +60,8 @@ type Resource = 'deployments' | 'statefulsets';
     await kubelet.untilRunning(Object.fromEntries(created.map((name) => [name, 2])));
   };
   const pathOf = (resource: Resource, name: string) => `/apis/apps/v1/namespaces/${store.namespace}/${resource}/${name}`;
+  const patch = (path: string, spec: object): Promise<unknown> =>
+    server.call('PATCH', path, { spec }, 'application/merge-patch+json');
   /** Number of pod templates that a workload had. A restart creates one. */
   const templatesOf = async (resource: Resource, name: string) => {
     const found = await server.call<{ readonly metadata: ObjectMetadata & { readonly generation: number } }>(
@@ -106,6 +109,25 @@ type Resource = 'deployments' | 'statefulsets';
     await harness.advance(1_500_000);
     expect(harness.writes).toBe(writes);
     expect(await Promise.all([templatesOf('deployments', 'web'), templatesOf('statefulsets', 'queue')])).toEqual([2, 2]);
+  });
+
+  test('a paused Deployment and the pods below a partition do not delay a rollout, and the status names them', async () => {
+    await create('deployments', 'api');
+    await create('statefulsets', 'queue');
+    await harness.startLeader();
+    await deliverFirst({ A: '1' });
+    await patch(pathOf('deployments', 'api'), { paused: true });
+    await patch(pathOf('statefulsets', 'queue'), { updateStrategy: { rollingUpdate: { partition: 1 } } });
+    await deliver({ A: '2' });
+    const { api, queue } = await kubelet.running();
+    expect([api, queue?.map((pod) => pod['A']).toSorted()]).toEqual([
+      [{ A: '1' }, { A: '1' }],
+      ['1', '2'],
+    ]);
+    expect(harness.events.at(-1)?.status).toMatchObject({
+      state: 'SYNCED',
+      reason: expect.stringMatching(/^deployment.api .*it is paused.* statefulset.queue .*below the partition 1/),
+    });
   });
 
   test('a new leader continues a rollout and starts no second one', async () => {
@@ -243,8 +265,8 @@ type Resource = 'deployments' | 'statefulsets';
     await server.call('PATCH', pathOf('deployments', 'web'), { spec: { template } }, 'application/merge-patch+json');
     const isLate = async () => {
       await kubelet.startPods();
-      const found = await server.call<WorkloadStatus>('GET', pathOf('deployments', 'web'));
-      return healthOf('deployments', found!).state === 'failed';
+      const found = await server.call<WorkloadManifest>('GET', pathOf('deployments', 'web'));
+      return healthOf(found!).state === 'failed';
     };
     while (!(await isLate()));
     const { writes } = harness;

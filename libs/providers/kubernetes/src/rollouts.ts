@@ -147,8 +147,8 @@ export class Rollouts {
   async #readersOf(object: StampedKey, calls: ReadCalls): Promise<Readers> {
     const all = await this.#workloads.list(calls);
     const readerOf = (workload: AnnotatedWorkload): Reader => {
-      const { name, state, isRestarting, progress, running } = workload;
-      return { name, state, isRestarting, progress, content: running.get(this.#nameOf(object)) ?? null, workload };
+      const { name, state, isRestarting, progress, warning = '', running } = workload;
+      return { name, state, isRestarting, progress, warning, content: running.get(this.#nameOf(object)) ?? null, workload };
     };
     const busy = all.find((workload) => workload.isRestarting && workload.state === 'progressing');
     return {

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 
+import type { WorkloadManifest } from '@env-cli/delivering';
 import type { ReadCalls, WriteCalls } from '@env-cli/outbox';
 import { changedMeanwhile, type DeliveredContent, type Workload } from '@env-cli/provider-common';
 
 import type { KubeApi } from './kube-api.ts';
 import { queryOf, rejected } from './requests.ts';
 import { annotationPrefix, type ObjectMetadata } from './stamped-object.ts';
-import { healthOf, type WorkloadResource, type WorkloadStatus } from './workload-health.ts';
+import { healthOf, type WorkloadResource } from './workload-health.ts';
 
 /** The annotation with which a workload asks for restarts. It contains names of environments or objects, separated by commas. */
 const restartAnnotation = `${annotationPrefix}restart-on-change`;
@@ -25,9 +26,9 @@ interface PodTemplate {
   readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> | null };
 }
 
-interface AppObject extends WorkloadStatus {
+interface AppObject extends WorkloadManifest {
   readonly metadata: ObjectMetadata & { readonly generation?: number };
-  readonly spec: WorkloadStatus['spec'] & { readonly template: PodTemplate };
+  readonly spec: WorkloadManifest['spec'] & { readonly template: PodTemplate };
 }
 
 /** A workload that asks for restarts. */
@@ -122,7 +123,8 @@ export class Workloads {
     const { annotations = {} } = metadata;
     const reads = (annotations[restartAnnotation] ?? '').split(',').map((name) => name.trim());
     if (reads.every((name) => name === '')) return [];
-    const { state, progress } = healthOf(resource, object);
+    const health = healthOf(object);
+    const { state } = health;
     const [restartedAt = '', created] = (annotations[restartedAnnotation] ?? '').split(' ');
     const isRestarting = state !== 'healthy' && created === hashOf(template);
     // Only Deployments have a deadline of their own.
@@ -138,8 +140,8 @@ export class Workloads {
         running: runningOf(annotations[runningAnnotation] ?? ''),
         isRestarting,
         restartedAtMs,
+        ...health,
         state: isLate ? 'failed' : state,
-        progress,
       },
     ];
   }

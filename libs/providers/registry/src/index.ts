@@ -11,3 +11,4 @@ export { keyServiceProblem, openKeyService } from './key-services.ts';
 export { optionsTables, providersIn, withOptionsTables } from './options-table.ts';
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
+export { unencryptedServers } from '@env-cli/provider-hashicorp';

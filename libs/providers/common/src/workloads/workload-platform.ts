@@ -12,6 +12,8 @@ export interface WorkloadRollout {
   readonly progress: string;
   /** What keeps users from the change although it is complete, such as traffic that stays at an earlier version. It contains no value. */
   readonly warning?: string;
+  /** Time in which the platform waits on purpose, such as the phase of a canary. It does not count towards the timeout. */
+  readonly plannedWaitMs?: number;
 }
 
 /** A workload as its platform describes it. */

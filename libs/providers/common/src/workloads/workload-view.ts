@@ -93,8 +93,9 @@ export class WorkloadView<Workload extends PlatformWorkload = PlatformWorkload> 
     const { rollout } = this.workload;
     if (this.marker === null || rollout.state === 'healthy' || this.isLastChangeOurs === false)
       return { ...rollout, state: 'healthy' };
-    const isLate = rollout.state === 'progressing' && nowMs - this.marker.writtenMs > timeoutMs;
-    return isLate ? { state: 'failed', progress: `${rollout.progress} after ${Math.round(timeoutMs / 1_000)} s` } : rollout;
+    const allowedMs = timeoutMs + (rollout.plannedWaitMs ?? 0);
+    const isLate = rollout.state === 'progressing' && nowMs - this.marker.writtenMs > allowedMs;
+    return isLate ? { state: 'failed', progress: `${rollout.progress} after ${Math.round(allowedMs / 1_000)} s` } : rollout;
   }
 
   hashOf(bytes: Uint8Array, attributes: string): string {
