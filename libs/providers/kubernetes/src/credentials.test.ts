@@ -124,8 +124,8 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
     const callAs = (user: object): Promise<number | string> =>
       callWith(kubeconfigAccess('tests', { KUBECONFIG: server.kubeconfig('as', { token: memberToken, ...user }) }));
     // The server applies a new binding a moment after it has stored it.
-    while ((await callAs({ as: 'guest', 'as-groups': ['guests', 'system:masters'] })) !== 404);
-    expect(await callAs({ as: 'guest' })).toContain('the permission is missing');
+    while ((await callAs({ as: 'visitor', 'as-groups': ['visitors', 'system:masters'] })) !== 404);
+    expect(await callAs({ as: 'visitor' })).toContain('the permission is missing');
   });
 
   test('the Role in docs/mirrors-kubernetes.md is sufficient for all operations of a mirror', async () => {
