@@ -37,14 +37,18 @@ export function formatDotenvAssignment(name: string, value: string): string {
   return quotedDotenvAssignment(name, value);
 }
 
+/** Whether {@link formatDotenvAssignment} writes a backslash before the closing quote, which most libraries take for an escaped quote. */
+export function hasOpenQuote(value: string): boolean {
+  return value.endsWith('\\') && !isBareWithBackslash(value);
+}
+
 /** The readers that do not get this variable unchanged from {@link formatDotenvAssignment}. */
 export function misreadersOf(name: string, value: string): readonly DotenvReader[] {
   const written = formatDotenvAssignment(name, value).slice(name.length + 1);
   const isSingleQuoted = written.startsWith("'");
   const escaped = new Set(written.startsWith('"') ? written.match(/\\./g)?.map((escape) => escape[1]!) : []);
   const hasEscape = (characters: string): boolean => characters.split('').some((character) => escaped.has(character));
-  // These readers take the backslash and the closing quote for an escaped quote.
-  const staysOpen = isSingleQuoted && value.endsWith('\\');
+  const staysOpen = isSingleQuoted && hasOpenQuote(value);
   const isUnfitForShell = !isShellName(name) || hasEscape('nr');
   const misreads: Record<DotenvReader, boolean> = {
     'Node.js': hasEscape('\\"$`r'),

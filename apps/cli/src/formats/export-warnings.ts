@@ -1,4 +1,4 @@
-import { dotenvReaders, misreadersOf, type DotenvReader } from './dotenv-export.ts';
+import { dotenvReaders, hasOpenQuote, misreadersOf, type DotenvReader } from './dotenv-export.ts';
 import type { ExportFormat, RevealedVariable } from './export-format.ts';
 import { isShellName } from './shell-assignment.ts';
 import { systemdProblem } from './systemd-export.ts';
@@ -16,7 +16,13 @@ export function exportWarnings(variables: readonly RevealedVariable[], format: E
     const text = `would misread ${listOf(names)} in the format dotenv. Use the format ${formatFor(reader, variables)} there.`;
     readersByText.set(text, [...(readersByText.get(text) ?? []), reader]);
   }
-  return [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
+  const warnings = [...readersByText].map(([text, readers]) => `${listOf(readers)} ${text}`);
+  const open = variables.filter(({ value }) => hasOpenQuote(value)).map(({ name }) => name);
+  if (open.length === 0) return warnings;
+  return [
+    ...warnings,
+    `godotenv and docker compose reject the backslash at the end of ${listOf(open)}. Use the format env-file there.`,
+  ];
 }
 
 /** A format that can contain all variables. */
