@@ -66,15 +66,18 @@ function split(bytes: Buffer, linesBefore: number): readonly TextLine[] {
 
 async function* asUtf8(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Buffer> {
   let utf16: TextDecoder | null = null;
-  let isFirst = true;
+  /** The first bytes, until they are enough to detect the encoding. */
+  let start: Buffer | null = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    if (bytes.length === 0) continue;
-    if (isFirst) {
-      const encoding = detectUtf16(bytes);
+    let bytes = typeof chunk === 'string' ? Buffer.from(chunk) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+    if (start !== null) {
+      bytes = start = Buffer.concat([start, bytes]);
+      if (start.length < 2) continue;
+      const encoding = detectUtf16(start);
       if (encoding !== null) utf16 = new TextDecoder(encoding);
+      start = null;
     }
-    isFirst = false;
     yield utf16 === null ? bytes : Buffer.from(utf16.decode(bytes, { stream: true }));
   }
+  if (start !== null) yield start;
 }

@@ -2,9 +2,10 @@ import { CST, Lexer } from 'yaml';
 
 import { LineError } from './line-error.ts';
 import { lineAt } from './text-file.ts';
+import { requestBytesMax, tooManyBytes } from './variable-limits.ts';
 
 export interface YamlLimit {
-  /** Names, values, marks, comments, spaces and line breaks of one document. The parser needs about 200 bytes of memory for each. */
+  /** Names, values, marks, comments, spaces and line breaks of one document. The parser needs about 250 bytes of memory for each. */
   readonly tokensMax: number;
   /** The next step for the user, without a final period. */
   readonly advice: string;
@@ -15,9 +16,11 @@ export const yamlLimits = {
   variables: { tokensMax: 250_000, advice: 'An environment has at most 4,096 variables' },
   /** A grant with all its fields needs 50 tokens. */
   grants: { tokensMax: 1_000_000, advice: 'A cluster has at most 10,000 grants' },
-  /** One `List` can contain many environments. */
-  manifests: { tokensMax: 4_000_000, advice: 'Write each object as a document of its own, after a line with ---' },
+  /** One `List` can contain many environments: about 100,000 variables. */
+  manifests: { tokensMax: 2_000_000, advice: 'Write each object as a document of its own, after a line with ---' },
 } as const satisfies Record<string, YamlLimit>;
+
+const documentsMax = 100_000;
 
 /** Open brackets. A manifest in a `List` needs 8. */
 const depthMax = 64;
@@ -27,23 +30,24 @@ const marks: ReadonlySet<string> = new Set([CST.DOCUMENT, CST.FLOW_END, CST.SCAL
 
 /** Counts the tokens of each document without keeping them. Throws a {@link LineError} at the limit. */
 export function checkYamlLimit(source: string, { tokensMax, advice }: YamlLimit): void {
-  let tokens = 0;
-  let depth = 0;
-  let offset = 0;
+  let [documents, tokens, depth, offset] = [0, 0, 0, 0];
   let isScalar = false;
+  const refusal = (problem: string): LineError => new LineError(lineAt(source, offset), problem);
   for (const token of new Lexer().lex(source)) {
-    const isMark: boolean = !isScalar && marks.has(token);
-    if (!isMark) {
-      if (!isScalar && token === '---') [tokens, depth] = [0, 0];
-      if (!isScalar && (token === '[' || token === '{')) depth++;
-      if (!isScalar && (token === ']' || token === '}')) depth--;
-      if (depth > depthMax) throw new LineError(lineAt(source, offset), `more than ${depthMax} brackets are open`);
-      if (++tokens > tokensMax) {
-        const limit = tokensMax.toLocaleString('en');
-        throw new LineError(lineAt(source, offset), `the document has more than ${limit} YAML tokens. ${advice}`);
-      }
-      offset += token.length;
+    if (!isScalar && marks.has(token)) {
+      isScalar = token === CST.SCALAR;
+      continue;
     }
-    isScalar = isMark && token === CST.SCALAR;
+    if (!isScalar) {
+      if (token === '---') [documents, tokens, depth] = [documents + 1, 0, 0];
+      else if (token === '[' || token === '{') depth++;
+      else if (token === ']' || token === '}') depth--;
+    }
+    if (documents > documentsMax) throw refusal('the file has more than 100,000 documents. Split it into several files');
+    if (depth > depthMax) throw refusal(`more than ${depthMax} brackets are open`);
+    if (token.length > requestBytesMax) throw refusal(tooManyBytes);
+    if (++tokens > tokensMax) throw refusal(`the document has more than ${tokensMax.toLocaleString('en')} YAML tokens. ${advice}`);
+    offset += token.length;
+    isScalar = false;
   }
 }

@@ -62,10 +62,15 @@ export function* yamlDocumentsOf(text: string, limit: YamlLimit, atLeastOne = fa
   const origin: YamlOrigin = { source, lineAt: (offset) => lines.linePos(offset).line };
   // With `uniqueKeys`, the library compares each key with all earlier keys, which takes quadratic time.
   const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
-  for (const document of composer.compose(new Parser(lines.addNewLine).parse(source), atLeastOne, source.length)) {
-    throwFirstError(document, origin);
-    assertUniqueKeys(document.contents, origin);
-    yield { document, origin };
+  try {
+    for (const document of composer.compose(new Parser(lines.addNewLine).parse(source), atLeastOne, source.length)) {
+      throwFirstError(document, origin);
+      assertUniqueKeys(document.contents, origin);
+      yield { document, origin };
+    }
+  } catch (error) {
+    // The parser closes nested blocks by recursion.
+    throw error instanceof RangeError ? new LineError(lines.lineStarts.length, problems['RESOURCE_EXHAUSTION']!) : error;
   }
 }
 

@@ -1,0 +1,196 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import { environmentYaml, objectYaml } from '../gitops/manifests.ts';
+import { describeWhere } from '../support/capability.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { condaPrograms } from '../support/conda-programs.ts';
+
+jest.setTimeout(120_000);
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-import-'));
+const secret = 'hunter2-of-the-shop';
+let cluster: LocalCluster;
+let client: Client;
+
+beforeAll(async () => {
+  cluster = await LocalCluster.start({ memberCount: 1 });
+  client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+}, 120_000);
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** Runs the command line, and checks that it does not print the secret. `""` is an empty argument. */
+async function cli(line: string, stdin: string | Uint8Array = '', options: RunOptions = {}): Promise<RunResult> {
+  const args = line.split(' ').map((word) => (word === '""' ? '' : word));
+  const result = await run([...args, '-e', cluster.addresses, '--timeout', '60s'], { stdin, ...options });
+  expect(result.stdout + result.stderr).not.toContain(secret);
+  return result;
+}
+
+const ends = (exitCode: number, message: string) => ({ exitCode, stderr: expect.stringContaining(message) });
+const variablesOf = async (name: string) => (await client.environments.get(name, { view: 'full' })).environment.variables;
+const valuesOf = async (name: string) => Object.fromEntries((await variablesOf(name)).map((each) => [each.name, each.value]));
+
+function save(name: string, content: string | Uint8Array): string {
+  const path = join(folder, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+  return path;
+}
+
+test('the command that import proposes marks the secrets, and keeps their values', async () => {
+  const { stderr } = await cli('import - first/prod --create', `PORT=80\nSTRIPE_KEY=${secret}\nDB=pg://a:${secret}@db`);
+  expect(stderr).toContain('DB, STRIPE_KEY look like secrets, but every viewer of first/prod can read them.');
+  const command = /'env-cli (mark [^']*)'/.exec(stderr)![1]!;
+  expect(await cli(command)).toMatchObject(ends(0, 'still knows it, and mirrors may have copied it'));
+  expect(await variablesOf('first/prod')).toMatchObject([
+    { name: 'DB', secret: true, value: `pg://a:${secret}@db` },
+    { name: 'PORT', secret: false },
+    { name: 'STRIPE_KEY', secret: true, value: secret },
+  ]);
+  expect(await cli(command)).toMatchObject(ends(0, 'Nothing was changed'));
+  expect((await cli(`set first/prod STRIPE_KEY=${secret}2`)).stderr).not.toContain('look');
+});
+
+test.each([
+  [`create hint/a TOKEN=${secret}`, '', 'hint/a TOKEN --secret'],
+  [`set hint/b TOKEN=${secret} --create -n team`, '', 'hint/b TOKEN --secret --namespace team'],
+  ['import - hint/c --create --secret-names KEY', `KEY=${secret}\nTOKEN=${secret}`, 'hint/c TOKEN --secret'],
+  ['import - --format jsonl --create', `{"name":"hint/d","variables":{"TOKEN":"${secret}"}}`, 'hint/d TOKEN --secret'],
+  ['import FOLDER hint --create', '', 'hint/e TOKEN --secret'],
+])('env-cli %s names the value that looks like a secret', async (line, stdin, mark) => {
+  const path = dirname(save('hint/e.env', `TOKEN=${secret}`));
+  expect(await cli(line.replace('FOLDER', path), stdin)).toMatchObject(ends(0, `run 'env-cli mark ${mark}'.`));
+});
+
+test.each(['--secret', '--no-secret'])('set %s prints no hint about secrets', async (flag) => {
+  expect((await cli(`set quiet TOKEN=${secret} --create ${flag}`)).stderr).toMatch(/^quiet is at revision \d+\.\n$/);
+});
+
+test('mark and edit change a comment and a type without the value', async () => {
+  await cli('create marks --secret PIN=1234');
+  await cli('mark marks PIN --type number --comment old');
+  const env = { EDITOR: 'sed -i s/old/new/', PATH: process.env['PATH']! };
+  expect(await cli('edit marks --format yaml', '', { env })).toMatchObject({ exitCode: 0 });
+  expect(await variablesOf('marks')).toMatchObject([{ value: '1234', secret: true, type: 'number', comment: 'new' }]);
+  expect(await cli('mark marks PIN')).toMatchObject(ends(2, 'mark needs --secret'));
+  expect(await cli(`mark marks PIN=${secret} --secret`)).toMatchObject(ends(2, 'only names'));
+  expect(await cli('mark marks PIN NONE --no-secret')).toMatchObject(ends(1, 'NONE'));
+  expect(await variablesOf('marks')).toMatchObject([{ secret: true }]);
+});
+
+test('set --secret NAME without a terminal names both other ways, and not its argument', async () => {
+  const { exitCode, stderr } = await cli(`set marks --secret ${secret}`);
+  expect(exitCode).toBe(2);
+  expect(stderr).toMatch(/NAME=-.*'env-cli mark ENVIRONMENT NAME --secret'/);
+});
+
+const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
+
+describeWhere('a terminal', hasScript ? null : 'script of util-linux is not installed', () => {
+  test('set --secret NAME asks for the value, and does not show it', async () => {
+    const command = `${process.execPath} apps/cli/bin/env-cli.js set asked --create --secret KEY -e ${cluster.addresses}`;
+    const terminal = spawn('script', ['-qec', command, '/dev/null']);
+    let screen = '';
+    terminal.stdout.on('data', (text: Buffer) => {
+      screen += text.toString();
+      if (screen.endsWith('Value of KEY (not shown): ')) terminal.stdin.write(`${secret}\r`);
+    });
+    expect(await once(terminal, 'close')).toEqual([0, null]);
+    // This terminal reports 0 columns.
+    expect(screen).toContain('asked is at revision');
+    expect(screen).not.toContain(secret);
+    expect(await variablesOf('asked')).toMatchObject([{ name: 'KEY', value: secret, secret: true }]);
+  });
+});
+
+test('an empty argument changes nothing in a verb that deletes', async () => {
+  await cli('apply -f - --set kept', environmentYaml('kept', { A: '1' }));
+  const { modifyRevision } = (await client.environments.get('kept')).environment;
+  const path = dirname(save('empty/kept.env', 'B=2'));
+  const other = environmentYaml('other', { A: '1' });
+  for (const [line, stdin] of [
+    ['delete ""', ''],
+    ['delete kept --if-revision ""', ''],
+    ['unset kept ""', ''],
+    ['unset "" A', ''],
+    ['copy "" kept --replace', ''],
+    ['rollback kept ""', ''],
+    ['import "" kept --replace --allow-empty', ''],
+    ['import - kept --replace', ''],
+    [`import ${path} "" --replace`, ''],
+    ['import - "" --format jsonl --replace', '{"name":"kept","variables":{"B":"2"}}'],
+    ['apply -f - --prune --set ""', other],
+    ['apply -f - --prune --set kept --delete-brake ""', other],
+    ['apply -f "" --prune --set kept', ''],
+    ['apply -f - --prune --set kept', '{}'],
+    ['apply -f - --prune --set kept', 'apiVersion: env-cli.io/v1\nkind: Environment\nspec:\n  name: kept\n  variables:\n'],
+    ['apply -f -', objectYaml('Mirror', 'all', { prefix: '', target: { provider: 'file', directory: folder } })],
+    ['apply -f -', objectYaml('Mirror', 'all', { selector: ' ', target: { provider: 'file', directory: folder } })],
+  ] as const) {
+    expect(`${line}: exit code ${(await cli(line, stdin)).exitCode}`).toMatch(/exit code [12]$/);
+  }
+  expect((await client.environments.get('kept')).environment.modifyRevision).toBe(modifyRevision);
+  await cli(`import ${path} / --replace`);
+  expect(await valuesOf('kept')).toEqual({ B: '2' });
+});
+
+test('apply skips the {} that sops prints for a document with only comments', async () => {
+  expect(await cli('apply -f -', `# The shop\n{}\n${environmentYaml('web', { PORT: '8080' })}`)).toMatchObject({ exitCode: 0 });
+  expect(await valuesOf('web')).toEqual({ PORT: '8080' });
+});
+
+test('a folder contributes its .properties files only with --format properties', async () => {
+  save('java/a.env', 'A=1');
+  const path = dirname(save('java/b.properties', 'db.url=pg\\://db'));
+  expect(await cli(`import ${path} java --create`)).toMatchObject(ends(0, 'b.properties.'));
+  await cli(`import ${path} java --create --format properties`);
+  expect(await valuesOf('java/b')).toEqual({ 'db.url': 'pg://db' });
+});
+
+test('import prints the warnings of a file with their lines', async () => {
+  const { stderr } = await cli(`import ${save('a.ini', 'A=1\nOPTS="-a \\\n-b"')} warned --create`);
+  expect(stderr).toMatch(/does not read INI.*\n.*a\.ini, line 2 \(OPTS\): a line ends with a backslash/);
+});
+
+test.each([
+  [gzipSync('{}'), 'compressed by gzip'],
+  [JSON.stringify({ name: 'a', variables: Object.fromEntries(Array.from({ length: 4097 }, (_, at) => [`K${at}`, ''])) }), 'line 1: there are more than 4,096'],
+])('JSON Lines that are compressed or too large are refused before a write (%#)', async (stdin, problem) => {
+  expect(await cli('import - --format jsonl --create', stdin)).toMatchObject(ends(1, problem));
+});
+
+const programs = [condaPrograms('go-sops=3.13.1'), condaPrograms('age=1.3.1')];
+
+describeWhere('files of SOPS', programs.find((each) => 'missing' in each)?.missing ?? null, () => {
+  const keyFile = join(folder, 'age.key');
+  const env = { PATH: programs.flatMap((each) => ('bin' in each ? each.bin : [])).join(':'), HOME: folder, SOPS_AGE_KEY_FILE: keyFile };
+  const execute = (line: string): Buffer => execFileSync(line.split(' ')[0]!, line.split(' ').slice(1), { env, stdio: 'pipe' });
+  beforeAll(() => void execute(`age-keygen -o ${keyFile}`));
+
+  test.each([
+    ['env', `KEY=${secret}\n`],
+    ['json', `{"KEY": "${secret}"}`],
+    ['yaml', `KEY: ${secret}\n`],
+  ])('import refuses an encrypted .%s file, and the command that it proposes works', async (ending, text) => {
+    const recipient = execute(`age-keygen -y ${keyFile}`).toString().trim();
+    const path = save(`sops.${ending}`, execute(`sops -e --age ${recipient} ${save(`plain.${ending}`, text)}`));
+    const { exitCode, stderr } = await cli(`import ${path} sops --create`);
+    expect(exitCode).toBe(1);
+    const [, decrypt, command] = /encrypted by SOPS\. Run '(.*) FILE \| env-cli (.*)'/.exec(stderr)!;
+    await cli(`${command!.replace('ENVIRONMENT', `sops/${ending}`)} --create`, execute(`${decrypt} ${path}`));
+    expect(await valuesOf(`sops/${ending}`)).toEqual({ KEY: secret });
+  });
+});

@@ -1,0 +1,80 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, expect, test } from '@jest/globals';
+import fc from 'fast-check';
+
+import { LineError } from '../../apps/cli/src/formats/line-error.ts';
+import { parseProperties } from '../../apps/cli/src/formats/properties.ts';
+import { parseSystemd } from '../../apps/cli/src/formats/systemd.ts';
+import type { FileVariable } from '../../apps/cli/src/formats/variable-limits.ts';
+import { javaProperties, systemd } from '../agent/export-readers.ts';
+import { describeWhere } from '../support/capability.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-readers-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const names = ['A', 'B', 'C'];
+const common = ['x', 'n', ' ', '\t', '\\', '\\\\', '\\\n', '\\\r\n', '"', "'", '""', '#', '=', '$', '`'];
+
+/** Returns generated files that the parser accepts, with its values. */
+function accepted(
+  parse: (text: string) => readonly FileVariable[],
+  { separators, parts, between }: Readonly<Record<'separators' | 'parts' | 'between', readonly string[]>>,
+): readonly { readonly text: string; readonly values: Readonly<Record<string, string>> }[] {
+  const entry = fc.tuple(
+    fc.constantFrom('', ' ', ...between),
+    fc.constantFrom(...separators),
+    fc.array(fc.constantFrom(...common, ...parts), { maxLength: 6 }),
+    fc.constantFrom('\n', '\r\n', '\r', '\n\n'),
+  );
+  const files = fc.tuple(fc.array(entry, { minLength: 1, maxLength: 3 }), fc.boolean()).map(([entries, isCut]) => {
+    const text = entries.map(([before, separator, value, end], at) => before + names[at]! + separator + value.join('') + end).join('');
+    return isCut ? text.slice(0, -1) : text;
+  });
+  return fc.sample(files, { seed: 1, numRuns: 2000 }).flatMap((text) => {
+    try {
+      return [{ text, values: Object.fromEntries(parse(text).map(({ name, value }) => [name, value])) }];
+    } catch (error) {
+      if (error instanceof LineError) return [];
+      throw error;
+    }
+  });
+}
+
+function saved(texts: readonly { readonly text: string }[]): readonly string[] {
+  return texts.map(({ text }, index) => {
+    const path = join(folder, String(index));
+    writeFileSync(path, text);
+    return path;
+  });
+}
+
+describeWhere('Java', javaProperties.missing, () => {
+  test('generated properties files have the same values as in java.util.Properties', () => {
+    const files = accepted(parseProperties, {
+      separators: ['=', ':', ' ', ' = ', '\f:\t', '\\\n  =', ''],
+      parts: [':', '!', '\f', 't', '\\u00e9', '\\ud83c\\udf0d', '\\u00\\\n 41', '\\\r'],
+      between: ['# a\\\n', '! b\n', '\\\n', '\\\n#', '\\'],
+    });
+    expect(files.length).toBeGreaterThan(1000);
+    const read = javaProperties.read(saved(files), names);
+    // The reader returns ? for a missing name.
+    for (const [index, { text, values }] of files.entries())
+      expect({ text, ...Object.fromEntries(names.map((name) => [name, values[name] ?? '?'])) }).toEqual({ text, ...read[index] });
+  });
+});
+
+describeWhere('systemd', systemd.missing, () => {
+  test('generated environment files have the same values as in systemd', () => {
+    const files = accepted(parseSystemd, {
+      separators: ['=', ' = ', '=\t'],
+      parts: [';', 'ü', '"a\nb"', '"\\\n"', '"\\\r\n"', '"\\$\\x"', "'\\\n'"],
+      between: ['# a\n', '; b\n'],
+    });
+    expect(files.length).toBeGreaterThan(500);
+    const read = systemd.read(saved(files), names);
+    for (const [index, { text, values }] of files.entries()) expect({ text, ...values }).toEqual({ text, ...read[index] });
+  });
+});
