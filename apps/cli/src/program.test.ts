@@ -946,7 +946,9 @@ describe('output for programs', () => {
     expect(await run(['export', 'e'])).toEqual({
       exitCode: 0,
       stdout: "V0=C:\\data\\\n#;V0='C:\\data\\' # for sh\nV1='C:\\Program Files\\'\n",
-      stderr: expect.stringMatching(/^The value of V1 ends with a backslash\. .* For them, use -o env-file\.\n$/),
+      stderr: expect.stringMatching(
+        /python-dotenv would misread V1 .*\nsystemd would misread V0 .*\ngodotenv .* V1\. Use the format env-file there\.\n$/,
+      ),
     });
     expect(await run(['export', 'e', '-o', 'env-file'])).toEqual({
       exitCode: 0,

@@ -1,12 +1,13 @@
 import type { Variable } from '@env-cli/client';
 
-import { formatExport, requireRevealed, type ExportFormat } from '../../formats/export-format.ts';
+import { requireRevealed } from '../../formats/export-format.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { columnsOf, printData, printMessage } from '../../output/io.ts';
 import { formatData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatValue, width } from '../../output/text.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { printExport } from './export.ts';
 
 const columns: readonly Column[] = [
   { title: 'NAME' },
@@ -28,10 +29,7 @@ export async function get(invocation: Invocation, environment: string, names: re
   if (data !== null) {
     await printData(invocation.io, data);
   } else if (invocation.output !== 'table') {
-    await printData(
-      invocation.io,
-      await formatExport(requireRevealed(environment, variables), invocation.output as ExportFormat),
-    );
+    await printExport(invocation, environment, requireRevealed(environment, variables), { setBy: 'export' });
   } else if (names.length === 1 && missing.length === 0) {
     const [variable] = variables;
     if (variable?.value === null || variable === undefined) {
