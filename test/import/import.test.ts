@@ -167,7 +167,10 @@ test('import prints the warnings of a file with their lines', async () => {
 
 test.each([
   [gzipSync('{}'), 'compressed by gzip'],
-  [JSON.stringify({ name: 'a', variables: Object.fromEntries(Array.from({ length: 4097 }, (_, at) => [`K${at}`, ''])) }), 'line 1: there are more than 4,096'],
+  [
+    JSON.stringify({ name: 'a', variables: Object.fromEntries(Array.from({ length: 4097 }, (_, at) => [`K${at}`, ''])) }),
+    'line 1: there are more than 4,096',
+  ],
 ])('JSON Lines that are compressed or too large are refused before a write (%#)', async (stdin, problem) => {
   expect(await cli('import - --format jsonl --create', stdin)).toMatchObject(ends(1, problem));
 });
@@ -176,7 +179,11 @@ const programs = [condaPrograms('go-sops=3.13.1'), condaPrograms('age=1.3.1')];
 
 describeWhere('files of SOPS', programs.find((each) => 'missing' in each)?.missing ?? null, () => {
   const keyFile = join(folder, 'age.key');
-  const env = { PATH: programs.flatMap((each) => ('bin' in each ? each.bin : [])).join(':'), HOME: folder, SOPS_AGE_KEY_FILE: keyFile };
+  const env = {
+    PATH: programs.flatMap((each) => ('bin' in each ? each.bin : [])).join(':'),
+    HOME: folder,
+    SOPS_AGE_KEY_FILE: keyFile,
+  };
   const execute = (line: string): Buffer => execFileSync(line.split(' ')[0]!, line.split(' ').slice(1), { env, stdio: 'pipe' });
   beforeAll(() => void execute(`age-keygen -o ${keyFile}`));
 

@@ -43,20 +43,26 @@ test.each([
   ['apply -f -', 'standard input has more than 64 MiB, the limit for a file of manifests'],
 ])('env-cli %s is refused with its limit, in a heap of 96 MiB and without a cluster', (line, problem) => {
   const args = line.split(' ');
-  for (const [name, contentOf] of Object.entries(files).filter(([each]) => args.some((word) => word.replace('A=@', '') === each))) {
+  for (const [name, contentOf] of Object.entries(files).filter(([each]) =>
+    args.some((word) => word.replace('A=@', '') === each),
+  )) {
     const content = contentOf();
     writeFileSync(join(folder, name), typeof content === 'string' ? content : '');
     if (typeof content === 'number') truncateSync(join(folder, name), content);
   }
   const endless = openSync('/dev/zero', 'r');
-  const { status, stderr } = spawnSync(process.execPath, ['--max-old-space-size=96', resolve('apps/cli/bin/env-cli.js'), ...args], {
-    cwd: folder,
-    env: { ENV_CLI_ENDPOINT: '127.0.0.1:1' },
-    stdio: [endless, 'pipe', 'pipe'],
-    encoding: 'utf8',
-    // A synchronous call hides a hang from the timeout of the test.
-    timeout: 25_000,
-  });
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['--max-old-space-size=96', resolve('apps/cli/bin/env-cli.js'), ...args],
+    {
+      cwd: folder,
+      env: { ENV_CLI_ENDPOINT: '127.0.0.1:1' },
+      stdio: [endless, 'pipe', 'pipe'],
+      encoding: 'utf8',
+      // A synchronous call hides a hang from the timeout of the test.
+      timeout: 25_000,
+    },
+  );
   closeSync(endless);
   expect({ status, lines: stderr.trimEnd().split('\n') }).toEqual({ status: 1, lines: [expect.stringContaining(problem)] });
 });

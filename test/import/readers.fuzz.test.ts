@@ -17,7 +17,25 @@ const textOf = (...parts: readonly string[]): fc.Arbitrary<string> =>
   fc.array(fc.constantFrom(...parts), { maxLength: 24, size: 'max' }).map((chosen) => chosen.join(''));
 
 const lines = textOf(
-  ...['A=', '\nB=', '\nC = ', 'export ', '\n', '\r', '\r\n', ' ', '\t', '\f', '\u2028', '\uFEFF', '__proto__', 'A', 'ü', '🌍', secret],
+  ...[
+    'A=',
+    '\nB=',
+    '\nC = ',
+    'export ',
+    '\n',
+    '\r',
+    '\r\n',
+    ' ',
+    '\t',
+    '\f',
+    '\u2028',
+    '\uFEFF',
+    '__proto__',
+    'A',
+    'ü',
+    '🌍',
+    secret,
+  ],
   ...['"', "'", '`', '\\', '\\\n', '\\u', '00fc', 'd83c', '#', ' #', ';', '!', '=', ':', '$', '${', '${A:-', '}', "'\\''"],
 );
 const bytesOf = (texts: fc.Arbitrary<string>): fc.Arbitrary<Uint8Array> => {
@@ -35,7 +53,9 @@ for (const format of ['dotenv', 'properties', 'systemd', 'env-file'] satisfies I
         throw error;
       });
       if (result instanceof CliError) {
-        const lineCount = Buffer.from(bytes).toString('latin1').split(/\r\n|\r|\n/).length;
+        const lineCount = Buffer.from(bytes)
+          .toString('latin1')
+          .split(/\r\n|\r|\n/).length;
         expect(Number(/^a, line (\d+): /.exec(result.message)![1])).toBeLessThanOrEqual(lineCount);
         expect(result.message).not.toContain(secret);
         return;
@@ -57,14 +77,25 @@ fuzz('a quoted dotenv value is read back, and contains no reference', fc.array(l
 
 /** A value with references, and its result if SET is `s`, EMPTY is empty and NONE is not set. */
 const { parts } = fc.letrec<{ parts: readonly [string, string]; part: readonly [string, string] }>((tie) => ({
-  parts: fc.array(tie('part'), { maxLength: 3 }).map((all) => [all.map(([text]) => text).join(''), all.map(([, value]) => value).join('')]),
+  parts: fc
+    .array(tie('part'), { maxLength: 3 })
+    .map((all) => [all.map(([text]) => text).join(''), all.map(([, value]) => value).join('')]),
   part: fc.oneof(
     { maxDepth: 4 },
-    fc.constantFrom<readonly [string, string]>(['x', 'x'], ['{}', '{}'], ['$1', '$1'], ['${SET}', 's'], ['$SET/', 's/'], ['$NONE/', '$NONE/']),
-    fc.tuple(fc.constantFrom('SET:-', 'SET-', 'EMPTY-', 'EMPTY:-', 'NONE-', 'NONE:-'), tie('parts')).map(([head, [text, value]]) => {
-      const result = head.startsWith('SET') ? 's' : head === 'EMPTY-' ? '' : value;
-      return [`\${${head}${text}}`, result] as const;
-    }),
+    fc.constantFrom<readonly [string, string]>(
+      ['x', 'x'],
+      ['{}', '{}'],
+      ['$1', '$1'],
+      ['${SET}', 's'],
+      ['$SET/', 's/'],
+      ['$NONE/', '$NONE/'],
+    ),
+    fc
+      .tuple(fc.constantFrom('SET:-', 'SET-', 'EMPTY-', 'EMPTY:-', 'NONE-', 'NONE:-'), tie('parts'))
+      .map(([head, [text, value]]) => {
+        const result = head.startsWith('SET') ? 's' : head === 'EMPTY-' ? '' : value;
+        return [`\${${head}${text}}`, result] as const;
+      }),
   ),
 }));
 
@@ -73,7 +104,11 @@ fuzz('nested references and defaults give the value that their structure describ
 });
 
 const name = fc.constantFrom('A', 'B', '__proto__', 'value', 'name', '":');
-const variable = fc.oneof(lines, fc.jsonValue({ maxDepth: 1 }), fc.record({ name, value: lines, secret: fc.boolean() }, { requiredKeys: [] }));
+const variable = fc.oneof(
+  lines,
+  fc.jsonValue({ maxDepth: 1 }),
+  fc.record({ name, value: lines, secret: fc.boolean() }, { requiredKeys: [] }),
+);
 const environment = fc.record({ name, variables: fc.oneof(fc.dictionary(name, variable), fc.array(variable, { maxLength: 2 })) });
 const jsonLines = fc.array(environment, { maxLength: 3 }).map((all) => all.map((each) => JSON.stringify(each)).join('\r\n'));
 
@@ -93,7 +128,13 @@ async function readLines(bytes: Uint8Array, chunkBytes: number): Promise<readonl
 
 fuzz(
   'JSON Lines give the same environments or the same refusal, however a pipe divides them',
-  fc.tuple(fc.oneof(bytesOf(jsonLines), jsonLines.map((text) => Buffer.from(`\uFEFF${text}`, 'utf16le'))), fc.integer({ min: 1, max: 40 })),
+  fc.tuple(
+    fc.oneof(
+      bytesOf(jsonLines),
+      jsonLines.map((text) => Buffer.from(`\uFEFF${text}`, 'utf16le')),
+    ),
+    fc.integer({ min: 1, max: 40 }),
+  ),
   async ([bytes, chunkBytes]) => {
     expect(await readLines(bytes, chunkBytes)).toEqual(await readLines(bytes, bytes.length));
   },

@@ -30,7 +30,9 @@ function accepted(
     fc.constantFrom('\n', '\r\n', '\r', '\n\n'),
   );
   const files = fc.tuple(fc.array(entry, { minLength: 1, maxLength: 3 }), fc.boolean()).map(([entries, isCut]) => {
-    const text = entries.map(([before, separator, value, end], at) => before + names[at]! + separator + value.join('') + end).join('');
+    const text = entries
+      .map(([before, separator, value, end], at) => before + names[at]! + separator + value.join('') + end)
+      .join('');
     return isCut ? text.slice(0, -1) : text;
   });
   return fc.sample(files, { seed: 1, numRuns: 2000 }).flatMap((text) => {

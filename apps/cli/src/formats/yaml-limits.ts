@@ -46,7 +46,8 @@ export function checkYamlLimit(source: string, { tokensMax, advice }: YamlLimit)
     if (documents > documentsMax) throw refusal('the file has more than 100,000 documents. Split it into several files');
     if (depth > depthMax) throw refusal(`more than ${depthMax} brackets are open`);
     if (token.length > requestBytesMax) throw refusal(tooManyBytes);
-    if (++tokens > tokensMax) throw refusal(`the document has more than ${tokensMax.toLocaleString('en')} YAML tokens. ${advice}`);
+    if (++tokens > tokensMax)
+      throw refusal(`the document has more than ${tokensMax.toLocaleString('en')} YAML tokens. ${advice}`);
     offset += token.length;
     isScalar = false;
   }
