@@ -48,7 +48,7 @@ export function decodeForward(bytes: Uint8Array, nowMs: number, commandsMax: num
   let end = 0;
   for (let place = 0; place < count; place++) {
     counters[place] = reader.varint();
-    deadlinesMs[place] = nowMs + reader.varint();
+    deadlinesMs[place] = nowMs + Math.min(remainingMsMax, reader.varint());
     rows[place] = Math.min(rowsMax, reader.varint());
     end += reader.varint();
     if (end > bytes.length) throw new MalformedBytes('commands that are longer than their frame');

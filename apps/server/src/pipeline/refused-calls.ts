@@ -40,7 +40,7 @@ export function withoutRefusedCalls(bytes: Buffer): { readonly bytes: Buffer; re
     const start = reader.position;
     const tag = reader.anyTag();
     if (tag !== bytesTag(callsField)) {
-      reader.skip(tag & 7);
+      reader.skip(tag);
       continue;
     }
     const end = reader.end();
@@ -66,7 +66,7 @@ function callWithOnlyId(call: Buffer): Uint8Array {
   while (reader.hasField(call.length)) {
     const start = reader.position;
     const tag = reader.anyTag();
-    reader.skip(tag & 7);
+    reader.skip(tag);
     if (tag === integerTag(idField)) [idStart, idEnd] = [start, reader.position];
   }
   const writer = new ProtoWriter(32);

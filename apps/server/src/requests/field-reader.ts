@@ -58,8 +58,9 @@ export class FieldReader {
     return tag;
   }
 
-  /** Skips the content of a field. The API has no groups. */
-  skip(wireType: WireType): void {
+  /** Skips the content of the field with this tag. The API has no groups. */
+  skip(tag: number): void {
+    const wireType = wireTypeOf(tag);
     if (wireType === WireType.LengthDelimited) this.#at = this.end();
     else if (wireType === WireType.Varint) this.integer(varintBytesMax);
     else if (wireType === WireType.Bit64) this.#at += 8;
@@ -130,6 +131,10 @@ export class FieldReader {
     this.#at = end;
     return start;
   }
+}
+
+export function wireTypeOf(tag: number): WireType {
+  return (tag & 7) as WireType;
 }
 
 /** The tag of an integer, an enum or a bool. */

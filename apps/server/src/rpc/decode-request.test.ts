@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -28,8 +29,13 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close();
   await server.close();
-  expect(server.faults).toEqual([]);
+  assert.deepEqual(server.faults, []);
 });
+
+/** Encodes a write that creates an environment. */
+function create(name: string): Buffer {
+  return delimited(2, delimited(1, name), delimited(2));
+}
 
 function failureOf(path: string, bytes: Buffer): Promise<CallFailed> {
   return client.raw(path, bytes).then(
@@ -88,7 +94,6 @@ test('in a pipeline, a call with too many items is refused, and the other calls 
     (bytes) => fromBinary(PipelineResponseSchema, bytes),
   );
   const stream = new TestStream<typeof PipelineRequestSchema, typeof PipelineResponseSchema>(PipelineRequestSchema, call);
-  const create = (name: string): Buffer => delimited(2, delimited(1, name), delimited(2));
   const writes = [create('before'), writeOfVariables(100_000), repeated(delimited(2), 87_000), create('after')];
   call.write(Buffer.concat(writes.map((write, at) => pipelinedWrite(at + 1, write))));
   const results: string[] = [];

@@ -2,7 +2,7 @@ import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf
 import { WireType } from '@bufbuild/protobuf/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
-import { FieldReader } from '../requests/field-reader.ts';
+import { FieldReader, wireTypeOf } from '../requests/field-reader.ts';
 import { type ListLimit, listLimitOf, requestItemsMax } from './list-limits.ts';
 
 /** A request or a call of this length is decoded without counting. It has at most 512 items, and the checks of its method follow. */
@@ -83,7 +83,7 @@ export class ItemCounter {
     for (reader.position = start; reader.hasField(end);) {
       const tag = reader.anyTag();
       const number = tag >>> 3;
-      const wireType = tag & 7;
+      const wireType = wireTypeOf(tag);
       const field = fields[number];
       if (field === undefined) {
         strayFields++;
@@ -96,7 +96,7 @@ export class ItemCounter {
         counts[number]! += Math.max(1, reader.packedCount());
         continue;
       } else reader.fail();
-      reader.skip(wireType);
+      reader.skip(tag);
     }
     this.#items += strayFields;
     if (strayFields > strayFieldsMax) return strayExcess(layout, unknownNumber);
@@ -116,7 +116,7 @@ export class ItemCounter {
       const tag = reader.anyTag();
       const field = fields[tag >>> 3];
       if (field === undefined || field.nested === null) {
-        reader.skip(tag & 7);
+        reader.skip(tag);
         continue;
       }
       const at = counts[tag >>> 3]!++;
@@ -159,27 +159,27 @@ function layoutOf(type: DescMessage): Layout {
   if (layout === undefined) {
     const fields: FieldLayout[] = [];
     for (const field of type.fields) fields[field.number] = fieldLayoutOf(field);
-    const lists = type.fields.filter(isList).map((field) => ({ number: field.number, limit: listLimitOf(field) }));
+    const lists = type.fields.filter(hasItems).map((field) => ({ number: field.number, limit: listLimitOf(field) }));
     layout = { typeName: type.typeName, fields, lists, counts: new Uint32Array(fields.length) };
     layouts.set(type, layout);
   }
   return layout;
 }
 
-function isList({ fieldKind }: DescField): boolean {
+function hasItems({ fieldKind }: DescField): boolean {
   return fieldKind === 'list' || fieldKind === 'map';
 }
 
 function fieldLayoutOf(field: DescField): FieldLayout {
   const value: FieldLayout = {
-    wireType: field.message === undefined ? wireTypeOf(field.scalar) : WireType.LengthDelimited,
-    isList: isList(field),
+    wireType: field.message === undefined ? scalarWireTypeOf(field.scalar) : WireType.LengthDelimited,
+    isList: hasItems(field),
     nested: field.message === undefined ? null : layoutOf(field.message),
     name: field.oneof === undefined ? field.name : '',
   };
   if (field.fieldKind !== 'map') return value;
   // An entry of a map is a message with a key and a value.
-  const key: FieldLayout = { wireType: wireTypeOf(field.mapKey), isList: false, nested: null, name: '' };
+  const key: FieldLayout = { wireType: scalarWireTypeOf(field.mapKey), isList: false, nested: null, name: '' };
   const fields = [undefined, key, { ...value, isList: false, name: '' }];
   const entry: Layout = { typeName: field.parent.typeName, fields, lists: [], counts: new Uint32Array(fields.length) };
   return { ...value, wireType: WireType.LengthDelimited, nested: entry };
@@ -197,6 +197,6 @@ const wireTypes = new Map<ScalarType | undefined, WireType>([
 ]);
 
 /** An enum has no scalar type. */
-function wireTypeOf(type: ScalarType | undefined): WireType {
+function scalarWireTypeOf(type: ScalarType | undefined): WireType {
   return wireTypes.get(type) ?? WireType.Varint;
 }
