@@ -4,23 +4,17 @@ import type { OurCluster } from './our-cluster.ts';
 
 const requestMsMax = 10_000;
 
-/** Observes our members between `start()` and `end()`. */
+/** Observes our members until `end()`. */
 export class MembersWatch {
   readonly #ours: OurCluster;
   readonly #cost: CostWatch;
 
-  static async start(ours: OurCluster): Promise<MembersWatch> {
-    // Each request for metrics ends the period of the reported delays.
-    await metricsOf(ours);
-    return new MembersWatch(ours);
-  }
-
-  private constructor(ours: OurCluster) {
+  constructor(ours: OurCluster) {
     this.#ours = ours;
     this.#cost = new CostWatch(ours.pids);
   }
 
-  /** The delay is the highest of all members. */
+  /** The delay is the highest of all members in the last minute. */
   async end(operations: number): Promise<Pick<Measurement, 'cost' | 'consensusDelayMs'>> {
     const cost = this.#cost.end(operations);
     return { cost, consensusDelayMs: Math.max(...(await metricsOf(this.#ours)).map(consensusDelayMs)) };

@@ -33,7 +33,7 @@ export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Pr
       ours.pids,
       children.flatMap((child) => child.pid ?? []),
     );
-    const membersWatch = await MembersWatch.start(ours);
+    const membersWatch = new MembersWatch(ours);
     const fromUs = nowUs();
     const results = children.map((child) => nextEvent<SdkEvent, 'measured'>(child, 'measured', times.measureMs + slackMs));
     const command: SdkCommand = { measureMs: times.measureMs };

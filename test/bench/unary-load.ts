@@ -46,7 +46,7 @@ export async function loadByUnary(
     times.warmMs + times.measureMs + 60_000,
   );
   // The generator counts no calls of the warm-up.
-  const [output, membersWatch] = await Promise.all([generated, pause(times.warmMs).then(() => MembersWatch.start(ours))]);
+  const [output, membersWatch] = await Promise.all([generated, pause(times.warmMs).then(() => new MembersWatch(ours))]);
   const cpu = watch.end();
   const { operations, seconds, p50Ms, p99Ms, failures, firstFailure } = JSON.parse(output) as UnaryReport;
   const use = await membersWatch.end(operations);

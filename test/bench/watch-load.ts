@@ -62,7 +62,7 @@ export async function loadByWatches(ours: OurCluster, run: WatchRun, times: Time
       ours.pids,
       children.flatMap((child) => child.pid ?? []),
     );
-    const membersWatch = await MembersWatch.start(ours);
+    const membersWatch = new MembersWatch(ours);
     const { events, seconds, histogram } = await deliver({ writes, writesPerSecond });
     const cpu = cpuWatch.end();
     return {

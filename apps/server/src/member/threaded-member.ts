@@ -254,7 +254,7 @@ export class ThreadedMember implements Member {
     return {
       ...consensus,
       ...apply,
-      ...this.#loopDelay.take(),
+      ...this.#loopDelay.metrics(),
       api_proposals_pending: this.#pendingProposals.size,
       ...Object.fromEntries(
         Object.entries(this.#pendingProposals.failed).map(([reason, count]) => [

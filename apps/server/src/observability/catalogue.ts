@@ -79,7 +79,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
 
   log_syncs_total: counter('Syncs of the log.'),
   log_sync_seconds_total: counter('Total duration of log syncs.'),
-  log_sync_max_seconds: gauge('Longest log sync since the last request for metrics.'),
+  log_sync_max_seconds: gauge('Longest log sync of the last minute.'),
   log_written_bytes_total: counter('Bytes written to the log.'),
   apply_transactions_total: counter('Transactions that applied log entries to the state.'),
   apply_transactions_seconds_total: counter('Total duration of the transactions that applied log entries.'),
@@ -210,8 +210,8 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     details:
       'Compare this value with a memory limit, because the system can drop the pages of the state. It exists only on Linux.',
   }),
-  event_loop_delay_seconds: gauge('Delay of the event loop of a thread since the last request for metrics.', {
-    labels: { thread: '`api`, `consensus`, `apply`', quantile: '`0.99`, and `1` for the maximum' },
+  event_loop_delay_seconds: gauge('Delay of the event loop of a thread in the last minute.', {
+    labels: { thread: '`api`, `consensus`, `apply`', quantile: '`0.99` for the worst period of 10 s, and `1` for the maximum' },
   }),
 };
 

@@ -164,7 +164,7 @@ export class ApplyThread implements ThreadService<StateReport> {
       store_checkpoint_index: this.#store.checkpointed.appliedIndex,
       store_write_buffer_bytes: this.#store.bufferedBytes,
       ...this.#environments.metrics(),
-      ...this.#loopDelay.take(),
+      ...this.#loopDelay.metrics(),
     };
   }
 
