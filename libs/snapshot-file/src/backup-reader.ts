@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
 import { type StateCheckResult, StateCheck } from '@env-cli/keyspace';
-import { equalBytes, hexOf, MalformedBytes } from '@env-cli/support';
+import { equalBytes, hexOf, MalformedBytes, shellWord } from '@env-cli/support';
 
 import type { BackupMark, SnapshotRow } from './block.ts';
 import { SnapshotDamaged, SnapshotReader } from './snapshot-reader.ts';
@@ -66,6 +68,7 @@ export class BackupReader {
   }
 
   static async open(path: string): Promise<BackupReader> {
+    await refuseIfDamaged(path, () => requirePlainFile(path));
     const source = await refuseIfDamaged(path, () => SnapshotReader.open(path));
     const { backup } = source.header;
     if (backup !== null) return new BackupReader(path, source, backup);
@@ -163,6 +166,24 @@ export async function checkBackup(
   } finally {
     await reader.close();
   }
+}
+
+/** The first bytes of compressed files in hexadecimal digits. No backup starts with them. */
+const compressions = { gzip: '1f8b08', zstd: '28b52ffd', xz: 'fd377a58', bzip2: '425a68', lz4: '04224d18' } as const;
+
+/** Refuses what the reader would report as a damaged or a foreign file, although it can contain a valid backup. */
+async function requirePlainFile(path: string): Promise<void> {
+  const stats = path === '-' && !existsSync(path) ? null : await stat(path);
+  if (stats === null || stats.isFIFO() || stats.isSocket() || stats.isCharacterDevice()) {
+    const what = 'it is a pipe or a device, and a backup can be read only from a file';
+    throw new BackupRefused('backup-unreadable', path, what, 'Write the backup to a file, and name that file.');
+  }
+  const file = await open(path, 'r');
+  const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
+  const [program] = Object.entries(compressions).find(([, start]) => hexOf(buffer).startsWith(start)) ?? [];
+  if (program === undefined) return;
+  const next = `Decompress it, and name the new file: (umask 077; ${program} -dc < ${shellWord(path)} > decompressed.backup)`;
+  throw new BackupRefused('backup-foreign', path, `it is compressed with ${program}`, next);
 }
 
 /** Converts errors of the reader into a refusal that names the file. */

@@ -274,6 +274,7 @@ describe('the disk space reserve', () => {
     const reserveBytes = 2 ** 52;
     const refusal = refusalOf(() => DataDirectory.open(path, { bootstrapped: true, reserveBytes }));
     expect(refusal.code).toBe('no-space');
+    expect(refusal.message).toContain(`the member needs ${2 * reserveBytes} to start: ${reserveBytes} as a reserve`);
     expect(refusal.message).toContain(`Free at least ${2 * reserveBytes} bytes`);
     // The lock was released.
     open(path, true);

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { assert, equalBytes, hexOf } from '@env-cli/support';
+import { assert, equalBytes, hexOf, shellWord } from '@env-cli/support';
 
 import { isMissing, removeIfThere, syncDirectory, temporaryPrefix } from './durable-file.ts';
 import {
@@ -201,7 +201,7 @@ export function refuseOpenPermissions(path: string): void {
   const permissions = stats.mode & 0o777;
   if (process.platform !== 'win32' && (permissions & 0o077) !== 0) {
     const what = `its permissions are 0${permissions.toString(8)}, so other users can read the secrets in it`;
-    throw new DataDirectoryRefused('directory-rights', path, what, `Run: chmod 700 ${path}`);
+    throw new DataDirectoryRefused('directory-rights', path, what, `Run: chmod 700 ${shellWord(path)}`);
   }
   accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
 }
@@ -292,12 +292,13 @@ function isEmptyDirectory(path: string): boolean {
 const repairByCopy = `If the missing files were moved, move them back, but do not use an older copy. Otherwise: ${repairByReplacement}`;
 
 function refuseFullDisk(path: string, reserveBytes: number, reserve: Reserve): never {
-  const what = `the disk has ${reserve.freeBytes()} free bytes, which is not enough for a reserve of ${reserveBytes} bytes`;
+  const freeBytes = reserve.freeBytes();
+  const what = `the disk has ${freeBytes} free bytes, and the member needs ${reserve.neededBytes} to start: ${reserveBytes} as a reserve, and space to work`;
   throw new DataDirectoryRefused(
     'no-space',
     path,
     what,
-    `Free at least ${2 * reserveBytes} bytes on this disk, then start the member again.`,
+    `Free at least ${reserve.neededBytes} bytes on this disk or enlarge it, then start the member again.`,
   );
 }
 

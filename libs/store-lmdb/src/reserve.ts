@@ -35,11 +35,16 @@ export class Reserve {
     }
   }
 
+  /** The free space that the creation of the reserve needs. */
+  get neededBytes(): number {
+    return headroomFactor * this.#bytes;
+  }
+
   /** Creates the reserve if it is missing. Returns false if less than twice its size is free. */
   ensure(): boolean {
     if (this.held) return true;
     this.release();
-    if (this.freeBytes() < headroomFactor * this.#bytes) return false;
+    if (this.freeBytes() < this.neededBytes) return false;
     try {
       this.#write();
       return true;

@@ -213,15 +213,15 @@ describe('the master key of a member', () => {
       () => memberWithoutKey.close(),
       () => clientWithoutKey.close(),
     );
-    expect(await reasonOf(set(client, { NEW: 'x' }))).toBe('SECRETS_LOCKED');
-    expect(await reasonOf(set(clientWithoutKey, { NEW: 'x' }))).toBe('SECRETS_LOCKED');
+    expect(await reasonOf(set(client, { REFUSED_NAME: 'x' }))).toBe('SECRETS_LOCKED');
+    expect(await reasonOf(set(clientWithoutKey, { REFUSED_NAME: 'x' }))).toBe('SECRETS_LOCKED');
     expect(await reasonOf(full(client))).toBe('SECRETS_LOCKED');
     const { environment } = await client.call(Environments, 'get', { name: 'a' });
     expect(environment?.variables).toMatchObject([{ name: 'KEY', secret: true }]);
     expect(
       await reasonOf(clientWithoutKey.call(Environments, 'write', { operations: [setOperation('a', { PLAIN: 'x' })] })),
     ).toBe('succeeded');
-    expect(alone.logEntries.some((entry) => Buffer.from(entry).includes('NEW'))).toBe(false);
+    expect(alone.logEntries.some((entry) => Buffer.from(entry).includes('REFUSED_NAME'))).toBe(false);
   });
 
   test('a member with a wrong master key does not start', async () => {

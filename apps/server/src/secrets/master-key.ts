@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { masterKeyNameBytes, wrappedKeyBytesMax } from '@env-cli/environments';
-import { isKeyFilePrivate } from '@env-cli/support';
+import { isKeyFilePrivate, shellWord } from '@env-cli/support';
 
 import { checkOf, keyBytes, unwrapKey, wrapKey } from './sealing.ts';
 
@@ -70,7 +70,7 @@ function readKeyFile(path: string, where: string): Buffer {
     if (!isKeyFilePrivate(stat)) {
       const mode = (stat.mode & 0o777).toString(8).padStart(4, '0');
       throw new MasterKeyProblem(
-        `${where} is accessible to other users (mode ${mode}), who could read every secret. Run: chmod 0600 ${path}`,
+        `${where} is accessible to other users (mode ${mode}), who could read every secret. Run: chmod 0600 ${shellWord(path)}`,
       );
     }
     if (stat.size > fileBytesMax) throw malformed(where);

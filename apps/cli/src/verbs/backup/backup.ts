@@ -1,4 +1,5 @@
 import type { Backup } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { withInterruption } from './interruption.ts';
@@ -41,7 +42,7 @@ export async function backup(invocation: Invocation, file: string, { force = fal
 
   await printMessage(
     invocation.io,
-    `${file} contains the cluster at revision ${revision} (${formatSize(sizeBytes)}). To check it, run 'env-cli backup verify ${file}'.`,
+    `${file} contains the cluster at revision ${revision} (${formatSize(sizeBytes)}). To check it, run 'env-cli backup verify ${shellWord(file)}'.`,
   );
 }
 

@@ -24,7 +24,7 @@ const statusColumns: readonly Column[] = [
   { title: 'ERROR', optional: true, wraps: true },
 ];
 
-/** Time limit for the response of one member, in milliseconds. */
+/** Time limit for the response of one member, in milliseconds, without `--timeout`. */
 const memberTimeoutMs = 2000;
 
 interface MemberStatus {
@@ -35,16 +35,19 @@ interface MemberStatus {
 
 /** `env-cli cluster status`. Each member reports its own status. Returns the exit code. */
 export async function status(invocation: Invocation): Promise<number> {
-  const all = await withClient(invocation, async (client) => {
+  const { all, hidden } = await withClient(invocation, async (client) => {
     const membership = await client.cluster.members();
-    const timeoutMs = Math.min(memberTimeoutMs, invocation.settings.timeoutMs);
+    const { settings } = invocation;
+    const timeoutMs = settings.origins.timeout.from === 'default' ? memberTimeoutMs : settings.timeoutMs;
     const asked = await Promise.all(membership.members.map((member) => statusOf(client, member, timeoutMs)));
-    if (asked.some((each) => each.status !== null)) return asked;
+    if (asked.some((each) => each.status !== null)) return { all: asked, hidden: [] };
     // Behind a forwarded port or a load balancer, only the given endpoint can be reached.
     const own = await client.cluster.status({ timeoutMs }).catch(() => null);
-    return asked.map((each) =>
+    const seen = asked.map((each) =>
       each.member.memberId === own?.memberId ? { member: each.member, status: own, error: null } : each,
     );
+    // The member at the endpoint is connected to these members.
+    return { all: seen, hidden: seen.filter((each) => each.status === null && each.member.connected) };
   });
   const statuses = all.flatMap((each) => (each.status === null ? [] : [each.status]));
   // This machine may not reach the leader, but another member can know it.
@@ -57,7 +60,7 @@ export async function status(invocation: Invocation): Promise<number> {
     version: statuses.some(({ version }) => version !== statuses[0]?.version),
     level: all.some((each) => each.status !== null && levelMaxOf(each) !== each.status.featureLevel),
   };
-  const rows = all.map((each) => statusRow(each, differing, invocation));
+  const rows = all.map((each) => (hidden.includes(each) ? hiddenRow(each) : statusRow(each, differing, invocation)));
   await printData(invocation.io, formatTable(statusColumns, rows, invocation));
   const [first] = statuses;
   if (first !== undefined) {
@@ -71,6 +74,14 @@ export async function status(invocation: Invocation): Promise<number> {
         invocation.io,
         "LEVEL is the highest feature level that the member supports. See 'env-cli cluster level'.",
       );
+  }
+  if (hidden.length > 0) {
+    const ids = hidden.map(({ member }) => member.memberId).join(', ');
+    const members = hidden.length === 1 ? `Member ${ids} is` : `Members ${ids} are`;
+    await printMessage(
+      invocation.io,
+      `${members} connected to the cluster. This machine can reach only the endpoint, so it shows no figures of other members.`,
+    );
   }
   const activeAlarms = statuses.find(({ alarms: some }) => some.length > 0)?.alarms ?? [];
   for (const one of activeAlarms) await printMessage(invocation.io, `${invocation.style.red('Alarm')}: ${formatAlarm(one)}.`);
@@ -89,6 +100,11 @@ async function statusOf(client: Client, member: MemberInfo, timeoutMs: number): 
   } catch (error) {
     return { member, status: null, error: (error as Error).message };
   }
+}
+
+/** The row of a member that is part of the running cluster, but has no address that this machine can reach. */
+function hiddenRow({ member }: MemberStatus): string[] {
+  return [String(member.memberId), cell(member.apiAddress), member.role, ...statusColumns.slice(3).map(() => '')];
 }
 
 /** The highest feature level that a member understands. Earlier versions do not report it, and other members may know it. 0: unknown. */

@@ -1,0 +1,62 @@
+import { MemberRole } from '@env-cli/wire';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
+import { run, type RunOptions, type RunResult } from '../../testing/run-program.ts';
+
+let member: FakeMember;
+
+beforeAll(async () => {
+  member = await FakeMember.start({});
+});
+afterAll(() => member.stop());
+
+function addRecoveryKey(response: object, options: RunOptions = {}): Promise<RunResult> {
+  member.handlers['Cluster.AddKeyHolder'] = () => response;
+  return run(['cluster', 'keys', 'add', 'recovery:x', '-e', member.address], options);
+}
+
+test('cluster keys add prints a recovery key that the cluster has accepted', async () => {
+  expect(await addRecoveryKey({})).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/in a safe\.\n\S{44}\n$/) });
+});
+
+test('cluster keys add prints no recovery key if the cluster refuses it', async () => {
+  const { exitCode, stdout } = await addRecoveryKey(new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'no right'));
+  expect(exitCode).not.toBe(0);
+  expect(stdout).toBe('');
+});
+
+test('cluster keys add prints a recovery key with a warning if the cluster may have accepted it', async () => {
+  const { exitCode, stdout, stderr } = await addRecoveryKey(new FakeRefusal('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'no leader'));
+  expect([exitCode, stdout.includes('recovery:x')]).toEqual([5, true]);
+  expect(stderr).toContain("valid only if 'env-cli cluster keys' lists recovery:x");
+});
+
+test('cluster keys add says how to remove a recovery key that it could not print', async () => {
+  const { exitCode, stderr } = await addRecoveryKey({}, { onOutput: failToWrite });
+  expect(exitCode).toBe(1);
+  expect(stderr).toContain("is lost. Run 'env-cli cluster keys remove recovery:x'");
+});
+
+function failToWrite(): never {
+  throw new Error('ENOSPC');
+}
+
+test('through a forwarded port, cluster status calls only those members unreached that the cluster does not reach', async () => {
+  member.handlers['Cluster.Members'] = () => ({
+    members: [
+      { memberId: 1n, apiAddress: '127.0.0.1:1', role: MemberRole.FOLLOWER, connected: true },
+      { memberId: 2n, apiAddress: '127.0.0.1:1', role: MemberRole.LEADER, connected: true },
+      { memberId: 3n, apiAddress: '127.0.0.1:1', role: MemberRole.FOLLOWER, connected: false },
+    ],
+  });
+  member.handlers['Cluster.Status'] = () => ({ memberId: 1n, role: MemberRole.FOLLOWER, leaderId: 2n, quotaBytes: 1n });
+  const { exitCode, stdout, stderr } = await run(['cluster', 'status', '-e', member.address]);
+  const roles = stdout
+    .trim()
+    .split('\n')
+    .slice(1)
+    .map((line) => line.trim().split(/\s+/)[2]);
+  expect([exitCode, roles]).toEqual([0, ['follower', 'leader', 'unreached']]);
+  expect(stderr).toContain('Member 2 is connected to the cluster');
+});
