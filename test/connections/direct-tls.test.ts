@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { X509Certificate } from 'node:crypto';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 
+import { connect as connectClient, type EnvCliError } from '@env-cli/client';
 import { Server } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
@@ -94,4 +95,28 @@ test('a caller sends its ticket only to the certificate of its stream', async ()
   issue('member-1', 1);
   identity.reload();
   expect(await dial()).toBe(false);
+});
+
+test('a direct connection sends the same server name as a stream, so that a balancer can route both', async () => {
+  const streamSocket = await connectAs(caller, ['h2']);
+  const { fingerprint256 } = new X509Certificate(readFileSync(caller.certFile));
+  const accepted = Promise.withResolvers<unknown>();
+  const { ticket } = acceptor.offer(fingerprint256, (socket) => accepted.resolve((socket as TLSSocket).servername));
+  const callbacks = { onOpen: () => undefined, onClosed: () => accepted.resolve('closed') };
+  sockets.push(new DirectConnection({ streamSocket, context: contextOf(caller), ticket, ...callbacks }));
+  expect(await accepted.promise).toBe('member.invalid');
+});
+
+test('a client without TLS learns that the member uses TLS, and which option it needs', async () => {
+  const client = await connectClient(`127.0.0.1:${port}`, { lazy: true, connectTimeoutMs: 200 });
+  let failure: EnvCliError;
+  // On a slow machine, the first attempt can outlast a call.
+  do failure = (await client.ready().catch((error: unknown) => error)) as EnvCliError;
+  while (failure.message.endsWith(String(port)));
+  await client.close();
+  expect(failure).toMatchObject({
+    reason: 'UNREACHABLE',
+    message: expect.stringContaining('the member uses TLS: set caFile (--ca)'),
+    details: { metadata: { cause: 'tls' } },
+  });
 });

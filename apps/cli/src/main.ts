@@ -1,3 +1,4 @@
+import { exit } from './exit.ts';
 import { runProgram } from './program.ts';
 
 const { stdout, stderr, env } = process;
@@ -17,4 +18,4 @@ const exitCode = await runProgram(process.argv.slice(2), {
   now: () => new Date(),
 });
 // All output is written. Without exit(), the process would wait for closing sockets.
-process.exit(exitCode);
+exit(exitCode);

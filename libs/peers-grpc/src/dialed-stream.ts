@@ -4,6 +4,7 @@ import type { SecureContext } from 'node:tls';
 import type { ChannelCredentials, Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
+import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
 import { DirectConnection } from './direct-connection.ts';
 import { emptyFrame, ticketBytes, ticketKey } from './direct-protocol.ts';
@@ -72,7 +73,10 @@ export class DialedStream {
       responseDeserialize,
       metadataOf(options.introduction ?? null),
     );
-    this.#timer = setTimeout(() => this.#unreached(`no reply within ${helloMsMax} ms`), helloMsMax);
+    this.#timer = setTimeout(
+      () => this.#unreached(pendingLookupOf(options.address) ?? `no reply within ${helloMsMax} ms`),
+      helloMsMax,
+    );
     this.#call.on('metadata', (metadata: Metadata) => (this.#ticket = ticketIn(metadata)));
     this.#call.on('data', (bytes: Uint8Array) => this.#take(bytes));
     this.#call.on('error', (error: ServiceError) => this.#unreached(error.details || error.message));

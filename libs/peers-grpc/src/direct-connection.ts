@@ -3,6 +3,7 @@ import { connect as connectWithTls, type SecureContext } from 'node:tls';
 
 import { directMark, emptyFrame, fingerprintOf, greetingMsMax, keepAliveMs } from './direct-protocol.ts';
 import { writeFrame } from './frames.ts';
+import { serverName } from './peers-service.ts';
 
 export interface DirectConnectionOptions {
   /** The connection of the gRPC stream. The direct one has the same address and the same certificates. */
@@ -68,6 +69,8 @@ function dial(streamSocket: Socket, context: SecureContext | null): Socket {
   const expected = fingerprintOf(streamSocket);
   return connectWithTls({
     ...address,
+    // A balancer can route connections by this name.
+    servername: serverName,
     secureContext: context,
     checkServerIdentity: (_name, { fingerprint256 }) =>
       fingerprint256 === expected ? undefined : new Error('the server presents another certificate than for the stream'),

@@ -1,3 +1,4 @@
+import { targetOf } from '@env-cli/wire/host-lookup';
 import { type ChannelCredentials, type ChannelOptions, Client, type MethodDefinition } from '@grpc/grpc-js';
 
 import { receiveWindowBytes } from './receive-window.ts';
@@ -47,13 +48,15 @@ export const transportOptions: ChannelOptions = {
   'grpc-node.flow_control_window': receiveWindowBytes,
 };
 
+/** The server name in TLS. A certificate names the member id and not the address, so this is never a real host name. */
+export const serverName = 'member.invalid';
+
 /** Creates a client with a separate connection, so that a snapshot or many forwards cannot delay a heartbeat. */
 export function dialClient(address: string, credentials: ChannelCredentials): Client {
-  return new Client(address, credentials, {
+  return new Client(targetOf(address), credentials, {
     ...transportOptions,
     'grpc.use_local_subchannel_pool': 1,
-    // With TLS, a certificate names the member id and not the address. This name is therefore never a real host name.
-    'grpc.ssl_target_name_override': 'member.invalid',
+    'grpc.ssl_target_name_override': serverName,
     'grpc.enable_http_proxy': 0,
     'grpc.enable_retries': 0,
     'grpc.service_config_disable_resolution': 1,

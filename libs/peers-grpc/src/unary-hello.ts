@@ -1,5 +1,6 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Hello, HelloReply } from '@env-cli/replica';
+import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { dialClient, peersService } from './peers-service.ts';
@@ -14,7 +15,7 @@ export interface UnaryHello {
 
 /**
  * Exchanges one hello with a member over a temporary connection. Used for members that are still starting or that have no
- * permanent link. Rejects with the gRPC error if there is no reply in time, and with `MalformedBytes` if the reply is malformed.
+ * permanent link. Rejects if there is no reply in time, and with `MalformedBytes` if the reply is malformed.
  */
 export async function exchangeHello({ address, hello, credentials, withinMs }: UnaryHello): Promise<HelloReply> {
   const client = dialClient(address, credentials);
@@ -29,8 +30,10 @@ export async function exchangeHello({ address, hello, credentials, withinMs }: U
         encodeHello(hello),
         { deadline },
         (error, response) => {
-          if (error !== null || response === undefined) reject(error ?? new Error('no reply'));
-          else resolve(response);
+          const lookup = pendingLookupOf(address);
+          if (error === null && response !== undefined) resolve(response);
+          else if (error !== null && lookup === null) reject(error);
+          else reject(new Error(lookup ?? 'no reply'));
         },
       );
     });

@@ -2,6 +2,7 @@ import { type CommandBody, memberIdStepMax, membersMax } from '@env-cli/environm
 import { type MemberIdentity, readRoster, type Roster } from '@env-cli/keyspace';
 import type { MemberId, MembershipChange } from '@env-cli/raft';
 import { equalBytes, unreachable } from '@env-cli/support';
+import { namesPendingLookup } from '@env-cli/wire/host-lookup';
 
 import { type ApiRefusal, Refused } from '../errors/refusal.ts';
 import { loseQuorumConfirmation } from '../member/membership/change-check.ts';
@@ -163,6 +164,9 @@ export class Membership {
     const withinMs = Math.max(1, Math.min(helloTimeoutMs, context.deadline - performance.now()));
     const reply = await this.#api.member.request({ kind: 'send-hello', memberId, address, withinMs }, context.deadline);
     if (reply.kind === 'hello-received') return reply.diskId;
+    // The next attempt uses the result of this lookup.
+    if (reply.kind === 'unreachable' && namesPendingLookup(reply.problem) && withinMs === helloTimeoutMs)
+      return this.#diskOf(context, memberId, address);
     const problem =
       reply.kind === 'rejected' ? reply.refusal.message : `no response${reply.kind === 'unreachable' ? reply.problem : ''}`;
     throw new Refused({ code: 'member-unreached', memberId, address, problem });

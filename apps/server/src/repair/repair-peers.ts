@@ -7,7 +7,7 @@ import type { HelloRefusal, DiskClaims } from '@env-cli/replica';
 import { type BootstrappedIdentity, newSpoolPath, SpoolReceiver } from '@env-cli/store-lmdb';
 import { MalformedBytes } from '@env-cli/support';
 
-import { certificateProblemOf } from '../member/bootstrap/hello-only-admission.ts';
+import { helloProblemOf } from '../member/bootstrap/hello-only-admission.ts';
 import { BootstrapFiles, readStoredFirstEntry } from '../member/bootstrap/first-entry.ts';
 import { PeerRegistry } from '../member/peers/peer-registry.ts';
 import type { TlsPaths } from '../security/tls-files.ts';
@@ -147,7 +147,7 @@ export class RepairPeers {
       return 'refusal' in reply ? reply.refusal : null;
     } catch (error) {
       if (error instanceof MalformedBytes) return `its response cannot be read (${error.message})`;
-      return `it does not respond${certificateProblemOf(error)}`;
+      return `it does not respond${helloProblemOf(error)}`;
     }
   }
 

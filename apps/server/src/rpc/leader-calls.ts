@@ -1,6 +1,7 @@
 import { toBinary, type DescMessage, type MessageShape } from '@bufbuild/protobuf';
 import type { Identity } from '@env-cli/access';
 import { receiveWindowBytes } from '@env-cli/peers-grpc';
+import { targetOf } from '@env-cli/wire/host-lookup';
 import { type ChannelCredentials, Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 
 import { Refused } from '../errors/refusal.ts';
@@ -197,7 +198,7 @@ function asIs(bytes: Buffer): Encoded {
 const responseBytesMax = 16 * 1024 * 1024;
 
 function clientTo(address: string, security: ChannelCredentials): Client {
-  return new Client(address, security, {
+  return new Client(targetOf(address), security, {
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,
     'grpc.enable_retries': 0,

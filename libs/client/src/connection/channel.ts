@@ -9,6 +9,7 @@ import type {
   DescMethodServerStreaming,
 } from '@bufbuild/protobuf';
 import { grpcService, type Reason } from '@env-cli/wire';
+import { pendingLookupOf, targetOf } from '@env-cli/wire/host-lookup';
 import {
   Client,
   connectivityState,
@@ -24,7 +25,7 @@ import { isExpired, expiredError, onExpired, type Bounds } from '../calls/bounds
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
-import { memberCertificateCause } from './member-certificate.ts';
+import { memberCertificateCause, usesTls } from './member-certificate.ts';
 import { isLoopback, securityOf, type TlsOptions } from './tls.ts';
 
 /** Options of every connection. */
@@ -94,7 +95,7 @@ export class Channel {
     this.#settings = settings;
     const { credentials, options } = securityOf(settings.tls, address);
     const keepalive = { 'grpc.keepalive_time_ms': Math.min(settings.keepaliveIntervalMs, timerMsMax) };
-    this.#client = new Client(address, credentials, { ...channelOptions, ...keepalive, ...options });
+    this.#client = new Client(targetOf(address), credentials, { ...channelOptions, ...keepalive, ...options });
   }
 
   get ready(): boolean {
@@ -115,7 +116,7 @@ export class Channel {
         else if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
           channel.watchConnectivityState(state, deadline, (error) => {
             if (error === undefined) checkState();
-            else reject(this.#connectError(`no connection within ${timeoutMs / 1000} s`));
+            else reject(this.#connectError(pendingLookupOf(this.address) ?? `no connection within ${timeoutMs / 1000} s`));
           });
         } else {
           this.#findCause().then(
@@ -140,6 +141,9 @@ export class Channel {
     // member requires a certificate and closed this connection, it rejected the certificate.
     if (certFile !== undefined && connectionClosed.test(details) && (await this.#requiresCertificate()))
       return { why: certificateRefusalCause(certFile), certificateRefused: true };
+    // A member with TLS closes a connection without it.
+    if (this.#settings.tls === null && connectionClosed.test(details) && (await usesTls(this.address)))
+      return { why: tlsRequired, certificateRefused: false };
     const problem = memberProblemOf(details);
     if (problem !== null) return { why: await memberCertificateCause(this.address, problem), certificateRefused: true };
     return connectFailureOf(details);
@@ -296,6 +300,8 @@ const probeMs = 1_000;
 
 /** Messages of grpc-js for a connection that was closed before the first HTTP/2 frame. */
 const connectionClosed = /Failed to connect|ECONNRESET|socket hang up|closed before/;
+
+export const tlsRequired = 'the member uses TLS: set caFile (--ca) to the certificate of its CA';
 
 const certificateRequired =
   'the member requires a client certificate that its CA signed: set certFile and keyFile (--cert, --key)';

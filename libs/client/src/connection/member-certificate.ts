@@ -22,6 +22,11 @@ export async function memberCertificateCause(address: string, problem: 'expired'
   return `the certificate of the member is not valid for this address${only}: use another address, or run '${renew} --host HOST…'`;
 }
 
+/** Whether the server at `host:port` presents a certificate. */
+export async function usesTls(address: string): Promise<boolean> {
+  return (await certificateAt(address)).raw !== undefined;
+}
+
 /** Reads a certificate without verifying it. The connection carries no data and no client certificate. Empty after a failure. */
 function certificateAt(address: string): Promise<Partial<PeerCertificate>> {
   const colon = address.lastIndexOf(':');

@@ -1,7 +1,9 @@
+import { lookUpAhead, pendingLookupOf } from '@env-cli/wire/host-lookup';
+
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { expiredError, within, type Bounds } from '../calls/bounds.ts';
-import { Channel, type ChannelSettings } from './channel.ts';
-import { EnvCliError } from '../errors/error.ts';
+import { Channel, type ChannelSettings, tlsRequired } from './channel.ts';
+import { EnvCliError, noDetails } from '../errors/error.ts';
 import { staggered } from './staggered.ts';
 
 export interface MembersOptions extends ChannelSettings {
@@ -22,6 +24,12 @@ export interface MembersOptions extends ChannelSettings {
  * that this client cannot reach. In that case, the connected member forwards calls to it.
  */
 const leaderCooldownMs = 5000;
+
+/** Advice for the causes of UNREACHABLE that are on the side of the client. */
+const nextSteps = {
+  tls: 'Set the option `tls`, for example to `{ caFile }`.',
+  dns: 'Check the name servers of this machine, or raise `connectTimeoutMs` and `timeoutMs`.',
+} as const;
 
 /**
  * Selects the member that the client uses.
@@ -85,6 +93,10 @@ export class Members {
   async connectTo(address: string, bounds: Bounds): Promise<Channel> {
     this.#assertOpen();
     await this.#options.tokens?.ready();
+    await within(bounds, lookUpAhead(address), () => {
+      const message = `${address}: ${pendingLookupOf(address)}`;
+      return expiredError(bounds, new EnvCliError({ reason: 'DEADLINE_EXCEEDED', message }), false);
+    });
     const channel = new Channel(address, this.#options);
     try {
       await within(bounds, channel.connect(this.#options.attemptMs), () => expiredError(bounds, null, false));
@@ -254,8 +266,13 @@ export class Members {
 
   #unreachable(): EnvCliError {
     if (this.#tokenError !== null) return this.#tokenError;
-    const messages = [...this.#lastErrors.values()].map(({ message }) => message);
+    const problems = new Map([...this.#lastErrors].map(([address, { message }]) => [address, message]));
+    const lookingUp = this.#configured.filter((address) => pendingLookupOf(address) !== null);
+    for (const address of lookingUp) problems.set(address, `${address}: ${pendingLookupOf(address)}`);
+    const messages = [...problems.values()];
+    const cause = messages.some((message) => message.endsWith(tlsRequired)) ? 'tls' : lookingUp.length > 0 ? 'dns' : null;
     return new EnvCliError({
+      ...(cause !== null && { details: { ...noDetails, metadata: { cause } }, next: nextSteps[cause] }),
       reason: this.#certificateRefused ? 'CERTIFICATE_REFUSED' : 'UNREACHABLE',
       message: `cannot connect to any member: ${messages.length > 0 ? messages.join('; ') : this.#configured.join(', ')}`,
     });

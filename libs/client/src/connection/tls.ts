@@ -1,6 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { shellWord } from '@env-cli/support';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 
 import { EnvCliError } from '../errors/error.ts';
@@ -52,7 +53,7 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
   } catch (error) {
     // Both PEM formats of encrypted keys contain this word in their first lines.
     if (key?.includes('ENCRYPTED') === true) {
-      const next = `Decrypt it: (umask 077; openssl pkey -in ${keyFile} -out decrypted.pem)`;
+      const next = `Decrypt it: (umask 077; openssl pkey -in ${shellWord(keyFile!)} -out decrypted.pem)`;
       throw refusal(`the private key ${keyFile} is encrypted, which is not supported`, next);
     }
     const files = [caFile, certFile, keyFile].filter((path) => path !== undefined).join(', ');
@@ -68,14 +69,37 @@ export function isLoopback(address: string): boolean {
   return /^(localhost|127(\.\d{1,3}){3}|\[::1\]):\d+$/.test(address);
 }
 
+/** Maximum size of a PEM file. Bundles of public CAs have about 200 KiB. */
+const fileBytesMax = 4 * 1024 * 1024;
+
 function read(path: string): Buffer {
+  const bytes = readStart(path);
+  if (bytes.length > fileBytesMax)
+    throw refusal(`${path} is larger than 4 MiB, the limit for a key or a certificate`, 'Check that this is the right file.');
+  return bytes;
+}
+
+/** Stops after the limit, because a device or a pipe can be endless. */
+function readStart(path: string): Buffer {
+  const parts: Buffer[] = [];
+  let file: number | null = null;
   try {
-    return readFileSync(path);
+    file = openSync(path, 'r');
+    for (let bytes = 0; bytes <= fileBytesMax;) {
+      const part = Buffer.alloc(16 * 1024);
+      const length = readSync(file, part);
+      if (length === 0) break;
+      parts.push(part.subarray(0, length));
+      bytes += length;
+    }
+    return Buffer.concat(parts);
   } catch (error) {
     throw refusal(
       `${path} cannot be read: ${(error as NodeJS.ErrnoException).code}`,
       'Check the path and the permissions of the file.',
     );
+  } finally {
+    if (file !== null) closeSync(file);
   }
 }
 

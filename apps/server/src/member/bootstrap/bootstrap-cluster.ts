@@ -2,7 +2,7 @@ import { featureLevelMax } from '@env-cli/environments';
 import type { GrpcPeers } from '@env-cli/peers-grpc';
 import { ClusterBootstrap, type Hello, type HelloReply } from '@env-cli/replica';
 
-import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, certificateProblemOf } from './hello-only-admission.ts';
+import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, helloProblemOf } from './hello-only-admission.ts';
 import { composeBootstrapEntry, composeRestoreEntry, type BootstrapFiles, readFirstEntry } from './first-entry.ts';
 import type { KnownCluster } from './known-cluster.ts';
 import { MemberRefused } from '../member-refused.ts';
@@ -85,7 +85,7 @@ async function requestFirstEntry(
   while (!peers.closed) {
     if (bootstrap.firstEntry !== null) return bootstrap.firstEntry;
     const hellos = bootstrap.peers.map(async (member) => {
-      const reply = await peers.hello(member, helloTimeoutMs).catch(certificateProblemOf);
+      const reply = await peers.hello(member, helloTimeoutMs).catch(helloProblemOf);
       if (typeof reply === 'string') return `member ${member.memberId} at ${member.address} does not respond${reply}`;
       const refusal = 'refusal' in reply ? reply.refusal : bootstrap.receiveReply(reply.welcome);
       if (refusal?.code === 'other-disk' || refusal?.code === 'older-disk')

@@ -1,5 +1,6 @@
 import type { GrpcPeers, SnapshotLease, PeersHost, SnapshotSink } from '@env-cli/peers-grpc';
 import { type Hello, type HelloReply, type HelloRefusal, noDiskClaims, type DiskClaims } from '@env-cli/replica';
+import { namesPendingLookup } from '@env-cli/wire/host-lookup';
 
 import { listenForPeers } from '../peers/listen-for-peers.ts';
 import { TlsIdentity } from '../../security/tls-identity.ts';
@@ -96,8 +97,9 @@ export async function listenForHellos<T>(
   }
 }
 
-/** Returns the certificate problem for which a connection failed, in parentheses. Empty for all other errors. */
-export function certificateProblemOf(error: unknown): string {
-  const { details = '' } = error as { readonly details?: string };
+/** Returns the certificate problem or the pending lookup for which a hello failed, in parentheses. Empty for all other errors. */
+export function helloProblemOf(error: unknown): string {
+  const { details = '', message = '' } = error as { readonly details?: string; readonly message?: string };
+  if (namesPendingLookup(message)) return ` (${message})`;
   return /certificate|self-signed|SSL|TLS/i.test(details) ? ` (${details})` : '';
 }

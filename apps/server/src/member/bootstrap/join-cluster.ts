@@ -1,8 +1,9 @@
 import { featureLevelMax } from '@env-cli/environments';
 import type { GrpcPeers } from '@env-cli/peers-grpc';
 import { type Hello, type HelloReply, joiningBootstrapId, noDiskClaims, protocolRange } from '@env-cli/replica';
+import { shellWord } from '@env-cli/support';
 
-import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, certificateProblemOf } from './hello-only-admission.ts';
+import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, helloProblemOf } from './hello-only-admission.ts';
 import { type BootstrapFiles, readFirstEntry } from './first-entry.ts';
 import type { KnownCluster } from './known-cluster.ts';
 import { MemberRefused } from '../member-refused.ts';
@@ -74,7 +75,7 @@ async function requestFirstEntry(
   peers: GrpcPeers,
   member: { readonly memberId: number; readonly address: string },
 ): Promise<FirstEntryReply> {
-  const reply = await peers.hello(member, helloTimeoutMs).catch(certificateProblemOf);
+  const reply = await peers.hello(member, helloTimeoutMs).catch(helloProblemOf);
   if (typeof reply === 'string') {
     return { kind: 'unreachable', problem: `member ${member.memberId} at ${member.address} does not respond${reply}` };
   }
@@ -91,7 +92,7 @@ async function requestFirstEntry(
 
 function waitingReport({ memberId, members }: JoinOptions, problems: readonly string[]): ThreadLog {
   const own = members.find((member) => member.memberId === memberId);
-  const advice = `Add it: env-cli member add ${memberId} ${own?.address ?? 'ITS-PEER-ADDRESS'}`;
+  const advice = `Add it: env-cli member add ${memberId} ${shellWord(own?.address ?? 'ITS-PEER-ADDRESS')}`;
   return { level: 'info', message: `member ${memberId} waits to be added to the cluster. ${advice} (${problems.join('; ')})` };
 }
 

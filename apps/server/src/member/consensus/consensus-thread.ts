@@ -6,6 +6,7 @@ import type { GrpcPeers } from '@env-cli/peers-grpc';
 import type { Entry, Index, MemberId, Raft } from '@env-cli/raft';
 import { type FirstEntry, Replica, type ReplicaView } from '@env-cli/replica';
 import { markBootstrapped } from '@env-cli/store-lmdb';
+import { pendingLookups } from '@env-cli/wire/host-lookup';
 
 import { ApiMessageBuffer } from './api-message-buffer.ts';
 import { CommittedEntries } from './committed-entries.ts';
@@ -36,6 +37,9 @@ import type {
 import { TurnScheduler } from '../threads/turn-scheduler.ts';
 import type { ThreadHost, ThreadService } from '../threads/worker-main.ts';
 import { EntryTimes, steps } from '../../tracing/entry-times.ts';
+
+/** Time in milliseconds after which a stopping member reports that it waits for a name lookup. */
+const lookupReportMs = 500;
 
 /** What the consensus thread reports to the API thread after its start. */
 export interface ConsensusReport {
@@ -230,7 +234,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
       ...this.#peers.metrics(),
       ...this.#security?.figures('members'),
       ...this.#snapshots.metrics(),
-      ...this.#loopDelay.take(),
+      ...this.#loopDelay.metrics(),
     };
   }
 
@@ -245,6 +249,20 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
     await this.#log.close();
     this.#start.apply.close();
     this.#start.api.close();
+    await this.#awaitLookups();
+  }
+
+  /** The thread cannot exit before its lookups have finished, and an exit that takes long counts as a hang. */
+  async #awaitLookups(): Promise<void> {
+    const lookups = pendingLookups();
+    const report = (): void =>
+      this.#host.log(
+        'warn',
+        `all data is stored; the member stops when its DNS lookup of ${[...lookups.keys()].join(', ')} ends`,
+      );
+    const timer = setTimeout(report, lookupReportMs);
+    await Promise.all(lookups.values());
+    clearTimeout(timer);
   }
 
   #replyToMemberRequest(id: number, reply: MemberReply): void {

@@ -3,7 +3,7 @@ import type { MemberId } from '@env-cli/raft';
 import { refuseFeatureLevel, type Replica } from '@env-cli/replica';
 
 import { type UnsafeChange, unsafeChange } from './change-check.ts';
-import { certificateProblemOf } from '../bootstrap/hello-only-admission.ts';
+import { helloProblemOf } from '../bootstrap/hello-only-admission.ts';
 import type { MemberRequest, MemberReply } from './member-requests.ts';
 
 /** Executes member requests on the consensus thread, which owns the replica and the peer connections. */
@@ -66,7 +66,7 @@ export class MemberRequestHandler {
     { memberId, address, withinMs }: Extract<MemberRequest, { readonly kind: 'send-hello' }>,
     done: (reply: MemberReply) => void,
   ): Promise<void> {
-    const reply = await this.#peers.hello({ memberId, address }, withinMs).catch(certificateProblemOf);
+    const reply = await this.#peers.hello({ memberId, address }, withinMs).catch(helloProblemOf);
     if (typeof reply === 'string') return done({ kind: 'unreachable', problem: reply });
     if ('refusal' in reply) return done({ kind: 'rejected', refusal: reply.refusal });
     const { hello } = reply.welcome;
