@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { unencryptedServers } from '@env-cli/provider-registry';
 import { forgetRepaired, readRepaired } from '@env-cli/store-lmdb';
 
 import { grantEmergencyAccess } from '../access/emergency-access.ts';
@@ -120,6 +121,9 @@ export class MemberServer {
     const repairedIndex = readRepaired(dataDir);
     await refuseMemberWithAlarm(member, repairedIndex);
     await checkMapSize(member, options, log);
+    for (const variable of options['cloud.enabled'] ? unencryptedServers(process.env) : []) {
+      log.warn({ variable }, 'mirrors send a token to this server without encryption. Use an address with https://');
+    }
     if (options['storage.history_keep_time'] > 0) await services.start(retentionService(member, options, log));
     const integrity = await services.start({
       start: () =>
