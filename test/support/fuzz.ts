@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 
 import { test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** `FUZZ_SECONDS=N` runs each file of fuzz tests for N seconds, with a random seed. `FUZZ_SEED` repeats such a run. */
 const seconds = Number(process.env['FUZZ_SECONDS'] ?? 0);
@@ -37,6 +37,7 @@ export function fuzz<Input>(
     await fc.assert(property, { seed, ...limits });
     if (seconds > 0) process.stderr.write(`FUZZ_SEED=${seed}: ${count} inputs: ${title}\n`);
   };
+  // oxlint-disable-next-line jest/expect-expect, jest/valid-title
   test(title, run, seconds * 1_000 + graceMs);
 }
 

@@ -2,7 +2,7 @@ import type { Index, PeerMessage, Term } from '@env-cli/raft';
 import type { Forward } from '@env-cli/replica';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { fuzz, mutated } from '../../../test/support/fuzz.ts';
 import { readConsumptionReport } from './consumption-reporter.ts';

@@ -178,8 +178,13 @@ async function requirePlainFile(path: string): Promise<void> {
     const what = 'it is a pipe or a device, and a backup can be read only from a file';
     throw new BackupRefused('backup-unreadable', path, what, 'Write the backup to a file, and name that file.');
   }
+  const buffer = Buffer.alloc(4);
   const file = await open(path, 'r');
-  const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
+  try {
+    await file.read(buffer, 0, buffer.length, 0);
+  } finally {
+    await file.close();
+  }
   const [program] = Object.entries(compressions).find(([, start]) => hexOf(buffer).startsWith(start)) ?? [];
   if (program === undefined) return;
   const next = `Decompress it, and name the new file: (umask 077; ${program} -dc < ${shellWord(path)} > decompressed.backup)`;

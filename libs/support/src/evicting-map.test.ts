@@ -1,10 +1,14 @@
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { EvictingMap } from './evicting-map.ts';
 
 test('an evicting map keeps the entries that were set last and fit into its size', () => {
-  const step = fc.record({ kind: fc.constantFrom('set', 'set', 'set', 'set', 'delete', 'clear'), key: fc.nat(9), size: fc.nat(12) });
+  const step = fc.record({
+    kind: fc.constantFrom('set', 'set', 'set', 'set', 'delete', 'clear'),
+    key: fc.nat(9),
+    size: fc.nat(12),
+  });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const map = new EvictingMap<number, number>(10, (size) => size);

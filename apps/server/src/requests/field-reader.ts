@@ -134,7 +134,8 @@ export class FieldReader {
 }
 
 export function wireTypeOf(tag: number): WireType {
-  return (tag & 7) as WireType;
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment
+  return tag & 7;
 }
 
 /** The tag of an integer, an enum or a bool. */

@@ -13,7 +13,7 @@ import {
   trailerPayload,
 } from '@env-cli/snapshot-file';
 import { afterAll, expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { fuzz, mutated } from '../../../../test/support/fuzz.ts';
 import { setProposal, testDeadline } from '../member/testing/test-members.ts';

@@ -2,7 +2,7 @@ import { create, type DescMessage, fromBinary, type Message, toBinary } from '@b
 import { reflect, type ReflectMessage } from '@bufbuild/protobuf/reflect';
 import { GetRequestSchema, type PipelineRequest, PipelineRequestSchema, WriteRequestSchema } from '@env-cli/wire';
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { fuzz, mutated } from '../../../../test/support/fuzz.ts';
 import { apiServices } from '../health.ts';

@@ -1,7 +1,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type PipelineResponse, PipelineResponseSchema } from '@env-cli/wire';
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { fuzz, mutated } from '../../../../test/support/fuzz.ts';
 import { decodePipelineResponse } from './pipeline-codec.ts';

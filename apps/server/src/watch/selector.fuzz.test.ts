@@ -1,8 +1,8 @@
+import { formatLabelSelector, type LabelRequirement, matchesLabels, parseLabelSelector } from '@env-cli/mirroring';
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
-import { fuzz } from '../../../test/support/fuzz.ts';
-import { formatLabelSelector, type LabelRequirement, matchesLabels, parseLabelSelector } from './index.ts';
+import { fuzz } from '../../../../test/support/fuzz.ts';
 
 const word = fc.oneof(fc.constantFrom('a', 'b', 'in', 'notin', 'x.io/y', 'A-1'), fc.stringMatching(/^[a-z0-9]{1,4}$/));
 const token = fc.oneof(
