@@ -9,8 +9,8 @@ import { findContext, readContexts, type Context } from './contexts.ts';
 import { parseDurationMs } from '../arguments/duration.ts';
 import { fileOptionNames, globalOptions, optionNames, type Color, type OptionName } from './global-options.ts';
 
-/** Maximum time to connect to a member, in milliseconds. */
-const connectTimeoutMsMax = 3000;
+/** Maximum time to connect to a member without `--timeout`, in milliseconds. */
+const connectTimeoutMsDefault = 3000;
 
 /** The flags of all verbs, as commander parses them. */
 export interface Flags {
@@ -77,7 +77,7 @@ export function readSettings(flags: Flags, env: Env): Settings {
     tls: tlsOf(origins),
     namespace: origins.namespace.value,
     timeoutMs,
-    connectTimeoutMs: Math.min(timeoutMs, connectTimeoutMsMax),
+    connectTimeoutMs: origins.timeout.from === 'default' ? connectTimeoutMsDefault : timeoutMs,
     color: origins.color.value as Color,
     pager: origins.pager.value === '' || origins.pager.value === 'cat' ? null : origins.pager.value,
     context: name,
