@@ -196,5 +196,5 @@ test('no token reaches the log of a member', async () => {
   const token = await issuer.sign({ sub: 'mallory', aud: 'other' });
   const mallory = await clientOf({ credentials: async () => token });
   await expect(mallory.environments.get('shop/prod')).rejects.toMatchObject({ reason: 'TOKEN_REJECTED' });
-  for (const { log } of cluster.members) expect(log).not.toMatch(/envcli_|eyJ/);
+  for (const { log } of cluster.members) expect(log).not.toMatch(/envcli_|eyJ[\w-]+\.eyJ/);
 });

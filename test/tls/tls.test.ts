@@ -236,6 +236,26 @@ describe('client certificates', () => {
     const { stdout } = await run(process.execPath, ['apps/cli/dist/bundle-main.js', 'get', 'a', 'X'], { env });
     expect(stdout).toContain('127.0.0.1');
   }, 60_000);
+
+  test.each(['token create shop/api', 'issuer create corp --url https://127.0.0.1:1 --audience a'])(
+    '"%s" says that no client can use a token while the members require certificates',
+    async (line) => {
+      const { caFile, certFile, keyFile } = tlsOf('alice') as Required<NonNullable<ClientOptions['tls']>>;
+      const { stderr } = await cli(
+        ...line.split(' '),
+        '-e',
+        cluster.addresses,
+        '--ca',
+        caFile,
+        '--cert',
+        certFile,
+        '--key',
+        keyFile,
+      );
+      expect(stderr).toContain('Start them with --client-certificates optional.');
+    },
+    60_000,
+  );
 });
 
 describe('certificates of members', () => {

@@ -32,7 +32,6 @@ export async function lazyClient(
   credentials: Credentials | null,
   { followLeader = true } = {},
 ): Promise<Client> {
-  requireContextFiles(settings);
   const { endpoint, namespace, timeoutMs, connectTimeoutMs, consistency, tls } = settings;
   const options = {
     namespace,
@@ -52,6 +51,7 @@ export async function withClient<T>(
   { credentials, signal }: ConnectionOptions = {},
 ): Promise<T> {
   const wait = <R>(step: Promise<R>): Promise<R> => (signal === undefined ? step : untilAborted(step, signal));
+  requireContextFiles(settings);
   if (credentials === undefined) await noteIgnoredToken(io, settings);
   const client = await lazyClient(
     settings,

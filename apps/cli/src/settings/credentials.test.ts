@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 import type { Io } from '../output/io.ts';
+import { run } from '../testing/run-program.ts';
 import { credentialsOf } from './credentials.ts';
 import type { Settings } from './settings.ts';
 
@@ -21,6 +22,11 @@ const cases = [
 ] as const;
 test.each(cases)('%s', (_case, variables, tls, proof) => {
   expect(credentialsOf({ env: variables } as unknown as Io, { tls } as Settings)).toEqual(proof);
+});
+
+test('a note says that a token is ignored without TLS', async () => {
+  const { stderr } = await run(['list', '-e', '127.0.0.1:1', '--timeout', '1ms'], { env });
+  expect(stderr).toMatch(/^ENV_CLI_TOKEN is ignored, because a token needs TLS/);
 });
 
 test('the token in ENV_CLI_TOKEN counts more than the file', async () => {

@@ -2,7 +2,7 @@ import { Metadata } from '@grpc/grpc-js';
 
 import { backoffMs } from '../connection/backoff.ts';
 import { EnvCliError } from '../errors/error.ts';
-import type { TokenFunction } from './credentials.ts';
+import type { AccessToken, TokenFunction } from './credentials.ts';
 
 /** Maximum duration of one request for a token. */
 const sourceTimeoutMs = 30_000;
@@ -95,8 +95,7 @@ export class AccessTokens {
   async #request(): Promise<void> {
     clearTimeout(this.#timer);
     try {
-      const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(sourceTimeoutMs)]);
-      const result = await this.#source(signal);
+      const result = await this.#ask();
       const { token, expireTime } = typeof result === 'string' ? { token: result, expireTime: undefined } : result;
       const text = checkedToken(token);
       this.#accept(text, expireTime?.getTime() ?? endMsOf(text));
@@ -105,6 +104,21 @@ export class AccessTokens {
       this.#renewIn(this.#retryMs());
       const message = `no access token: ${(error as Error).message}`;
       throw new EnvCliError({ reason: 'TOKEN_UNAVAILABLE', message, cause: error });
+    }
+  }
+
+  /** Combines the signals itself, because Node.js 20.0 has no `AbortSignal.any`. */
+  async #ask(): Promise<string | AccessToken> {
+    const ended = new AbortController();
+    const end = (): void => ended.abort();
+    const timer = setTimeout(end, sourceTimeoutMs).unref();
+    this.#stopped.signal.addEventListener('abort', end);
+    if (this.#stopped.signal.aborted) end();
+    try {
+      return await this.#source(ended.signal);
+    } finally {
+      clearTimeout(timer);
+      this.#stopped.signal.removeEventListener('abort', end);
     }
   }
 

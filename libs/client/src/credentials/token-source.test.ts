@@ -40,6 +40,10 @@ test('a file is read for each token', async () => {
   expect(await source(new AbortController().signal)).toBe('two');
 });
 
+test('a file without an end is refused at the limit for tokens', async () => {
+  await expect(tokenOf({ kind: 'file', path: '/dev/zero' })).rejects.toThrow('/dev/zero has more than 65536 bytes');
+});
+
 function outputOf(script: string) {
   return tokenOf({ kind: 'command', command: process.execPath, args: ['-e', script] });
 }

@@ -22,7 +22,7 @@ export async function noteIfCertificateRequired(invocation: Invocation): Promise
 
 /** Warnings about settings that work at first and fail later. */
 export function issuerNotes({ url, keys, clientId, subjects, scopes }: IssuerDefinition): readonly string[] {
-  const host = URL.parse(url)?.hostname ?? '';
+  const host = URL.canParse(url) ? new URL(url).hostname : '';
   const isPublic = isIP(host) === 0 && !privateHostPattern.test(host);
   const usesEmail = subjects.some((template) => template.includes('{email}'));
   return [
