@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { TestProxy } from '@env-cli/http/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import type { Credentials } from './credentials.ts';
@@ -105,6 +106,28 @@ describe('workloads get tokens from their platform', () => {
     expect(requests.at(-1)!.headers['metadata-flavor']).toBe('Google');
     expect(await tokenOf({ kind: 'gcp', audience: 'env-cli' }, { GCE_METADATA_HOST: new URL(address).host })).toBe('of-google');
   });
+
+  test('GitHub and STS are reached through the proxy, and a metadata service never is', async () => {
+    const proxy = await TestProxy.start();
+    const before = process.env;
+    process.env = { ...before, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_PROFILE: '', AWS_MAX_ATTEMPTS: '1' };
+    try {
+      const environment = {
+        ...proxy.env,
+        ACTIONS_ID_TOKEN_REQUEST_URL: `${address}/github`,
+        ACTIONS_ID_TOKEN_REQUEST_TOKEN: 'job',
+      };
+      expect(await tokenOf({ kind: 'github', audience: 'a' }, environment)).toBe('of-github');
+      expect(await tokenOf({ kind: 'gcp', audience: 'a', endpoint: address }, environment)).toBe('of-google');
+      proxy.refusal = 403;
+      const aws = { kind: 'aws', audience: 'a', region: 'eu-west-1', endpoint: address.replace('http', 'https') } as const;
+      await expect(tokenOf(aws, environment)).rejects.toThrow('HTTP 403');
+      expect(proxy.reached).toEqual([`${address}/github?audience=a`, new URL(address).host]);
+    } finally {
+      process.env = before;
+      proxy.close();
+    }
+  }, 60_000);
 
   test('the message of a refused request contains neither the response nor the query', async () => {
     const failed = tokenOf({ kind: 'azure', resource: 'private', endpoint: `${address}/other` });

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import type { HttpClient } from '@env-cli/http';
 import { unreachable } from '@env-cli/support';
 
 import type { TlsOptions } from '../connection/tls.ts';
@@ -42,7 +43,7 @@ async function tokenOf(source: TokenSource, environment: NodeJS.ProcessEnv, sign
     case 'github':
       return await gitHubToken(source.audience, environment, signal);
     case 'aws':
-      return await awsToken(source, signal);
+      return await awsToken(source, environment, signal);
     case 'azure':
       return await azureToken(source, environment, signal);
     case 'gcp': {
@@ -81,7 +82,7 @@ async function gitHubToken(audience: string, environment: NodeJS.ProcessEnv, sig
     throw new Error('this job of GitHub Actions cannot get tokens: add `id-token: write` to its permissions');
   const address = new URL(url);
   address.searchParams.set('audience', audience);
-  return fieldOf(await load(address.href, { authorization: `Bearer ${token}` }, signal), 'value');
+  return fieldOf(await load(address.href, { authorization: `Bearer ${token}` }, signal, environment), 'value');
 }
 
 async function azureToken(
@@ -112,26 +113,47 @@ interface StsPackage {
 /** https://docs.aws.amazon.com/STS/latest/APIReference/API_GetWebIdentityToken.html */
 async function awsToken(
   { audience, region, endpoint }: Extract<TokenSource, { kind: 'aws' }>,
+  environment: NodeJS.ProcessEnv,
   signal: AbortSignal,
 ): Promise<string> {
   // The SDK of env-cli does not depend on this package. Programs at AWS often have it already.
   const name = '@aws-sdk/client-sts';
   const { STSClient, GetWebIdentityTokenCommand } = (await import(name)) as StsPackage;
-  const client = new STSClient({ ...(region === undefined ? {} : { region }), ...(endpoint === undefined ? {} : { endpoint }) });
+  const http = await httpClientOf(environment);
+  // One agent serves all addresses with TLS.
+  const requestHandler = { httpsAgent: http.agentFor('https://sts.amazonaws.com') };
+  const client = new STSClient({
+    requestHandler,
+    ...(region === undefined ? {} : { region }),
+    ...(endpoint === undefined ? {} : { endpoint }),
+  });
   try {
     const input = { Audience: [audience], SigningAlgorithm: 'RS256', DurationSeconds: 900 };
     const { WebIdentityToken } = await client.send(new GetWebIdentityTokenCommand(input), { abortSignal: signal });
     return WebIdentityToken ?? '';
   } finally {
     client.destroy();
+    http.close();
   }
 }
 
-async function load(address: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<string> {
-  const response = await fetch(address, { headers, signal, redirect: 'error' });
+/** `proxies` contains variables such as `HTTPS_PROXY`. A metadata service gets none, because it responds only to its own machine. */
+async function load(
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+  proxies: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  const http = await httpClientOf(proxies);
+  const { status, body } = await http.send({ url, headers, signal }).finally(() => http.close());
   // The query can contain an identifier of the workload, and the address of GitHub contains one of the job.
-  if (!response.ok) throw new Error(`${new URL(address).origin} returned the status ${response.status}`);
-  return await response.text();
+  if (status !== 200) throw new Error(`${new URL(url).origin} returned the status ${status}`);
+  return body.toString();
+}
+
+/** Loads the library at its first use, because most clients make no HTTP call. */
+async function httpClientOf(env: NodeJS.ProcessEnv): Promise<HttpClient> {
+  return new (await import('@env-cli/http')).HttpClient({ env });
 }
 
 function fieldOf(text: string, name: string): string {
