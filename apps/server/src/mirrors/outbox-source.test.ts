@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { toRevision } from '@env-cli/keyspace';
 import { statusOfAll, synced } from '@env-cli/mirroring';
 import { decodeUtf8 } from '@env-cli/support';
-import { Cluster, Environments, Mirrors } from '@env-cli/wire';
+import { Cluster, DriftPolicy, Environments, Mirrors } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { plainSecrets } from '../secrets/secrets.ts';
@@ -79,4 +79,21 @@ test('the worker learns whether a mirror has delivered an environment, and when'
   await sink.propose(1, [{ ...delivered, kind: 'delivered', status: synced }]);
   expect(await source.deliveryOf(1, 'other', 'shop')).toBe('delivered');
   expect(await source.deliveredMs(2, 'shop')).toBeGreaterThan(0);
+});
+
+test('with the drift policy report, the worker learns which variables are delivered and did not change since', async () => {
+  const target = { provider: { case: 'file', value: { directory: '/tmp/reporting' } } } as const;
+  await client.call(Mirrors, 'create', { mirror: { name: 'reporting', prefix: 'shop', target, drift: DriftPolicy.REPORT } });
+  const { revision } = await write('shop', { A: '1', B: '1' });
+  const contentOf = async () => (await source.snapshots(3, ['shop']))[0]!.content;
+  expect(await contentOf()).toMatchObject({ delivered: new Set() });
+
+  const [row] = await source.due(3, null, 1);
+  const report = { mirror: 3, environment: 'shop', revision: toRevision(Number(revision)), enqueuedIndex: row!.enqueuedIndex };
+  await new MemberReportSink(member).propose(1, [
+    { ...report, kind: 'delivered', status: synced, contentHash: new Uint8Array(32), remoteVersion: '' },
+  ]);
+  const later = await write('shop', { A: '1', B: '2', C: '1' });
+  await client.call(Cluster, 'compact', { revision: later.revision });
+  expect(await contentOf()).toMatchObject({ delivered: new Set(['A']) });
 });

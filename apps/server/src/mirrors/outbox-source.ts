@@ -1,6 +1,8 @@
 import { getEnvironment } from '@env-cli/environments';
 import { type EnvironmentReader, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import {
+  type ChangedVariable,
+  deliveredVariablesOf,
   type MirrorRow,
   readDeliveries,
   readDelivery,
@@ -85,7 +87,7 @@ export class MemberOutboxSource implements OutboxSource {
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
-          content: contentOf(tables, row, environment, this.#secrets),
+          content: contentOf(tables, row, environment, delivery, this.#secrets),
         });
         if (performance.now() > untilMs) break;
       }
@@ -137,9 +139,21 @@ function heldRowOf(environment: string, { delivered, failed }: StoredDelivery): 
   return { environment, revision: failed?.revision ?? delivered?.revision ?? toRevision(0), failed: failed !== null };
 }
 
-function contentOf(tables: ReadTables, mirror: MirrorRow | null, name: string, secrets: Secrets): EnvironmentContent {
+function contentOf(
+  tables: ReadTables,
+  mirror: MirrorRow | null,
+  name: string,
+  delivery: StoredDelivery | null,
+  secrets: Secrets,
+): EnvironmentContent {
   const environment = mirror === null ? null : selectedEnvironment(tables, mirror, name);
-  return environment === null ? { kind: 'absent' } : presentOf(environment, secrets);
+  if (environment === null) return { kind: 'absent' };
+  const content = presentOf(environment, secrets);
+  if (content.kind !== 'present' || mirror?.definition.onDrift !== 'report') return content;
+  const changed: ChangedVariable[] = [];
+  const cursor = environment.variables();
+  while (cursor.next()) changed.push({ name: cursor.name, changedRevision: cursor.changedRevision });
+  return { ...content, delivered: deliveredVariablesOf(delivery, changed) };
 }
 
 /** Null: the environment does not exist, or the mirror does not select it. */
