@@ -1,4 +1,5 @@
 import type { EnvCliError, Reason, StatusName } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { formatAge, oneLine } from '../output/text.ts';
 import { smallestRoles } from '../verbs/access/roles.ts';
@@ -80,7 +81,7 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
     const { atRevision = 0 } = attempt;
     if (atRevision > 0) {
       const name = environmentOf(error, attempt);
-      return `environment ${name} did not exist at revision ${atRevision}. To list its changes, run 'env-cli history ${name}'.`;
+      return `environment ${name} did not exist at revision ${atRevision}. To list its changes, run 'env-cli history ${shellWord(name)}'.`;
     }
     const next = attempt.mayCreate === true ? 'To create it, add --create. To' : 'To';
     return `environment ${environmentOf(error, attempt)} does not exist. ${next} list all environments, run 'env-cli list'.`;
@@ -88,22 +89,33 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   ENVIRONMENT_EXISTS: (error, attempt, now) => {
     const name = environmentOf(error, attempt);
     if (attempt.mayReplace === true)
-      return `${name} already exists${lastChangeNote(error, now)}. To replace it, add --replace. To see it, run 'env-cli get ${name}'.`;
-    return `${name} already exists${lastChangeNote(error, now)}. To see it, run 'env-cli get ${name}'. To set variables, run 'env-cli set ${name} NAME=value'.`;
+      return `${name} already exists${lastChangeNote(error, now)}. To replace it, add --replace. To see it, run 'env-cli get ${shellWord(name)}'.`;
+    return `${name} already exists${lastChangeNote(error, now)}. To see it, run 'env-cli get ${shellWord(name)}'. To set variables, run 'env-cli set ${shellWord(name)} NAME=value'.`;
   },
   ACCESS_DENIED: ({ message, details }) => {
     const role = (smallestRoles as Readonly<Record<string, string>>)[details.metadata['verb'] ?? ''];
     return role === undefined ? sentences(message) : sentences(message, `The role ${role} contains this right`);
   },
-  UNREACHABLE: ({ message }) =>
-    `${message}. Check that the cluster is running and that --endpoint or ENV_CLI_ENDPOINT is correct. To start a trial cluster, run 'env-cli start'.`,
+  GRANT_EXTENDS_TOKEN: ({ details: { metadata } }) => {
+    const { subject = '', token, created_by: creator = '' } = metadata;
+    const extend = 'add --extend-tokens';
+    return token === undefined
+      ? `a token of ${subject} was created by a user who does not have these rights, and would get them. Ask an administrator to replace the token, or ${extend}.`
+      : `${creator} created the token ${token} of ${subject}, and is not known to have these rights. Run 'env-cli token delete ${shellWord(token)}' and create a new token yourself. If you trust ${creator} with the rights, ${extend}.`;
+  },
+  UNREACHABLE: ({ message, details }) => {
+    const { cause } = details.metadata;
+    if (cause === 'tls') return sentences(message);
+    if (cause === 'dns') return `${message}. Check the name servers of this machine, or wait longer with --timeout 30s.`;
+    return `${message}. Check that the cluster is running and that --endpoint or ENV_CLI_ENDPOINT is correct. To start a trial cluster, run 'env-cli start'.`;
+  },
   DEADLINE_EXCEEDED: ({ message }) =>
     `${sentences(message)} Check the cluster with 'env-cli cluster status', or increase --timeout.`,
   TOKEN_UNAVAILABLE: ({ message, cause }) =>
     cause instanceof CliError ? cause.message : `${sentences(message)} Check ENV_CLI_TOKEN and ENV_CLI_TOKEN_FILE.`,
   OUTCOME_UNKNOWN: (error, attempt) => {
     const name = environmentOf(error, attempt);
-    const checkCommand = attempt.checkCommand ?? (name === '' ? null : `env-cli history ${name}`);
+    const checkCommand = attempt.checkCommand ?? (name === '' ? null : `env-cli history ${shellWord(name)}`);
     return `${sentences(error.message)} Check the state before you try again${checkCommand === null ? '' : `: '${checkCommand}'`}.`;
   },
 };
@@ -156,12 +168,12 @@ function conditionMessage(error: EnvCliError, { ifRevision }: Attempt, now: Date
   if (ifRevision === undefined || current === undefined || facts['variable'] !== undefined) return sentences(error.message);
   if (exists === 'false') {
     const since = current === '0' ? 'does not exist' : `was deleted at revision ${current}`;
-    return `${environment} ${since}${lastChangeNote(error, now)}. See 'env-cli history ${environment}'.`;
+    return `${environment} ${since}${lastChangeNote(error, now)}. See 'env-cli history ${shellWord(environment)}'.`;
   }
   const nextStep =
     ifRevision < Number(current) && ifRevision > 0
-      ? `See 'env-cli diff ${environment} ${ifRevision} ${current}'.`
-      : `See 'env-cli get ${environment}'.`;
+      ? `See 'env-cli diff ${shellWord(environment)} ${ifRevision} ${shellWord(current)}'.`
+      : `See 'env-cli get ${shellWord(environment)}'.`;
   return `${environment} is at revision ${current}, not ${ifRevision}${lastChangeNote(error, now)}. ${nextStep}`;
 }
 

@@ -5,12 +5,15 @@ import { addExamples, addOutputOption } from '../../arguments/command-options.ts
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ApplyFlags } from './apply-rules.ts';
 import type { GrantFlags } from './grant.ts';
+import { addBlockVerbs, addRemovalVerbs } from './removal-commands.ts';
 import type { RevokeFlags } from './revoke.ts';
 import { rights, roles } from './roles.ts';
 import type { ScopeFlags } from './scope.ts';
 
 const subjectText = 'who gets the rights: the name in a certificate, or one of the forms below';
 const scopeText = 'environments: payments/prod for one, payments/ for all below it (default: all of the namespace)';
+
+const extendTokensText = 'allow a grant to a service even if a token of the service was created by a user without these rights';
 
 const subjectsNote = `A subject is one of these:
   alice                      the name in a client certificate
@@ -26,9 +29,11 @@ export function addAccessVerbs(program: Command, state: ProgramState): void {
   addCanIVerb(program, state);
   addGrantVerb(program, state);
   addRevokeVerb(program, state);
+  addBlockVerbs(program, state);
   const access = program.command('access').description('Show and switch access control, and keep its rules in a file');
   addStatusVerb(access, state);
   addDenialsVerb(access, state);
+  addRemovalVerbs(access, state);
   addModeVerbs(access, state);
   addExportVerb(access, state);
   addApplyVerb(access, state);
@@ -71,9 +76,10 @@ function addGrantVerb(program: Command, state: ProgramState): void {
     .option('--why <text>', 'reason, shown with the grant')
     .option(
       '--target <key>',
-      'for maintainer: a target to which the subject can create mirrors, or a prefix that ends in /; can be repeated',
+      'for maintainer: a target that the subject can mirror to, read and change, or a prefix that ends in /; can be repeated',
       repeatedArgument,
-    );
+    )
+    .option('--extend-tokens', extendTokensText);
   addExamples(
     addScopeOption(addOutputOption(grant)),
     [
@@ -99,8 +105,11 @@ function addRevokeVerb(program: Command, state: ProgramState): void {
     .addArgument(new Argument('[role]', 'role of the grant (default: all grants of the subject)').choices(roles))
     .argument('[scope]', `scope of the grant, as 'env-cli access status' shows it (default: all of the namespace)`)
     .description('Remove one grant, or all grants of a subject')
-    .option('--and-made', 'also the grants that the subject made, and those that depend on them; lists them without --yes')
-    .option('--yes', 'revoke the grants that --and-made lists');
+    .option(
+      '--and-made',
+      'also the grants and tokens that the subject made, and those that depend on them; lists them without --yes',
+    )
+    .option('--yes', 'revoke the grants and delete the tokens that --and-made lists');
   addExamples(
     addScopeOption(addOutputOption(revoke)),
     ['env-cli revoke bob', 'env-cli revoke bob editor payments/ -n prod', 'env-cli revoke bob --and-made'],
@@ -181,7 +190,8 @@ function addApplyVerb(access: Command, state: ProgramState): void {
     .description('Give the grants of a file')
     .option('--prune', 'revoke the grants that the file does not contain')
     .option('--dry-run', 'show the changes and make none')
-    .option('--why <text>', 'reason, shown with the grants');
+    .option('--why <text>', 'reason, shown with the grants')
+    .option('--extend-tokens', extendTokensText);
   addExamples(
     addOutputOption(apply),
     ['env-cli access apply access.yaml --prune --dry-run', 'env-cli access apply access.yaml --prune'],
@@ -192,7 +202,7 @@ function addApplyVerb(access: Command, state: ProgramState): void {
     - subject: ci
       role: editor
       namespace: prod               # default: default; "*" for all namespaces
-      environments: payments/       # default: all
+      environments: payments/       # default: all; a blank value is refused
       until: 2027-01-31T00:00:00Z   # default: no end`,
   );
   setAction<ApplyFlags>(apply, state, async (invocation, { one }, flags) => {

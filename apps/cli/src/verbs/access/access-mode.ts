@@ -1,4 +1,5 @@
 import type { AccessMode, Client, Grant } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -6,7 +7,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { modeTexts } from './access-status.ts';
-import { denialsOfCluster, grantCommandFor } from './denials.ts';
+import { denialsOfCluster, proposalFor } from './denials.ts';
 
 /** Used in the message for a change with an unknown outcome. */
 const modeChange = { checkCommand: 'env-cli access status' } as const;
@@ -37,7 +38,7 @@ export async function switchOn(invocation: Invocation, force: boolean): Promise<
       throw refusedError('access control needs TLS, because only certificates prove who a client is. See docs/security.md.');
     // While access control is on, a client may not see the grants of the administrators.
     if (admins.length === 0 && mode !== 'on')
-      throw refusedError(`the cluster has no administrator. First run 'env-cli grant ${oneLine(principal)} admin'.`);
+      throw refusedError(`the cluster has no administrator. First run 'env-cli grant ${shellWord(principal)} admin'.`);
     if (admins.length > 0) await printMessage(invocation.io, `Administrators: ${admins.map(formatAdmin).join(', ')}.`);
     const problem = mode === 'on' ? null : await problemOf(client, mode, invocation.settings.timeoutMs);
     if (problem !== null && !force)
@@ -73,7 +74,8 @@ async function problemOf(client: Client, mode: AccessMode, timeoutMs: number): P
       missing.reduce((sum, { count }) => sum + count, 0),
       'request',
     );
-    const next = `See 'env-cli access denials', and grant the missing rights, such as '${grantCommandFor(missing[0]!)}'.`;
+    const proposal = proposalFor(missing);
+    const next = `See 'env-cli access denials', and grant the missing rights${proposal === null ? '' : `, such as '${proposal.command}'`}.`;
     return `${requests} of ${principals.slice(0, 10).join(', ')} would have been denied. ${next}`;
   }
   const [first] = unreached;

@@ -38,6 +38,7 @@ beforeAll(async () => {
       grants: rules.grants.filter((grant) => subject === '' || (grant as typeof admin).subject === subject),
     }),
     'Access.Change': () => ({ changed: true }),
+    'Access.Tokens': () => ({}),
     'Access.WhoAmI': () => ({ principal: 'root' }),
     'Access.Denials': () => ({ denials }),
     'Environments.List': ({ prefix }) => ({
@@ -84,10 +85,82 @@ describe('the scope of a grant', () => {
     ['grant bob editr', 'Allowed choices are viewer, consumer, editor'],
     ['grant bob viewer --target aws/', '--target requires the role maintainer'],
     ['revoke bob -n prod', 'name the role too'],
+    ['block group:corp/shop', 'not a group or a pattern'],
+    ['access remove corp:*', 'not a group or a pattern'],
   ])('"%s" is a usage error', async (line, message) => {
     expect(await cli(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
     expect(member.calls).toEqual([]);
   });
+});
+
+describe('empty arguments', () => {
+  test.each([
+    [['grant', 'erin', 'consumer', ''], 'the scope is empty'],
+    [['grant', 'erin', 'consumer', ' '], 'the scope is empty'],
+    [['grant', 'erin', 'consumer', '-n', ''], '--namespace'],
+    [['revoke', ''], 'the subject is empty'],
+    [['revoke', '', '--and-made', '--yes'], 'the subject is empty'],
+    [['revoke', 'erin', 'consumer', ''], 'the scope is empty'],
+    [['access', 'remove', '', '--yes'], 'the subject is empty'],
+    [['mirror', 'create', 'm', '--file', '/srv', '--prefix', ''], '--prefix is empty'],
+    [['mirror', 'create', 'm', '--file', '/srv', '-l', ''], '--selector is empty'],
+    [['mirror', 'update', 'm', '--prefix', ''], 'use --no-prefix'],
+    [['mirror', 'retry', 'm', ''], 'the environment is empty'],
+  ])('the empty argument in %j does not mean all', async ([verb, ...rest], message) => {
+    expect(await cli(verb!, ...rest)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
+    expect(member.calls).toEqual([]);
+  });
+
+  test.each([
+    ['environments:', 'environments is blank'],
+    ['environments: ""', 'environments is blank'],
+    ['environments: " "', 'environments is blank'],
+    ['namespace:', 'namespace is blank'],
+    ['until:', 'until is blank'],
+  ])('a grant with the line %j is refused with its line', async (line, message) => {
+    const file = join(folder, 'blank.yaml');
+    writeFileSync(file, `grants:\n  - subject: bob\n    role: consumer\n    ${line}\n`);
+    expect(await cli('access apply', file)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`line 4: ${message}`) });
+    expect(member.calls).toEqual([]);
+  });
+
+  test('a file without grants does not prune all grants', async () => {
+    const file = join(folder, 'none.yaml');
+    writeFileSync(file, 'grants: []\n');
+    expect(await cli('access apply --prune', file)).toMatchObject({ exitCode: 1 });
+    expect(member.calls).toEqual([]);
+  });
+});
+
+describe('the command that access denials proposes', () => {
+  test.each([
+    ['shell text in a name', { environment: 'x;touch pwned;' }],
+    ['a substitution in a name', { environment: '$(id)' }],
+    ['an option as a name', { environment: '--all-namespaces' }],
+    ['the right administer', { verb: 'administer', namespace: '*', environment: '' }],
+  ])('no command is proposed for a denial with %s', async (_what, fields) => {
+    denials = [{ ...denial, ...fields }];
+    expect(await cli('access denials')).toMatchObject({ exitCode: 0, stderr: '' });
+    expect((await cli('access on')).stderr).not.toContain('env-cli grant');
+  });
+
+  test('a principal with special characters is quoted', async () => {
+    denials = [{ ...denial, principal: 'corp:~bob' }];
+    expect((await cli('access denials')).stderr).toContain(`'env-cli grant "corp:~bob" editor payments/prod -n prod'`);
+  });
+});
+
+test('a group with a space in a file equals its stored grant, so that --prune keeps it', async () => {
+  rules = { ...rules, grants: [{ subject: 'group:corp/Shop%20Team', role: 'viewer', namespace: 'default' }] };
+  const file = join(folder, 'group.yaml');
+  writeFileSync(file, 'grants:\n  - subject: group:corp/Shop Team\n    role: viewer\n');
+  expect(await cli('access apply --prune', file)).toMatchObject({ exitCode: 0 });
+  expect(changes()).toEqual([]);
+});
+
+test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])('"%s" says that it did not check groups', async (line) => {
+  member.handlers['Access.CanI'] = () => ({ allowed: false, mode: AccessMode.ON });
+  expect((await cli(line)).stderr).toContain('Grants to groups were not checked');
 });
 
 describe('grant', () => {
@@ -363,7 +436,7 @@ describe('rules in a file', () => {
     ['grants:\n  - role: viewer\n', 'line 2: a grant needs the fields subject and role'],
     ['grants:\n  - subject: a\n    role: viewer\n    until: soon\n', 'line 4: until must be a time'],
     ['subject: a\n', "line 1: expected 'grants:' with a list"],
-    ['grants: [\n', 'invalid YAML'],
+    ['grants: [\n', 'line 2'],
   ])('the error for an invalid file names the line: %j', async (text, message) => {
     expect(await cli('access apply', write(text))).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
     expect(member.calls).toEqual([]);

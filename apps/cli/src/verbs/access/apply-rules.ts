@@ -1,9 +1,9 @@
-import { readFile } from 'node:fs/promises';
-
 import type { AccessEdit, Grant, GrantKey, NewGrant } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
-import { readStdin } from '../../arguments/assignments.ts';
-import { readTextFile } from '../../formats/text-file.ts';
+import { refusedError } from '../../errors/cli-error.ts';
+import { inputLimits, inputName } from '../../formats/bounded-input.ts';
+import { readText } from '../../formats/text-file.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatData, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -18,6 +18,7 @@ export interface ApplyFlags {
   readonly prune?: boolean;
   readonly dryRun?: boolean;
   readonly why?: string;
+  readonly extendTokens?: true;
 }
 
 /** `env-cli access export`. */
@@ -28,18 +29,20 @@ export async function exportRules(invocation: Invocation): Promise<void> {
 
 /** `env-cli access apply FILE`. Changes the rules only if they did not change since the command compared them with the file. */
 export async function applyRules(invocation: Invocation, file: string, flags: ApplyFlags): Promise<void> {
-  const { prune = false, dryRun = false, why: reason = '' } = flags;
-  const from = file === '-' ? 'standard input' : file;
-  const text = await readTextFile(from, file === '-' ? readStdin(invocation.io) : readFile(file));
+  const { prune = false, dryRun = false, why: reason = '', extendTokens = false } = flags;
+  const from = inputName(file);
+  const text = await readText(invocation.io, file, inputLimits.grants);
   const wanted = parseRules(from, text);
+  if (prune && wanted.length === 0)
+    throw refusedError(`${from} contains no grants, so --prune would revoke all of them. Nothing was changed.`);
   const now = invocation.io.now();
   // A file can keep a grant after its end.
   const lasting = wanted.filter(({ expireTime = null }) => expireTime === null || expireTime > now);
-  invocation.attempt = { checkCommand: `env-cli access apply ${file} --dry-run` };
+  invocation.attempt = { checkCommand: `env-cli access apply ${shellWord(file)} --dry-run` };
   const edits = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
     const changes = changesBetween(grants, lasting, prune);
-    if (!dryRun) await changeInSteps(invocation, client, changes, { reason, version });
+    if (!dryRun) await changeInSteps(invocation, client, changes, { reason, version, extendTokens });
     return changes;
   });
   if (await printAsData(invocation, { edits, dryRun })) return;

@@ -5,6 +5,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
+import { groupsNote } from './groups-note.ts';
 import { isClusterRight } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
 
@@ -30,7 +31,7 @@ export async function canI(
 
 function reasonOf({ allowed, grant, mode }: CanIAnswer, subject: string | undefined): string {
   const who = subject === undefined ? 'You have' : `${oneLine(subject)} has`;
-  const missing = `${who} no grant that gives this right.`;
+  const missing = `${who} no grant that gives this right.${groupsNote(subject ?? '')}`;
   const given =
     grant === null ? 'Several grants give this right together.' : `Grant to ${oneLine(grant.subject)}: ${formatGrant(grant)}.`;
   const effect = mode === 'on' ? '' : ` Access control is ${mode === 'off' ? 'off' : 'in a dry run'}, so no request is denied.`;

@@ -1,4 +1,4 @@
-import type { AccessEdit, Client } from '@env-cli/client';
+import type { AccessEdit, ChangeAccessOptions, Client } from '@env-cli/client';
 
 import type { Invocation } from '../../invocation.ts';
 
@@ -13,13 +13,13 @@ export async function changeInSteps(
   invocation: Invocation,
   { access }: Client,
   edits: readonly AccessEdit[],
-  { reason = '', version = 0 }: { readonly reason?: string; readonly version?: number } = {},
+  { version = 0, ...options }: Pick<ChangeAccessOptions, 'reason' | 'version' | 'extendTokens'> = {},
 ): Promise<readonly string[]> {
   const stopped: string[] = [];
   for (let start = 0, expected = version; start < edits.length; start += editsMax) {
     const step = edits.slice(start, start + editsMax);
     invocation.attempt = { ...invocation.attempt, grants: grantsIn(step) };
-    const { changed, stoppedMirrors } = await access.change(step, { reason, version: expected });
+    const { changed, stoppedMirrors } = await access.change(step, { ...options, version: expected });
     stopped.push(...stoppedMirrors);
     if (expected > 0 && changed) expected++;
   }

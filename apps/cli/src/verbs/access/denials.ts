@@ -1,4 +1,5 @@
 import type { Client, Denial } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -53,12 +54,9 @@ export async function denials(invocation: Invocation): Promise<void> {
         : invocation.style.red('denied'),
   ]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
-  const missing = found.denials.find(({ granted }) => !granted);
-  if (missing !== undefined)
-    await printMessage(
-      invocation.io,
-      `To allow the requests of ${oneLine(missing.principal)}, run '${grantCommandFor(missing)}'.`,
-    );
+  const proposal = proposalFor(found.denials);
+  if (proposal !== null)
+    await printMessage(invocation.io, `To allow the requests of ${oneLine(proposal.principal)}, run '${proposal.command}'.`);
 }
 
 /** Asks every member. Equal denials of several members are counted together. */
@@ -97,8 +95,21 @@ function merge(byKey: Map<string, Denial>, denial: Denial): void {
   byKey.set(key, { ...newer, count: older.count + newer.count, granted: older.granted && newer.granted });
 }
 
-/** The command that gives a missing right with the smallest role. */
-export function grantCommandFor({ principal, verb, namespace, environment: environments }: Denial): string {
+/** The form of a scope. Earlier members record any text that a caller sends. */
+const scopePattern = /^(?:[a-z0-9][a-z0-9._/-]*)?$/;
+
+/**
+ * The command that gives the first missing right with the smallest role. Null if there is none to propose. Any user can cause a denial,
+ * so the role `admin` is never proposed.
+ */
+export function proposalFor(all: readonly Denial[]): { readonly principal: string; readonly command: string } | null {
+  const missing = all.find(
+    ({ granted, verb, environment, principal }) =>
+      !granted && smallestRoles[verb] !== 'admin' && scopePattern.test(environment) && !principal.startsWith('-'),
+  );
+  if (missing === undefined) return null;
+  const { principal, verb, namespace, environment: environments } = missing;
   const role = smallestRoles[verb];
-  return `env-cli grant ${oneLine(principal)} ${role}${scopeArguments({ subject: principal, role, namespace, environments })}`;
+  const scope = scopeArguments({ subject: principal, role, namespace, environments });
+  return { principal, command: `env-cli grant ${shellWord(principal)} ${role}${scope}` };
 }

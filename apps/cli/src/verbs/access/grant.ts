@@ -1,5 +1,7 @@
 import type { AccessMode, Client, NewGrant, Role } from '@env-cli/client';
+import { shellWord, storedSubject } from '@env-cli/support';
 
+import { requireFilled } from '../../arguments/filled-argument.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -14,6 +16,7 @@ export interface GrantFlags extends ScopeFlags {
   readonly for?: number;
   readonly why?: string;
   readonly target?: readonly string[];
+  readonly extendTokens?: true;
 }
 
 /** `env-cli grant SUBJECT ROLE [SCOPE]`. */
@@ -22,18 +25,19 @@ export async function grant(
   { subject, role, scope }: { readonly subject: string; readonly role: string; readonly scope: string | undefined },
   flags: GrantFlags,
 ): Promise<void> {
-  const { for: durationMs, why: reason = '', target: targets = [] } = flags;
+  const { for: durationMs, why: reason = '', target: targets = [], extendTokens = false } = flags;
+  requireFilled('the scope', scope, 'To grant the role for all environments of the namespace, omit the scope');
   if (targets.length > 0 && role !== 'maintainer') throw usageError('--target requires the role maintainer');
   const given: NewGrant = {
-    subject,
+    subject: storedSubject(subject),
     role: role as Role,
     ...scopeOf(invocation, scope, flags, { what: `the role ${role}`, isForCluster: isClusterRole(role) }),
     targets,
     expireTime: durationMs === undefined ? null : new Date(invocation.io.now().getTime() + durationMs),
   };
-  invocation.attempt = { checkCommand: `env-cli access status ${oneLine(subject)}`, grants: [given] };
+  invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}`, grants: [given] };
   const { response, notes } = await withClient(invocation, async (client) => {
-    const done = await client.access.change([{ give: given }], { reason });
+    const done = await client.access.change([{ give: given }], { reason, extendTokens });
     // The grant is made, so an error in a hint does not matter.
     const hints = invocation.output === 'table' ? await hintsFor(client, given).catch(() => []) : [];
     return { response: done, notes: hints };
@@ -56,7 +60,7 @@ async function hintsFor(client: Client, given: NewGrant): Promise<readonly strin
   }
   const isNew = subjects.filter((subject) => subject === given.subject).length === 1;
   const meant = isNew ? similarWord(given.subject, subjects) : null;
-  const undo = `env-cli revoke ${oneLine(given.subject)}`;
+  const undo = `env-cli revoke ${shellWord(given.subject)}`;
   return [
     ...(meant === null ? [] : [`No other grant names ${oneLine(given.subject)}. If you meant ${oneLine(meant)}, run '${undo}'.`]),
     ...(await scopeHints(client, given)),
@@ -76,7 +80,7 @@ async function scopeHints({ environments }: Client, given: NewGrant): Promise<re
   const first = await hasAny(scope);
   if (first === scope || (first !== null && (scope === '' || scope.endsWith('/')))) return [];
   if (scope !== '' && !scope.endsWith('/') && (await hasAny(`${scope}/`)) !== null) {
-    const wider = `env-cli grant ${oneLine(subject)} ${role}${scopeArguments({ ...given, environments: `${scope}/` })}`;
+    const wider = `env-cli grant ${shellWord(subject)} ${role}${scopeArguments({ ...given, environments: `${scope}/` })}`;
     return [`The grant does not cover the environments below ${oneLine(scope)}/. To include them, run '${wider}'.`];
   }
   const what =

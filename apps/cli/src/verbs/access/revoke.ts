@@ -1,5 +1,7 @@
-import type { Client, Grant, GrantKey } from '@env-cli/client';
+import type { Client, Grant, GrantKey, ServiceToken } from '@env-cli/client';
+import { shellWord, storedSubject } from '@env-cli/support';
 
+import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -7,7 +9,9 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
+import { groupsNote } from './groups-note.ts';
 import { grantsMadeBy } from './made-grants.ts';
+import { formatToken, tokensMadeBy } from './made-tokens.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
 import { similarWord } from './similar-word.ts';
@@ -30,7 +34,11 @@ export interface RevokeFlags extends ScopeFlags {
 }
 
 /** `env-cli revoke SUBJECT [ROLE] [SCOPE]`. */
-export async function revoke(invocation: Invocation, { subject, role, scope }: Selection, flags: RevokeFlags): Promise<void> {
+export async function revoke(invocation: Invocation, selection: Selection, flags: RevokeFlags): Promise<void> {
+  const { role, scope } = selection;
+  const subject = storedSubject(selection.subject);
+  requireFilled('the subject', subject, 'Name the user, the service or the group whose grants you want to revoke');
+  requireFilled('the scope', scope, 'To revoke the grant for all environments of the namespace, omit the scope');
   const isForCluster = role !== undefined && isClusterRole(role);
   const place = scopeOf(invocation, scope, flags, { what: `the role ${role}`, isForCluster });
   const isLimited = flags.allNamespaces === true || invocation.settings.origins.namespace.from.startsWith('flag');
@@ -40,8 +48,8 @@ export async function revoke(invocation: Invocation, { subject, role, scope }: S
     if (role !== undefined) throw usageError('--and-made revokes all grants of the subject. Omit the role');
     return await revokeWithMade(invocation, subject, flags.yes === true);
   }
-  invocation.attempt = { checkCommand: `env-cli access status ${oneLine(subject)}` };
-  const { revoked, stoppedMirrors } = await withClient(invocation, async (client) => {
+  invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}` };
+  const { revoked, stoppedMirrors, tokens } = await withClient(invocation, async (client) => {
     const grants = await grantsOf(client, subject);
     const selected = grants.filter(
       (grant) =>
@@ -49,14 +57,32 @@ export async function revoke(invocation: Invocation, { subject, role, scope }: S
         (grant.role === role && grant.namespace === place.namespace && grant.environments === place.environments),
     );
     if (selected.length === 0) throw await notFoundError(client, subject, grants, { role, place });
+    // The user can lose the right to see tokens with this change. An error in this hint must not prevent it.
+    const made = invocation.output === 'table' ? await tokensMadeBy(client, subject, namespacesOf(grants)).catch(() => []) : [];
     const stopped = await changeInSteps(
       invocation,
       client,
       selected.map((grant) => ({ revoke: grant })),
     );
-    return { revoked: selected, stoppedMirrors: stopped };
+    return { revoked: selected, stoppedMirrors: stopped, tokens: made };
   });
-  await printRevoked(invocation, revoked, stoppedMirrors);
+  await printRevoked(invocation, { revoked, stoppedMirrors });
+  if (invocation.output !== 'table') return;
+  for (const token of tokens) {
+    const next = `To delete it, run 'env-cli token delete ${token.id}'.`;
+    await printMessage(invocation.io, `${oneLine(subject)} created the ${formatToken(token)}, which stays valid. ${next}`);
+  }
+  if (role === undefined && groupsNote(subject) !== '') await printMessage(invocation.io, removalNote(subject).trimStart());
+}
+
+function namespacesOf(grants: readonly Grant[]): readonly string[] {
+  return grants.map(({ namespace }) => namespace);
+}
+
+/** Sentences for a person who can keep rights through groups, with a space before them. Empty for other subjects. */
+function removalNote(subject: string): string {
+  const note = groupsNote(subject);
+  return note === '' ? '' : `${note} To remove the person completely, run 'env-cli access remove ${shellWord(subject)}'.`;
 }
 
 /** `env-cli revoke SUBJECT --and-made`. Without `confirmed`, it only lists the grants. */
@@ -64,26 +90,44 @@ async function revokeWithMade(invocation: Invocation, subject: string, confirmed
   if (subject.startsWith('group:'))
     throw usageError('--and-made needs a user or a service, because a grant names the user who made it, and no group');
   invocation.attempt = { checkCommand: 'env-cli access status' };
-  const { revoked, stoppedMirrors } = await withClient(invocation, async (client) => {
+  const result = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
-    const selected = grantsMadeBy(subject, grants);
-    if (selected.length === 0) throw await notFoundError(client, subject, [], { role: undefined, place: everywhere });
-    const edits = selected.map((grant) => ({ revoke: grant }));
-    return { revoked: selected, stoppedMirrors: confirmed ? await changeInSteps(invocation, client, edits, { version }) : [] };
+    const revoked = grantsMadeBy(subject, grants);
+    const deletedTokens = await tokensMadeBy(client, subject, namespacesOf(grants));
+    if (revoked.length + deletedTokens.length === 0)
+      throw await notFoundError(client, subject, [], { role: undefined, place: everywhere });
+    if (!confirmed) return { revoked, deletedTokens, stoppedMirrors: [] };
+    const edits = revoked.map((grant) => ({ revoke: grant }));
+    const stoppedMirrors = await changeInSteps(invocation, client, edits, { version });
+    for (const { id } of deletedTokens) await client.identities.deleteToken(id);
+    return { revoked, deletedTokens, stoppedMirrors };
   });
-  if (confirmed) return await printRevoked(invocation, revoked, stoppedMirrors);
-  if (!(await printAsData(invocation, { grants: revoked }))) {
-    for (const grant of revoked)
+  if (confirmed) return await printRevoked(invocation, result);
+  const { revoked: grants, deletedTokens: tokens } = result;
+  if (!(await printAsData(invocation, { grants, tokens }))) {
+    for (const grant of grants)
       await printData(invocation.io, `- ${oneLine(grant.subject)}: ${formatGrant(grant)}, given by ${oneLine(grant.givenBy)}\n`);
+    for (const token of tokens)
+      await printData(invocation.io, `- ${formatToken(token)}, created by ${oneLine(token.createdBy)}\n`);
   }
-  const count = formatCount(revoked.length, 'grant');
-  throw refusedError(`${count} would be revoked. Nothing was changed. To revoke them, add --yes.`);
+  const deleted = tokens.length === 0 ? '' : `, and ${formatCount(tokens.length, 'token')} would be deleted`;
+  throw refusedError(
+    `${formatCount(grants.length, 'grant')} would be revoked${deleted}. Nothing was changed. To revoke them, add --yes.`,
+  );
 }
 
-async function printRevoked(invocation: Invocation, revoked: readonly Grant[], stoppedMirrors: readonly string[]): Promise<void> {
-  if (await printAsData(invocation, { revoked, stoppedMirrors })) return;
+interface Revoked {
+  readonly revoked: readonly Grant[];
+  readonly stoppedMirrors: readonly string[];
+  readonly deletedTokens?: readonly ServiceToken[];
+}
+
+async function printRevoked(invocation: Invocation, result: Revoked): Promise<void> {
+  const { revoked, stoppedMirrors, deletedTokens = [] } = result;
+  if (await printAsData(invocation, result)) return;
   for (const grant of revoked)
     await printMessage(invocation.io, `${oneLine(grant.subject)} no longer has the role ${formatGrant(grant)}.`);
+  for (const token of deletedTokens) await printMessage(invocation.io, `The ${formatToken(token)} was deleted.`);
   for (const mirror of stoppedMirrors) {
     const next = 'To continue, another user can run env-cli mirror update NAME --own';
     await printMessage(invocation.io, `Mirror ${mirror} delivers nothing, because its owner lacks a right. ${next}.`);
@@ -111,5 +155,5 @@ async function notFoundError(
   for await (const grant of access.show()) subjects.add(grant.subject);
   const meant = similarWord(subject, subjects);
   const next = meant === null ? "To list all grants, run 'env-cli access status'." : `Did you mean ${oneLine(meant)}?`;
-  return new CliError(exitCodes.notFound, `${oneLine(subject)} has no grants that you can see. ${next}`);
+  return new CliError(exitCodes.notFound, `${oneLine(subject)} has no grants that you can see. ${next}${removalNote(subject)}`);
 }

@@ -1,7 +1,12 @@
 import type { Grant, NewGrant } from '@env-cli/client';
-import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, type YAMLMap } from 'yaml';
+import { storedSubject } from '@env-cli/support';
+import { isMap, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { LineError } from '../../formats/line-error.ts';
+import { parseYamlDocument, type YamlDocument } from '../../formats/yaml.ts';
+import { yamlLimits } from '../../formats/yaml-limits.ts';
+import { oneLine } from '../../output/text.ts';
 import { isClusterRole, roles } from './roles.ts';
 
 const fields = ['subject', 'role', 'namespace', 'environments', 'targets', 'until'] as const;
@@ -23,12 +28,17 @@ export function rulesDocument(grants: readonly Grant[]): object {
 
 /** Parses YAML or JSON, which is a part of YAML. An error names the line. */
 export function parseRules(from: string, text: string): readonly NewGrant[] {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { schema: 'failsafe', lineCounter: lines, prettyErrors: false });
-  const fail = (offset: number, problem: string): Error =>
-    refusedError(`${from}, line ${lines.linePos(offset).line}: ${problem}. Nothing was changed.`);
-  const [error] = document.errors;
-  if (error !== undefined) throw fail(error.pos[0], `invalid YAML: ${error.message}`);
+  try {
+    return grantsIn(parseYamlDocument(text, yamlLimits.grants));
+  } catch (error) {
+    throw error instanceof LineError
+      ? refusedError(`${from}, line ${error.line}: ${oneLine(error.message)}. Nothing was changed.`)
+      : error;
+  }
+}
+
+function grantsIn({ document, origin }: YamlDocument): readonly NewGrant[] {
+  const fail = (offset: number, problem: string): Error => new LineError(origin.lineAt(offset), problem);
   const list = isMap(document.contents) ? document.contents.get('grants', true) : undefined;
   const items = list as unknown;
   if (!isSeq(items)) throw fail(0, "expected 'grants:' with a list");
@@ -43,6 +53,16 @@ function startOf(node: Node): number {
   return node.range?.[0] ?? 0;
 }
 
+/** The effect of omitting each field, for messages. */
+const omissions: Readonly<Record<Field, string>> = {
+  subject: '',
+  role: '',
+  namespace: ', or remove the line for the namespace default',
+  environments: ', or remove the line for all environments',
+  targets: ', or remove the line',
+  until: ', or remove the line for a grant without an end',
+};
+
 type Fail = (problem: string, node?: Node) => Error;
 
 function grantOf(map: YAMLMap, fail: Fail): NewGrant {
@@ -50,6 +70,9 @@ function grantOf(map: YAMLMap, fail: Fail): NewGrant {
   for (const { key, value } of map.items) {
     const name = fields.find((field) => isScalar(key) && key.value === field);
     if (name === undefined) throw fail(`unknown field ${String(key)}. Fields are ${fields.join(', ')}`, key as Node);
+    // A template leaves a blank value if its variable is not set. It must not mean all environments, or a grant without an end.
+    if (value === null || (isScalar(value) && (value.value === null || /^\s*$/.test(String(value.value)))))
+      throw fail(`${name} is blank. Fill it in${omissions[name]}`, key as Node);
     values.set(name, value as Node);
   }
   const textOf = (field: Field): string | undefined => {
@@ -68,7 +91,7 @@ function grantOf(map: YAMLMap, fail: Fail): NewGrant {
   const targets = values.get('targets');
   if (targets !== undefined && !isSeq(targets)) throw fail('targets must be a list', targets);
   return {
-    subject,
+    subject: storedSubject(subject),
     role: known,
     namespace: textOf('namespace') ?? (isClusterRole(role) ? '*' : 'default'),
     environments: textOf('environments') ?? '',

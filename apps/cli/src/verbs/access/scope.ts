@@ -1,4 +1,5 @@
 import type { Grant, GrantKey, Role } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
@@ -59,6 +60,6 @@ export function grantCells({ role, namespace, environments, targets, expireTime 
 /** The arguments and options that name the scope of a grant on the command line. */
 export function scopeArguments({ role, namespace, environments }: GrantKey): string {
   if (isClusterRole(role)) return '';
-  const where = namespace === everyNamespace ? ' --all-namespaces' : namespace === 'default' ? '' : ` -n ${oneLine(namespace)}`;
-  return `${environments === '' ? '' : ` ${oneLine(environments)}`}${where}`;
+  const where = namespace === everyNamespace ? ' --all-namespaces' : namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
+  return `${environments === '' ? '' : ` ${shellWord(environments)}`}${where}`;
 }

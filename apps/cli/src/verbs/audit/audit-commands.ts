@@ -24,9 +24,14 @@ export function addAuditVerbs(program: Command, state: ProgramState): void {
   );
 
   const all = audit.command('export').description('Print events as JSON, one per line, for other programs');
-  addExamples(addFilterOptions(all), ['env-cli audit export --since 24h > audit.jsonl']);
+  addFilterOptions(all).option('--allow-missing', 'succeed even if the events of a member are missing');
+  addExamples(
+    all,
+    ['env-cli audit export --since 24h > audit.jsonl'],
+    'If a member does not respond, the command prints the events of the others and ends with the exit code 5.',
+  );
   setAction<AuditFlags>(all, state, async (invocation, _operands, flags) =>
-    (await import('./audit.ts')).search({ ...invocation, output: 'json' }, flags),
+    (await import('./audit.ts')).search({ ...invocation, output: 'json' }, { allowMissing: false, ...flags }),
   );
 
   const verify = audit

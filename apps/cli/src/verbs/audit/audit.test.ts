@@ -66,6 +66,12 @@ describe('audit search and export', () => {
     expect(stdout).toMatch(/read +a and 1 others +refused: ACCESS_DENIED/);
   });
 
+  test('an export without the events of a member ends with the exit code 5, unless an option accepts that', async () => {
+    const incomplete = await audit('export');
+    expect(incomplete).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('--allow-missing') });
+    expect(await audit('export', '--allow-missing')).toMatchObject({ exitCode: 0, stdout: incomplete.stdout });
+  });
+
   test('the options select events', async () => {
     await audit('search', '--who', 'alice', '--verb', 'reveal', '--environment', 'payments/', '--since', '2026-03-01');
     expect(member.requests.at(-1)?.request).toEqual({

@@ -1,6 +1,7 @@
 import type { AuditRecord } from '@env-cli/client';
 
 import type { TimeArgument } from '../../arguments/argument-parsers.ts';
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatDataLine } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -13,6 +14,8 @@ export interface AuditFlags {
   readonly environment?: string;
   readonly since?: TimeArgument;
   readonly until?: TimeArgument;
+  /** False: missing events of a member are an error. Defaults to true. */
+  readonly allowMissing?: boolean;
 }
 
 const columns: readonly Column[] = [
@@ -48,7 +51,13 @@ export async function search(invocation: Invocation, flags: AuditFlags): Promise
   });
   if (missing.length === 0) return;
   const members = `${missing.length === 1 ? 'member' : 'members'} ${missing.join(', ')}`;
-  await printMessage(invocation.io, `The events of ${members} are missing, because there was no response.`);
+  const problem = `events of ${members} are missing, because there was no response.`;
+  if (flags.allowMissing === false)
+    throw new CliError(
+      exitCodes.unavailable,
+      `the ${problem} Try again when all members run, or accept the gap with --allow-missing.`,
+    );
+  await printMessage(invocation.io, `The ${problem}`);
 }
 
 function rowOf(record: AuditRecord): string[] {

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { type AuditFileHeader, FilesCheck, headerIn } from '@env-cli/audit';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { inputLimits, readInput } from '../../formats/bounded-input.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -21,7 +21,7 @@ export interface VerifyFlags {
 export async function verify(invocation: Invocation, paths: readonly string[], { anchors = false }: VerifyFlags): Promise<void> {
   const files: NamedFile[] = [];
   for (const path of paths) {
-    const header = headerIn(await readFile(path));
+    const header = headerIn(await readInput(invocation.io, path, inputLimits.audit));
     if (header === null) throw refusedError(`${path} is no audit file, or its first line was changed.`);
     files.push({ path, header });
   }
@@ -41,7 +41,7 @@ export async function verify(invocation: Invocation, paths: readonly string[], {
     });
   }
   for (const [at, { path, header }] of files.entries()) {
-    const gap = check.add(path, await readFile(path));
+    const gap = check.add(path, await readInput(invocation.io, path, inputLimits.audit));
     if (gap === null) continue;
     const { line, problem } = gap;
     const isLast = files[at + 1]?.header.member !== header.member;

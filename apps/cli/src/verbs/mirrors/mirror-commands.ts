@@ -96,7 +96,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
   addExamples(addOutputOption(addTargetUpdateOptions(addPolicyOptions(update))), [
     'env-cli mirror update files --drift report',
     'env-cli mirror update files --own',
-    "env-cli mirror update files --prefix ''",
+    'env-cli mirror update files --no-prefix',
     'env-cli mirror update vault --write-interval 0s',
   ]);
   setAction<MirrorFlags>(update, state, async (invocation, { one }, flags) => {
@@ -150,7 +150,9 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
 function addPolicyOptions(command: Command): Command {
   return command
     .option('--prefix <prefix>', 'only environments whose names start with this prefix')
+    .option('--no-prefix', 'environments with any name')
     .option('-l, --selector <labels>', 'only environments with these labels')
+    .option('--no-selector', 'environments with any labels')
     .addOption(
       new Option('--withdrawal <policy>', 'handling of the data of an environment that is deleted or no longer selected').choices(
         ['delete', 'leave'],

@@ -1,5 +1,6 @@
 import type { DriftPolicy, Mirror, MirrorDefinition, WithdrawalPolicy } from '@env-cli/client';
 
+import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -11,8 +12,9 @@ import { formatStuckMirrors } from './stuck-mirrors.ts';
 import type { Style } from '../../output/style.ts';
 
 export interface MirrorFlags extends TargetFlags {
-  readonly prefix?: string;
-  readonly selector?: string;
+  /** False removes the filter. */
+  readonly prefix?: string | false;
+  readonly selector?: string | false;
   readonly withdrawal?: WithdrawalPolicy;
   readonly drift?: DriftPolicy;
   readonly deleteBrake?: number;
@@ -41,8 +43,9 @@ const planColumns: readonly Column[] = [
 
 /** `env-cli mirror create NAME` with `--file DIRECTORY`, `--aws-ssm` or `--aws-secrets-manager`. */
 export async function create(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
+  const changes = changesOf(flags);
   const target = targetOf(flags);
-  const response = await withClient(invocation, (client) => client.mirrors.create({ ...changesOf(flags), name, target }));
+  const response = await withClient(invocation, (client) => client.mirrors.create({ ...changes, name, target }));
   await confirm(invocation, response, `Mirror ${name} now writes to ${formatTarget(response.mirror)}.`);
 }
 
@@ -77,6 +80,7 @@ export async function remove(invocation: Invocation, name: string, abandon: bool
 
 /** `env-cli mirror retry NAME [ENVIRONMENT]`. */
 export async function retry(invocation: Invocation, name: string, environment: string | undefined): Promise<void> {
+  requireFilled('the environment', environment, 'To retry all failed environments, omit it');
   const options = environment === undefined ? {} : { environment };
   const response = await withClient(invocation, (client) => client.mirrors.retry(name, options));
   const what = environment === undefined ? 'all failed environments' : environment;
@@ -188,9 +192,11 @@ export async function wait(
 
 function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 'target'>> {
   const { prefix, selector, withdrawal, drift, deleteBrake: deleteBrakePercent } = flags;
+  requireFilled('--prefix', prefix, 'To mirror environments with any name, use --no-prefix');
+  requireFilled('--selector', selector, 'To mirror environments with any labels, use --no-selector');
   return {
-    ...(prefix === undefined ? {} : { prefix }),
-    ...(selector === undefined ? {} : { selector }),
+    ...(prefix === undefined ? {} : { prefix: prefix || '' }),
+    ...(selector === undefined ? {} : { selector: selector || '' }),
     ...(withdrawal === undefined ? {} : { withdrawal }),
     ...(drift === undefined ? {} : { drift }),
     ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),

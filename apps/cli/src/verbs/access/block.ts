@@ -1,0 +1,36 @@
+import type { Client } from '@env-cli/client';
+
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { oneLine } from '../../output/text.ts';
+import { requireOneIdentity } from './one-identity.ts';
+
+/** `env-cli block SUBJECT` and `env-cli unblock SUBJECT`. */
+export async function block(invocation: Invocation, subject: string, blocked: boolean, reason = ''): Promise<void> {
+  requireOneIdentity(subject);
+  invocation.attempt = { checkCommand: 'env-cli access blocked', fields: { subject: `'${subject}'` } };
+  const changed = await withClient(invocation, (client) => setBlocked(client, subject, blocked, reason));
+  if (await printAsData(invocation, { changed })) return;
+  const who = oneLine(subject);
+  const done = blocked
+    ? `${who} is blocked: members refuse its certificates and logins, whatever its grants and groups are. Tokens that it created for services stay valid.`
+    : `${who} is no longer blocked.`;
+  await printMessage(invocation.io, changed ? done : `${who} was ${blocked ? 'already' : 'not'} blocked.`);
+}
+
+/** Keeps a limit on the age of the proofs of the identity. Returns whether this changed anything. */
+export async function setBlocked({ identities }: Client, subject: string, blocked: boolean, reason: string): Promise<boolean> {
+  const { limits } = await identities.issuers();
+  const issuedAfter = limits.find((limit) => limit.subject === subject)?.issuedAfter ?? null;
+  return await identities.limitIdentity({ subject, blocked, issuedAfter }, { reason });
+}
+
+/** `env-cli access blocked`. */
+export async function listBlocked(invocation: Invocation): Promise<void> {
+  const { limits } = await withClient(invocation, (client) => client.identities.issuers());
+  const subjects = limits.filter(({ blocked }) => blocked).map(({ subject }) => subject);
+  if (await printAsData(invocation, { subjects })) return;
+  if (subjects.length === 0) await printMessage(invocation.io, 'No identity is blocked.');
+  else await printData(invocation.io, subjects.map((subject) => `${oneLine(subject)}\n`).join(''));
+}

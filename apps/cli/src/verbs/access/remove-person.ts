@@ -1,0 +1,138 @@
+import type { Client, Grant, ServiceToken } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { refusedError } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatCount, oneLine } from '../../output/text.ts';
+import { setBlocked } from './block.ts';
+import { changeInSteps } from './change-in-steps.ts';
+import { currentRules } from './current-rules.ts';
+import { grantsMadeBy } from './made-grants.ts';
+import { formatToken, principalOf, tokensMadeBy } from './made-tokens.ts';
+import { requireOneIdentity } from './one-identity.ts';
+import { formatGrant } from './scope.ts';
+import { similarWord } from './similar-word.ts';
+
+export interface RemoveFlags {
+  /** Also revoke the grants that the person gave to others. */
+  readonly andMade?: true;
+  /** Make the changes instead of only listing them. */
+  readonly yes?: true;
+  readonly why?: string;
+}
+
+/** What the removal of a person changes, and what it leaves. */
+interface Removal {
+  readonly subject: string;
+  readonly revoked: readonly Grant[];
+  readonly deletedTokens: readonly ServiceToken[];
+  /** The grants that the person gave to others and that stay. */
+  readonly remainingGrants: readonly Grant[];
+  readonly stoppedMirrors: readonly string[];
+  /** A subject with a similar name, if the cluster does not know this one. */
+  readonly meant: string | null;
+}
+
+/** `env-cli access remove SUBJECT`. Without `--yes`, it only lists the changes. A second run completes an interrupted one. */
+export async function removePerson(invocation: Invocation, subject: string, flags: RemoveFlags): Promise<void> {
+  const { andMade = false, yes = false, why: reason = '' } = flags;
+  requireOneIdentity(subject);
+  invocation.attempt = { checkCommand: `env-cli access remove ${shellWord(subject)}`, fields: { subject: `'${subject}'` } };
+  const removal = await withClient(invocation, async (client) => {
+    // Only an administrator can block an identity, and sees all grants and tokens. This call fails for other users.
+    await client.identities.issuers();
+    if ((await client.access.whoAmI()).principal === subject)
+      throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
+    const planned = await planOf(client, subject, andMade);
+    if (!yes) return planned;
+    const revoke = (grants: readonly Grant[]): Promise<readonly string[]> =>
+      changeInSteps(
+        invocation,
+        client,
+        grants.map((grant) => ({ revoke: grant })),
+        { reason },
+      );
+    // An administrator cannot be blocked, so the grants go first.
+    const stoppedMirrors = [...(await revoke(planned.revoked))];
+    await setBlocked(client, subject, true, reason);
+    // Until the block, the person could still make grants and tokens.
+    const late = await planOf(client, subject, andMade);
+    stoppedMirrors.push(...(await revoke(late.revoked)));
+    for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
+    return { ...late, revoked: [...planned.revoked, ...late.revoked], stoppedMirrors, meant: planned.meant };
+  });
+  const { meant, ...data } = removal;
+  if (!(await printAsData(invocation, { ...data, done: yes }))) {
+    await printData(invocation.io, changeLines(removal).join(''));
+    if (meant !== null) await printMessage(invocation.io, `No grant names ${oneLine(subject)}. Did you mean ${oneLine(meant)}?`);
+    if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
+  }
+  if (!yes) throw refusedError(`nothing was changed. To remove ${oneLine(subject)}, add --yes.`);
+}
+
+async function planOf(client: Client, subject: string, andMade: boolean): Promise<Removal> {
+  const { grants } = await currentRules(client);
+  const deletedTokens = await tokensMadeBy(
+    client,
+    subject,
+    grants.map(({ namespace }) => namespace),
+  );
+  const made = new Set(grantsMadeBy(subject, grants));
+  for (const grant of grants) {
+    const canBeByToken = (token: ServiceToken): boolean =>
+      grant.givenBy === principalOf(token) && grant.giveTime !== null && grant.giveTime >= token.createTime;
+    if (deletedTokens.some(canBeByToken)) made.add(grant);
+  }
+  const isRevoked = (grant: Grant): boolean => andMade || grant.subject === subject;
+  const isKnown = made.size > 0 || deletedTokens.length > 0;
+  return {
+    subject,
+    revoked: [...made].filter(isRevoked),
+    deletedTokens,
+    remainingGrants: [...made].filter((grant) => !isRevoked(grant)),
+    stoppedMirrors: [],
+    meant: isKnown
+      ? null
+      : similarWord(
+          subject,
+          grants.map((grant) => grant.subject),
+        ),
+  };
+}
+
+function changeLines({ subject, revoked, deletedTokens, remainingGrants }: Removal): readonly string[] {
+  const described = (grant: Grant): string => `${oneLine(grant.subject)}: ${formatGrant(grant)}`;
+  return [
+    `block   ${oneLine(subject)}\n`,
+    ...revoked.map((grant) => `revoke  ${described(grant)}\n`),
+    ...deletedTokens.map((token) => `delete  ${formatToken(token)}\n`),
+    ...remainingGrants.map((grant) => `keep    ${described(grant)}, given by ${oneLine(grant.givenBy)}\n`),
+  ];
+}
+
+function remainingWork({ subject, deletedTokens, remainingGrants, stoppedMirrors }: Removal): readonly string[] {
+  const services = [...new Set(deletedTokens.map(principalOf))];
+  const search = (who: string): string => `'env-cli audit search --verb reveal --who ${shellWord(who)}'`;
+  const steps = [
+    `Replace the secrets that it has read: see ${[subject, ...services].map(search).join(' and ')}.`,
+    ...deletedTokens.map(
+      ({ namespace, service, id }) =>
+        `If a program uses the token ${id}, give it a new one: 'env-cli token create ${shellWord(service)} -n ${shellWord(namespace)}'.`,
+    ),
+    ...(remainingGrants.length === 0
+      ? []
+      : [
+          `Review the ${formatCount(remainingGrants.length, 'grant')} marked with keep. To revoke all of them, repeat the command with --and-made.`,
+        ]),
+    ...stoppedMirrors.map((mirror) => {
+      const [namespace = '', name = ''] = mirror.split('/');
+      return `Mirror ${mirror} has stopped. To become its owner, run 'env-cli mirror update ${shellWord(name)} -n ${shellWord(namespace)} --own'.`;
+    }),
+    subject.includes(':')
+      ? 'Disable the account at its issuer. Another account of the same person is not blocked.'
+      : 'If the person had ca-key.pem or the key of another certificate, replace these.',
+  ];
+  return [`${oneLine(subject)} was removed. What remains to do:`, ...steps.map((step, at) => `${at + 1}. ${step}`)];
+}
