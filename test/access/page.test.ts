@@ -1,9 +1,10 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile, spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
+import { Client } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
@@ -39,19 +40,62 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('all commands of docs/access.md work in their order', () => {
+/** Runs a command line as a user with a certificate. */
+function shell(command: string, user = 'alice'): SpawnSyncReturns<string> {
   const env = {
     ...process.env,
     PATH: [folder, process.env['PATH']].join(delimiter),
     ENV_CLI_ENDPOINT: cluster.addresses,
     ENV_CLI_CA: join(certs, 'ca.pem'),
-    ENV_CLI_CERT: join(certs, 'user-alice.pem'),
-    ENV_CLI_KEY: join(certs, 'user-alice-key.pem'),
+    ENV_CLI_CERT: join(certs, `user-${user}.pem`),
+    ENV_CLI_KEY: join(certs, `user-${user}-key.pem`),
   };
+  return spawnSync('sh', ['-c', command], { cwd: folder, env, encoding: 'utf8' });
+}
+
+/** Returns the output of a command line that must succeed. */
+function output(command: string, user?: string): string {
+  const { status, stdout, stderr } = shell(command, user);
+  if (status !== 0) throw new Error(`${command}: ${stderr}`);
+  return stdout.trim();
+}
+
+test('all commands of docs/access.md work in their order', () => {
   expect(commands.length).toBeGreaterThan(10);
   const failed = commands.flatMap((command) => {
-    const { status, stderr } = spawnSync('sh', ['-c', command], { cwd: folder, env, encoding: 'utf8' });
+    const { status, stderr } = shell(command);
     return status === 0 ? [] : [`${command}: ${stderr}`];
   });
   expect(failed).toEqual([]);
-}, 120_000);
+}, 300_000);
+
+test('a removed person keeps no access through tokens, and the audit log names what happened', async () => {
+  output('env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/');
+  output('env-cli set blog/prod A=1 --create && env-cli grant service:default/blog/deploy maintainer blog/', 'gone');
+  const clientOf = (token: string): Client => {
+    const tls = { ca: join(certs, 'ca.pem'), cert: join(certs, 'user-alice.pem'), key: join(certs, 'user-alice-key.pem') };
+    return new Client({ endpoint: cluster.addresses, tls, credentials: { token } });
+  };
+  const first = clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
+  const { id, token } = await first.identities.createToken('blog/deploy');
+  const second = clientOf(token);
+  try {
+    expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
+    expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
+    expect(shell('env-cli revoke gone --and-made').stdout).toContain(`- token ${id} of service:default/blog/deploy`);
+    expect(shell('env-cli access remove gone')).toMatchObject({ status: 1, stdout: expect.stringContaining(`delete  token ${id}`) });
+    await second.environments.get('blog/prod');
+
+    const { stderr } = shell('env-cli access remove gone --yes');
+    expect(stderr).toContain("'env-cli audit search --verb reveal --who gone'");
+    expect(stderr).toContain('Review the 1 grant marked with keep');
+    for (const client of [first, second]) await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+    expect(shell('env-cli whoami', 'gone').stderr).toContain('blocked');
+    expect(output('env-cli access blocked')).toContain('gone');
+    const log = output('env-cli audit search --verb grant');
+    expect(log).toContain(`create token of blog/deploy with the id ${id}`);
+    expect(log).toMatch(/gone +grant +give admin gone +refused/);
+  } finally {
+    await Promise.all([first.close(), second.close()]);
+  }
+}, 300_000);

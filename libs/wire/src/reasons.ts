@@ -81,8 +81,13 @@ export const clusterReasons = {
   SECRET_MARK_CHANGED: {
     code: 'ABORTED',
     remedy: 'as-new-write',
-    meaning:
-      'A variable became a secret, or stopped being one, while the write was in progress. With `keep_value`: the variable changed.',
+    meaning: 'A variable became a secret, or stopped being one, while the write was in progress.',
+    next: 'Send the write again with a new sequence number.',
+  },
+  KEPT_VALUE_CHANGED: {
+    code: 'ABORTED',
+    remedy: 'as-new-write',
+    meaning: 'A variable with `keep_value` changed while the write was in progress.',
     next: 'Send the write again with a new sequence number.',
   },
   COMPACTED: {
@@ -644,8 +649,20 @@ export const clusterReasons = {
   GRANT_EXCEEDS: {
     code: 'PERMISSION_DENIED',
     remedy: 'never',
-    meaning: 'The caller would give a right that it does not have itself, by a grant or by a token.',
+    meaning: 'The caller would give a right that it does not have itself.',
     next: 'Grant a role or a scope within your own rights, or ask an administrator.',
+  },
+  TOKEN_EXCEEDS: {
+    code: 'PERMISSION_DENIED',
+    remedy: 'never',
+    meaning: 'The service of a new token has a right that the caller does not have.',
+    next: 'Ask a user with all rights of the service to create the token.',
+  },
+  PLACE_MIRRORED: {
+    code: 'PERMISSION_DENIED',
+    remedy: 'never',
+    meaning: 'A place in a store contains data of a mirror, and the caller cannot reveal the secrets of all its environments.',
+    next: 'Name a place outside of the target of this mirror, or ask an administrator.',
   },
   GRANT_EXTENDS_TOKEN: {
     code: 'FAILED_PRECONDITION',

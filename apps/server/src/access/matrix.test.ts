@@ -120,7 +120,9 @@ const requests: readonly (readonly [form: string, method: DescMethod, request: R
 /** Streams have no rule of their own: their requests need the same rights as the unary calls. */
 const streams = new Set(['Watch', 'Pipeline', 'Backup', 'Audit']);
 
-const scoped: readonly Role[] = ['viewer', 'consumer', 'editor', 'maintainer'];
+const scoped: readonly Role[] = ['viewer', 'consumer', 'editor', 'developer', 'maintainer'];
+/** The roles for environments come first. */
+const columns = [...scoped, ...roles.filter((role) => !scoped.includes(role))];
 const denials = new Set(['ACCESS_DENIED', 'GRANT_EXCEEDS', 'UNIDENTIFIED']);
 
 const give = (subject: string, role: Role) => {
@@ -192,17 +194,19 @@ A test compares it with a member: \`MATRIX=write npm test -- apps/server/src/acc
 - \`–\`: denied.
 
 \`Environments.CompareSecrets\` compares values only with the right \`reveal\`. Otherwise it only checks that sealed values open.
-The grant of \`maintainer\` names the target of the mirror.
+The grant of \`maintainer\` names the target of the mirror. Calls of \`Clouds\` also need \`reveal\` for each mirror whose target overlaps their place.
+\`Access.CreateToken\` also needs all rights of the service.
+A write also needs \`reveal\` if it could make a secret readable ([access.md](access.md#what-an-editor-can-do)).
 \`operator\`, \`backup\`, \`auditor\` and \`admin\` apply to the whole cluster.
 Calls in a \`Pipeline\` and in a \`Watch\` need the same rights as \`Get\`, \`BatchGet\`, \`List\` and \`Write\`. \`Cluster.Backup\` needs the role \`backup\` or \`admin\`.
 
 `;
 
 test('each role allows exactly the requests in the table', async () => {
-  const rows: string[][] = [['request', ...roles]];
+  const rows: string[][] = [['request', ...columns]];
   for (const [form, method, request] of requests) {
     const cells: string[] = [];
-    for (const role of roles) cells.push(await cellOf(method, request, role));
+    for (const role of columns) cells.push(await cellOf(method, request, role));
     rows.push([`\`${method.parent.name}.${method.name}\`${form === '' ? '' : `, ${form}`}`, ...cells]);
   }
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));

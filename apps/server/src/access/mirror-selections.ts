@@ -1,5 +1,5 @@
 import type { Place } from '@env-cli/access';
-import type { MirrorRow } from '@env-cli/mirroring';
+import { type MirrorRow, targetsOverlap } from '@env-cli/mirroring';
 
 /** The keys of labels that a request changes. `any`: they follow from the state. */
 export type ChangedLabels = readonly string[] | 'any';
@@ -26,6 +26,13 @@ export class MirrorSelections {
 
   named(namespace: string, name: string): MirrorRow | null {
     return this.#mirrors.find((mirror) => mirror.namespace === namespace && mirror.definition.name === name) ?? null;
+  }
+
+  /** Whether the target of a mirror contains a place in a store. */
+  containsTarget(targetKey: string): boolean {
+    return this.#mirrors.some(
+      ({ definition }) => definition.targetKey.length <= targetKey.length && targetsOverlap(definition.targetKey, targetKey),
+    );
   }
 
   /** Whether a change of these labels can decide whether a mirror selects the environment. */

@@ -287,7 +287,11 @@ export class CloudsController {
     objects: ReadObjects,
   ): Promise<StoredContent> {
     const content = await storedContentOf(name, objects(name, true));
-    await requireOwners({ rights: this.#api.access.rightsOf(context.identity), definition, clusterId: this.#clusterId }, content);
+    const { access } = this.#api;
+    await requireOwners(
+      { rights: access.rightsOf(context.identity), mirrors: access.mirrors, definition, clusterId: this.#clusterId },
+      content,
+    );
     return content;
   }
 

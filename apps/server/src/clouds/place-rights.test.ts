@@ -22,6 +22,7 @@ const api = new InProcessApi(member, { deadlineMs: 2_000, faults: sink, hasTls: 
 beforeAll(async () => {
   await switchAccessOn(member, [
     grantOf('mia', 'maintainer', 'shop/', ['file/srv/shop/']),
+    grantOf('wide', 'maintainer', 'blog/', ['file/']),
     grantOf('eve', 'editor', 'shop/'),
     grantOf('oda', 'maintainer', 'other/', ['file/srv/other/']),
   ]);
@@ -69,6 +70,14 @@ test.each(calls)('%s uses the credentials of the members only for targets that a
   expect(await resultOf('mia', method, { ...request, place: at('/srv') })).toBe('access-denied');
   expect(await resultOf('mia', method, { ...request, place: at('/srv/other/b') })).toBe('access-denied');
   expect(await resultOf('eve', method, { ...request, place: at('/srv/shop/b') })).toBe('access-denied');
+});
+
+test.each(calls)('%s needs the right reveal for each mirror whose target overlaps the place', async (name, request) => {
+  const method = Clouds.method[name];
+  const own = { ...request, ...(name === 'compare' || name === 'import' ? { environment: 'blog/a' } : {}) };
+  for (const directory of ['/srv/shop/a', '/srv/shop', '/srv/shop/a/shop'])
+    expect(await resultOf('wide', method, { ...own, place: at(directory) })).toBe('place-mirrored');
+  expect(await resultOf('wide', method, { ...own, place: at('/srv/shop/ab') })).toBe(allowed);
 });
 
 test('a comparison and an import need rights for the environment of the cluster', async () => {

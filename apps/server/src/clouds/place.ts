@@ -6,7 +6,7 @@ import type { CloudPlace } from '@env-cli/wire';
 
 import type { CallerRights } from '../access/caller-rights.ts';
 import { type Demand, forAll, forOne, forSome } from '../access/demand.ts';
-import { selectionOf } from '../access/mirror-selections.ts';
+import { type MirrorSelections, selectionOf } from '../access/mirror-selections.ts';
 import { invalid, Refused } from '../errors/refusal.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
@@ -41,22 +41,28 @@ export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, set
   return definition;
 }
 
+/** A caller that reads a place, and the cluster that it uses for this. */
+interface PlaceReader {
+  readonly rights: CallerRights;
+  readonly mirrors: MirrorSelections;
+  readonly definition: MirrorDefinition;
+  readonly clusterId: string;
+}
+
 /**
  * Throws {@link Refused} if a mirror wrote one of the objects for an environment whose secrets the caller cannot reveal. A mirror that
  * was deleted can leave such objects. Only an administrator can read those of another cluster or of an unknown mirror.
  */
 export async function requireOwners(
-  {
-    rights,
-    definition,
-    clusterId,
-  }: { readonly rights: CallerRights; readonly definition: MirrorDefinition; readonly clusterId: string },
+  { rights, mirrors, definition, clusterId }: PlaceReader,
   { objects }: StoredContent,
 ): Promise<void> {
   if (!rights.isLimited || rights.granted.allowsCluster('administer')) return;
   await forEachConcurrently(objects, async (object) => {
     const stamp = (await object.stamps()).at(-1);
     if (stamp === undefined || !isMirrorStamp(stamp)) return;
+    // Some stores name only a hash of the mirror. {@link definitionOfPlace} has checked the mirror that owns this place.
+    if (stamp.mirror === '' && mirrors.containsTarget(definition.targetKey)) return;
     const [namespace = ''] = stamp.mirror.split('/');
     const isKnown = stamp.clusterId === clusterId && namespace !== '';
     requireForPlace(

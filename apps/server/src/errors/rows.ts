@@ -76,9 +76,8 @@ export const refusalRows: Rows = {
       `${environment} ${variable} ${secret ? 'became a secret' : 'stopped being a secret'} while the write was in progress`,
     metadata: ({ environment, variable, secret }) => ({ environment, variable, secret }),
   },
-  // Released clients know this reason, and send the write again.
   'kept-value-changed': {
-    reason: 'SECRET_MARK_CHANGED',
+    reason: 'KEPT_VALUE_CHANGED',
     problem: ({ environment, variable }) =>
       `${environment} ${variable} changed while a write that keeps its value was in progress`,
     metadata: ({ environment, variable }) => ({ environment, variable }),
@@ -310,10 +309,9 @@ export const refusalRows: Rows = {
     metadata: ({ role, verb, scope }) => ({ role, verb, scope }),
   },
   'token-exceeds': {
-    reason: 'GRANT_EXCEEDS',
+    reason: 'TOKEN_EXCEEDS',
     problem: ({ service, grant }) =>
-      `a token has all rights of ${service}, which has ${grant === '' ? 'a grant' : `the role ${grant}`} that you do not have until the token ends. Ask a user with these rights to create the token`,
-    namesNextStep: true,
+      `a token has all rights of ${service}, which has ${grant === '' ? 'a grant' : `the role ${grant}`} that you do not have until the token ends`,
     metadata: ({ service }) => ({ service }),
   },
   'token-extended': {
@@ -325,10 +323,9 @@ export const refusalRows: Rows = {
     metadata: ({ subject, token }) => ({ subject, ...(token === null ? {} : { token: token.id, created_by: token.madeBy }) }),
   },
   'place-mirrored': {
-    reason: 'ACCESS_DENIED',
+    reason: 'PLACE_MIRRORED',
     problem: ({ principal, target }) =>
-      `${target} contains data of a mirror, and ${principal} does not have the right "reveal" for all environments of this mirror. Name a place outside of its target`,
-    namesNextStep: true,
+      `${target} contains data of a mirror, and ${principal} does not have the right "reveal" for all environments of this mirror`,
     metadata: ({ principal, target }) => ({ principal, target }),
   },
   'rights-changed': { reason: 'RIGHTS_CHANGED', problem: () => 'a right was removed while the call was in progress' },

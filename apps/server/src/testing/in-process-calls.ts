@@ -9,6 +9,7 @@ import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import { AccessController } from '../access/access.controller.ts';
 import { TokensController } from '../access/tokens.controller.ts';
 import { Api } from '../api.ts';
+import { type Audit, noAudit } from '../audit/audit.ts';
 import { AuditController } from '../audit/audit.controller.ts';
 import { CloudsController } from '../clouds/clouds.controller.ts';
 import { ClusterController } from '../cluster/cluster.controller.ts';
@@ -37,6 +38,8 @@ export interface InProcessOptions {
   readonly keyring?: Keyring;
   /** Callers have certificates. Defaults to false: all callers are unauthenticated. */
   readonly hasTls?: boolean;
+  /** Defaults to none. */
+  readonly audit?: Audit;
 }
 
 /** No call leaves this process, so that only the identities of clients matter. Each call is its own connection. */
@@ -54,7 +57,10 @@ export class InProcessApi {
   readonly #controllers: Readonly<Record<string, readonly object[]>>;
   readonly #deadlineMs: number;
 
-  constructor(member: Member, { deadlineMs, faults, secrets = plainSecrets, keyring, hasTls = false }: InProcessOptions) {
+  constructor(
+    member: Member,
+    { deadlineMs, faults, secrets = plainSecrets, keyring, hasTls = false, audit = noAudit }: InProcessOptions,
+  ) {
     this.#deadlineMs = deadlineMs;
     this.api = new Api(member, idleWorker, {
       defaultDeadlineMs: deadlineMs,
@@ -65,6 +71,7 @@ export class InProcessApi {
       storageBytes: () => 0,
       dataDir: tmpdir(),
       faults,
+      audit,
       secrets,
       keyring: keyring ?? null,
       tls: hasTls ? inProcessTls : null,

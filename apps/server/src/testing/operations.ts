@@ -1,5 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import type { OperationSchema } from '@env-cli/wire';
+import type { OperationSchema, VariableUpdateSchema } from '@env-cli/wire';
 
 type OperationInit = MessageInitShape<typeof OperationSchema>;
 
@@ -16,4 +16,21 @@ export function createOperation(
 ): OperationInit {
   const variables = Object.entries(values).map(([name, value]) => ({ name, value }));
   return { environment, action: { case: 'create', value: { variables, labels } } };
+}
+
+/** Changes properties of a variable, and keeps its value. */
+export function keepOperation(
+  environment: string,
+  name: string,
+  properties: Pick<MessageInitShape<typeof VariableUpdateSchema>, 'secret' | 'type' | 'comment' | 'value'>,
+): OperationInit {
+  return { environment, action: { case: 'set', value: { variables: [{ name, keepValue: true, ...properties }] } } };
+}
+
+export function unsetOperation(environment: string, name: string): OperationInit {
+  return { environment, action: { case: 'unset', value: { names: [name] } } };
+}
+
+export function restoreOperation(environment: string, revision: bigint): OperationInit {
+  return { environment, action: { case: 'restore', value: { revision } } };
 }
