@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
-import { Client } from '@env-cli/client';
+import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
@@ -70,26 +70,36 @@ test('all commands of docs/access.md work in their order', () => {
 }, 300_000);
 
 test('a removed person keeps no access through tokens, and the audit log names what happened', async () => {
-  output('env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/');
+  output(
+    'env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/',
+  );
   output('env-cli set blog/prod A=1 --create && env-cli grant service:default/blog/deploy maintainer blog/', 'gone');
-  const clientOf = (token: string): Client => {
-    const tls = { ca: join(certs, 'ca.pem'), cert: join(certs, 'user-alice.pem'), key: join(certs, 'user-alice-key.pem') };
-    return new Client({ endpoint: cluster.addresses, tls, credentials: { token } });
+  const clientOf = (token: string): Promise<Client> => {
+    const tls = {
+      caFile: join(certs, 'ca.pem'),
+      certFile: join(certs, 'user-alice.pem'),
+      keyFile: join(certs, 'user-alice-key.pem'),
+    };
+    return connect(cluster.addresses, { tls, credentials: token });
   };
-  const first = clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
+  const first = await clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
   const { id, token } = await first.identities.createToken('blog/deploy');
-  const second = clientOf(token);
+  const second = await clientOf(token);
   try {
     expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
     expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
     expect(shell('env-cli revoke gone --and-made').stdout).toContain(`- token ${id} of service:default/blog/deploy`);
-    expect(shell('env-cli access remove gone')).toMatchObject({ status: 1, stdout: expect.stringContaining(`delete  token ${id}`) });
+    expect(shell('env-cli access remove gone')).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining(`delete  token ${id}`),
+    });
     await second.environments.get('blog/prod');
 
     const { stderr } = shell('env-cli access remove gone --yes');
     expect(stderr).toContain("'env-cli audit search --verb reveal --who gone'");
     expect(stderr).toContain('Review the 1 grant marked with keep');
-    for (const client of [first, second]) await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+    for (const client of [first, second])
+      await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
     expect(shell('env-cli whoami', 'gone').stderr).toContain('blocked');
     expect(output('env-cli access blocked')).toContain('gone');
     const log = output('env-cli audit search --verb grant');

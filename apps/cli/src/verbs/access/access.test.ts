@@ -158,10 +158,13 @@ test('a group with a space in a file equals its stored grant, so that --prune ke
   expect(changes()).toEqual([]);
 });
 
-test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])('"%s" says that it did not check groups', async (line) => {
-  member.handlers['Access.CanI'] = () => ({ allowed: false, mode: AccessMode.ON });
-  expect((await cli(line)).stderr).toContain('Grants to groups were not checked');
-});
+test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])(
+  '"%s" says that it did not check groups',
+  async (line) => {
+    member.handlers['Access.CanI'] = () => ({ allowed: false, mode: AccessMode.ON });
+    expect((await cli(line)).stderr).toContain('Grants to groups were not checked');
+  },
+);
 
 describe('grant', () => {
   test('a grant can have an end, a reason and targets', async () => {

@@ -169,7 +169,7 @@ describe('after a failure, the member sends the same records again with a growin
     ['404 Not Found', { status: 404 }, 'to which the member adds /v1/logs'],
     ['a redirect', { status: 307, headers: { location: 'http://127.0.0.1:1/' } }, 'does not follow'],
     ['a web page', { status: 200, headers: { 'content-type': 'text/html' } }, 'a web page is at this address'],
-    ['a lost connection', null, 'the connection was lost'],
+    ['a lost connection', null, 'was lost before the response'],
   ];
   test.each(cases)('%s', async (_name, response, problem) => {
     receiver.responses.push(response, response, response);
@@ -224,7 +224,7 @@ test('a receiver that does not respond causes a timeout', async () => {
   await record(1);
   await exporter.run();
   await silent.close();
-  expect(messages).toEqual([expect.stringContaining('it did not respond within 0.05 s')]);
+  expect(messages).toEqual([expect.stringContaining('there was no response within 0.05 s')]);
 });
 
 test('a member that stops does not wait for the receiver', async () => {
@@ -259,8 +259,8 @@ test('a receiver with TLS needs a certificate of a trusted CA', async () => {
   await secure.close();
   expect(secure.accepted).toEqual([1]);
   expect(messages).toEqual([
-    expect.stringContaining('Name the file of its CA in audit.otlp_ca_file'),
-    expect.stringContaining('the connection was lost'),
+    expect.stringContaining('name the file of its CA in audit.otlp_ca_file'),
+    expect.stringContaining('was lost before the response'),
   ]);
 });
 
