@@ -1,3 +1,5 @@
+import { EvictingMap } from '@env-cli/support';
+
 import type { Host } from './ports.ts';
 import type { KeyWriteRate } from './provider.ts';
 
@@ -15,7 +17,7 @@ export class KeyWriteLimiter {
   readonly rate: KeyWriteRate;
   readonly #host: Host;
   /** For each key, the earliest time of the next write at an even rate. Sorted by the time of the last write. */
-  readonly #nextMs = new Map<string, number>();
+  readonly #nextMs = new EvictingMap<string, number>(keysMax);
 
   constructor(rate: KeyWriteRate, host: Host) {
     this.rate = rate;
@@ -33,11 +35,8 @@ export class KeyWriteLimiter {
     // A key whose next write was possible before this time has its full burst again.
     const restedMs = this.#host.nowMs() - (writesBurst - 1) * intervalMs;
     const startMs = Math.max(this.#nextMs.get(key) ?? -Infinity, restedMs);
-    this.#nextMs.delete(key);
     this.#nextMs.set(key, startMs + intervalMs);
-    for (const [oldest, nextMs] of this.#nextMs) {
-      if (nextMs > restedMs && this.#nextMs.size <= keysMax) break;
-      this.#nextMs.delete(oldest);
-    }
+    for (let { oldest } = this.#nextMs; oldest !== null && oldest.value <= restedMs; { oldest } = this.#nextMs)
+      this.#nextMs.delete(oldest.key);
   }
 }
