@@ -1,3 +1,5 @@
+import { EvictingMap } from '@env-cli/support';
+
 /** Maximum number of secrets whose latest write is remembered. */
 const secretsMax = 10_000;
 /** Maximum number of earlier etags for each secret. */
@@ -18,7 +20,10 @@ export interface RecentWrite<Metadata> {
  * (cloud.google.com/secret-manager/docs/reference/consistency). A mirror would take its own write for a change by another program.
  */
 export class RecentWrites<Metadata extends { readonly etag?: string | null }> {
-  readonly #writes = new Map<string, RecentWrite<Metadata> & { readonly replaced: readonly string[] }>();
+  readonly #writes = new EvictingMap<
+    string,
+    RecentWrite<Metadata> & { readonly key: string; readonly replaced: readonly string[] }
+  >(secretsMax);
 
   get(key: string): RecentWrite<Metadata> | null {
     return this.#writes.get(key) ?? null;
@@ -26,16 +31,14 @@ export class RecentWrites<Metadata extends { readonly etag?: string | null }> {
 
   /** The metadata of all secrets that exist after their latest write. */
   *existing(): Generator<readonly [key: string, metadata: Metadata]> {
-    for (const [key, { metadata }] of this.#writes) if (metadata !== null) yield [key, metadata];
+    for (const { key, metadata } of this.#writes.values()) if (metadata !== null) yield [key, metadata];
   }
 
   /** Records a write that replaced the metadata with an etag. Empty: there were none. */
   set(key: string, replacedEtag: string, write: RecentWrite<Metadata>): void {
     const earlier = this.#writes.get(key)?.replaced ?? [];
     const replaced = replacedEtag === '' ? earlier : [...earlier, replacedEtag].slice(-etagsMax);
-    this.#writes.delete(key);
-    this.#writes.set(key, { ...write, replaced });
-    if (this.#writes.size > secretsMax) this.#writes.delete(this.#writes.keys().next().value!);
+    this.#writes.set(key, { ...write, key, replaced });
   }
 
   /** The metadata of a response, or those after the latest write if the response is older. Null: the secret is deleted. */

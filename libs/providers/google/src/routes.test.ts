@@ -74,7 +74,11 @@ async function callGrpc(env: Env, credentialsFile = '', serviceAccount = ''): Pr
     client: SecretManagerServiceClient,
   });
   const call = { method: 'listSecrets', request: { parent: 'projects/test-project' }, routing: {}, doing: 'listing' };
-  return connection.attempt(call, signal).finally(() => connection.close());
+  try {
+    return await connection.attempt(call, signal);
+  } finally {
+    await connection.close();
+  }
 }
 
 function callRest(env: Env, credentialsFile = '', serviceAccount = ''): Promise<unknown> {
@@ -156,12 +160,13 @@ test('gRPC does not bypass a proxy with TLS, which it cannot use', async () => {
   );
 });
 
+async function tokenOf(credentialsFile: string, serviceAccount: string): Promise<unknown> {
+  const env = { ...proxy.env, CLOUDSDK_API_ENDPOINT_OVERRIDES_IAMCREDENTIALS: tokenUrl };
+  return (await credentialsOf({ ...place, serviceAccount }, { credentialsFile, env })).getAccessToken();
+}
+
 describe('calls for tokens', () => {
   const impersonation = `/v1/projects/-/serviceAccounts/${account}:generateAccessToken`;
-  const tokenOf = async (credentialsFile: string, serviceAccount: string) => {
-    const env = { ...proxy.env, CLOUDSDK_API_ENDPOINT_OVERRIDES_IAMCREDENTIALS: tokenUrl };
-    return (await credentialsOf({ ...place, serviceAccount }, { credentialsFile, env })).getAccessToken();
-  };
 
   test('federation and impersonation use the proxy', async () => {
     expect(await tokenOf(fileOf(federation()), account)).toBe('impersonated');
