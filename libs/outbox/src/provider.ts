@@ -81,6 +81,10 @@ export interface StoredObject {
   readonly secret: boolean;
   /** The variables of the object. Null if values were not requested, or if the value does not consist of variables. */
   readonly variables: readonly ImportedVariable[] | null;
+  /** Why the value does not consist of variables, as a phrase after the key, such as `is not JSON`. It contains no value. */
+  readonly problem?: string;
+  /** Set if the object refers to a secret in another store. `valueHash` is the keyed hash of that secret, if a mirror of this cluster wrote it. */
+  readonly reference?: { readonly variable: string; readonly valueHash: string | null };
   /** Reads the ownership stamps, oldest first. Some stores need a call for each object, so read only those that you need. */
   readonly stamps: () => Promise<readonly Stamp[]>;
 }
@@ -130,6 +134,8 @@ export interface ImportedVariable {
   readonly name: string;
   /** UTF-8. */
   readonly value: Uint8Array;
+  /** Set if the target has the value as a number or boolean of JSON. A write would make it a string. */
+  readonly isConverted?: true;
 }
 
 export interface CallRate {

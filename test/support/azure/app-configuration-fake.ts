@@ -51,6 +51,11 @@ export class AppConfigurationFake {
     this.#store({ key, label, value, content_type: before?.content_type ?? null, tags: before?.tags ?? {} });
   }
 
+  /** Deletes a key-value as another program does. */
+  remove(label: string, key: string): void {
+    this.#settings.delete(nameOf(label, key));
+  }
+
   lock(label: string, key: string): void {
     this.#settings.get(nameOf(label, key))!.locked = true;
   }

@@ -129,6 +129,8 @@ export interface CloudImportAnswer {
   readonly written: boolean;
   /** Whether the environment did not exist in the cluster. */
   readonly created: boolean;
+  /** Objects that refer to a secret in another store. An import skips them. */
+  readonly skippedKeys: readonly string[];
 }
 
 const read = { repeatable: 'repeatable', began: -1 } as const;
@@ -198,8 +200,8 @@ export class Clouds {
     const request = create(CloudsImportRequestSchema, { ...this.#placeOf(place, options), ...fields });
     const how = apply ? once : read;
     const response = await this.#calls.unary(Service.method.import, request, this.#calls.bounds(options), how);
-    const { written, created } = response;
-    return { header: headerOf(response.header), variables: response.variables.map(differenceOf), written, created };
+    const { written, created, skippedKeys } = response;
+    return { header: headerOf(response.header), variables: response.variables.map(differenceOf), written, created, skippedKeys };
   }
 
   /**

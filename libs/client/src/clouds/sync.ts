@@ -73,7 +73,11 @@ interface StoreCalls {
     place: CloudPlace,
     name: string,
     options: ImportOptions,
-  ): Promise<{ readonly variables: readonly CloudVariableDifference[]; readonly written: boolean }>;
+  ): Promise<{
+    readonly variables: readonly CloudVariableDifference[];
+    readonly written: boolean;
+    readonly skippedKeys?: readonly string[];
+  }>;
 }
 
 type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'reason'>;
@@ -204,10 +208,11 @@ async function pullOne(
   environment: string,
   options: CloudSyncOptions,
 ): Promise<CloudSyncItem> {
-  const { variables, written } = await clouds.import(place, environment, options);
+  const { variables, written, skippedKeys = [] } = await clouds.import(place, environment, options);
   const different = variables.filter(({ difference }) => importedDifferences.includes(difference));
   const planned = different.length === 0 ? 'equal' : 'different';
-  return { place, environment, outcome: written ? 'imported' : planned, variables: different, error: '', reason: null };
+  const error = skippedKeys.length === 0 ? '' : `references to secrets are not imported: ${skippedKeys.join(', ')}`;
+  return { place, environment, outcome: written ? 'imported' : planned, variables: different, error, reason: null };
 }
 
 /** Repeats failed deliveries of a mirror, and waits until every selected environment is delivered or has failed. */

@@ -114,26 +114,4 @@ function jsonString(text: string): string {
   return JSON.stringify(text).replaceAll('{{', String.raw`\u007b\u007b`);
 }
 
-/** Reads the variables in a key, for an import. Null if the value does not consist of variables. */
-export function variablesOf(
-  target: ObjectTarget,
-  variables: readonly string[],
-  bytes: Uint8Array,
-): readonly { readonly name: string; readonly value: Uint8Array }[] | null {
-  if (!isUtf8(bytes)) return null;
-  if (target.layout === 'per-variable') {
-    const isEmpty = target.emptyValues === 'replace' && decodeUtf8(bytes) === target.emptyReplacement;
-    return variables.slice(0, 1).map((name) => ({ name, value: isEmpty ? new Uint8Array() : bytes }));
-  }
-  let parsed: unknown;
-  try {
-    // Some programs write a byte order mark before the JSON.
-    parsed = JSON.parse(decodeUtf8(bytes).replace(/^\uFEFF/, ''));
-  } catch {
-    return null;
-  }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return null;
-  const fields = Object.entries(parsed);
-  if (!fields.every(([, value]) => typeof value === 'string')) return null;
-  return fields.map(([name, value]) => ({ name, value: encodeUtf8(value as string) }));
-}
+export { variablesOf } from './stored-variables.ts';

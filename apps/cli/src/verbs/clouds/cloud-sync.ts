@@ -122,7 +122,8 @@ function formatPlace(place: CloudPlace | null): string {
 }
 
 function noteOf({ error, variables }: CloudSyncItem): string {
-  return error === '' ? variables.map(({ name, difference }) => `${name} ${difference}`).join(', ') : error;
+  const differences = variables.map(({ name, difference }) => `${name} ${difference}`).join(', ');
+  return [differences, error].filter((part) => part !== '').join('; ');
 }
 
 function formatOutcome(outcome: CloudSyncOutcome, style: Style): string {

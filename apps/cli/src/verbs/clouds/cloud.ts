@@ -121,6 +121,13 @@ export async function importEnvironment(
   const response = await withClient(invocation, (client) => client.clouds.import(place, name, options));
   if (await printAsData(invocation, response)) return;
   await printDifferences(invocation, response.variables);
+  if (response.skippedKeys.length > 0) {
+    const keys = response.skippedKeys.map(cell).join(', ');
+    await printMessage(
+      invocation.io,
+      `References to secrets are not imported: ${keys}. Import the secrets from their own store.`,
+    );
+  }
   const count = (difference: CloudDifference) => response.variables.filter((each) => each.difference === difference).length;
   const changed = count('changed');
   const sum = `${formatCount(count('only-in-store'), 'new variable')}, ${changed} with another value`;
