@@ -220,7 +220,7 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     const { replaced, rollout } = workload;
     const last = otherMarkers.find((marker) => marker.replaced === replaced);
     if (last === undefined || rollout.state === 'healthy') return;
-    if (this.#nowMs() - last.writtenMs > this.#target.rollout.timeoutMs) return;
+    if (this.#nowMs() - last.writtenMs > this.#target.rollout.timeoutMs + (rollout.plannedWaitMs ?? 0)) return;
     const { noun } = this.#platform;
     const problem = `it waits until the ${noun} ${key} has restarted for the environment ${last.stamp.environment}`;
     throw new TargetError('in-progress', problem, checkIntervalMs);
