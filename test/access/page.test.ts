@@ -80,7 +80,7 @@ test('a removed person keeps no access through tokens, and the audit log names w
       certFile: join(certs, 'user-alice.pem'),
       keyFile: join(certs, 'user-alice-key.pem'),
     };
-    return connect(cluster.addresses, { tls, credentials: token });
+    return connect(cluster.addresses, { tls, credentials: () => Promise.resolve(token) });
   };
   const first = await clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
   const { id, token } = await first.identities.createToken('blog/deploy');
