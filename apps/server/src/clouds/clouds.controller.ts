@@ -57,7 +57,7 @@ import { definitionOfPlace, requireOwners, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
-import { assertImportable, type StoredContent, storedContentOf } from './stored-content.ts';
+import { assertImportable, type StoredContent, storedContentOf, withoutReferences } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
 
 const service = 'envcli.v1.Clouds';
@@ -176,8 +176,8 @@ export class CloudsController {
     const namespace = namespaceOf(request);
     const stored = storedName(request.name, 'name');
     const { definition } = await this.#placeOf(context, request);
-    const content = await withStore(this.#api.mirrorWorker, context, definition, (objects) =>
-      this.#contentOf(context, definition, stored, objects),
+    const { content, skippedKeys } = await withStore(this.#api.mirrorWorker, context, definition, async (objects) =>
+      withoutReferences(await this.#contentOf(context, definition, stored, objects)),
     );
     assertImportable(content, stored);
     const { differences, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
@@ -188,7 +188,7 @@ export class CloudsController {
         header: snapshot.header,
       };
     });
-    const result = { variables: [...differences], created: modifyRevision === 0 };
+    const result = { variables: [...differences], created: modifyRevision === 0, skippedKeys: [...skippedKeys] };
     if (!request.apply) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const changed = differences.filter(({ difference }) => difference === CloudDifference.CHANGED).map(({ name }) => name);
     if (changed.length > 0 && !request.overwrite) {

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 
-import type { UserContext } from '@env-cli/outbox';
+import type { KeyedHash, UserContext } from '@env-cli/outbox';
 
 import type { ReadResult } from './recent-reads.ts';
 import { versionOf } from './stored-change.ts';
@@ -9,6 +9,8 @@ import type { StoredContent, StoredVariable } from './stored-content.ts';
 /** A variable of a store for comparisons. It contains a digest instead of the value. */
 export interface ComparableVariable extends Pick<StoredVariable, 'name' | 'secret'> {
   readonly digest: string;
+  /** The function that made the digest. Defaults to {@link digestOf}. */
+  readonly hash?: KeyedHash;
 }
 
 /** An environment of a store without its values, so that it can be kept. */
@@ -27,10 +29,16 @@ export function digestOf(value: Uint8Array): string {
 }
 
 export function comparableContentOf(content: StoredContent, context: UserContext): ComparableContent {
-  const { variables, unreadableKeys } = content;
+  const { objects, variables, unreadableKeys } = content;
+  // A reference of a mirror has the hash of its secret.
+  const references = new Map<string, ComparableVariable>();
+  for (const { key, reference } of objects) {
+    if (reference?.valueHash == null) continue;
+    references.set(key, { name: reference.variable, secret: true, digest: reference.valueHash, hash: context.hash });
+  }
   return {
-    variables: comparable(variables),
-    unreadableKeys,
+    variables: [...comparable(variables), ...references.values()],
+    unreadableKeys: unreadableKeys.filter((key) => !references.has(key)),
     version: versionOf(content, context),
     itemCount: variables.length + unreadableKeys.length,
   };

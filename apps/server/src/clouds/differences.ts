@@ -38,7 +38,7 @@ export function differencesOf(
       continue;
     }
     const place = { namespace: environment!.namespace, environment: environment!.name };
-    const isEqual = digestOf(plaintextOf(secrets, place, cursor)) === other.digest;
+    const isEqual = (other.hash ?? digestOf)(plaintextOf(secrets, place, cursor)) === other.digest;
     differences.push({ name, secret, difference: isEqual ? CloudDifference.EQUAL : CloudDifference.CHANGED });
   }
   for (const { name, secret } of byName.values()) {

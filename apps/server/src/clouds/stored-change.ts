@@ -57,6 +57,13 @@ export async function updateStored(
   const found = await observedKeys(store, keys);
   const content = await ownContent(store, objects, version);
   assertNoneOfOthers(store, content, found);
+  const converted = content.variables.find(({ isConverted }) => isConverted);
+  if (converted !== undefined) {
+    throw unfit(
+      store,
+      `${converted.key} has a number or boolean in ${converted.name}, and a change would make it a string: change it in the store`,
+    );
+  }
   const unknown = unset.find((name) => !content.variables.some((variable) => variable.name === name));
   if (unknown !== undefined) throw invalid('unset', `the environment has no variable ${unknown}`);
   if (set.length === 0 && content.variables.every(({ name }) => unset.includes(name))) {

@@ -10,6 +10,8 @@ export interface StoredVariable {
   readonly value: Uint8Array;
   readonly secret: boolean;
   readonly key: string;
+  /** Set if the store has the value as a number or boolean of JSON. */
+  readonly isConverted?: true;
 }
 
 /** The content of an environment in a store. */
@@ -36,11 +38,25 @@ export async function storedContentOf(name: string, listed: AsyncIterable<Stored
   return { objects, variables: found.toSorted((a, b) => (a.name < b.name ? -1 : 1)), unreadableKeys };
 }
 
+/** The content for an import, and the keys of references to secrets in other stores, which an import skips. */
+export function withoutReferences(content: StoredContent): {
+  readonly content: StoredContent;
+  readonly skippedKeys: readonly string[];
+} {
+  const skipped = new Set(content.objects.flatMap(({ key, reference }) => (reference === undefined ? [] : [key])));
+  return {
+    content: { ...content, unreadableKeys: content.unreadableKeys.filter((key) => !skipped.has(key)) },
+    skippedKeys: [...skipped],
+  };
+}
+
 /** Throws {@link Refused} if the cluster could not store the whole content. */
-export function assertImportable({ variables, unreadableKeys }: StoredContent, environment: string): void {
+export function assertImportable({ objects, variables, unreadableKeys }: StoredContent, environment: string): void {
   const refuse = (problem: string) => new Refused({ code: 'stored-environment-unfit', environment, problem });
   const [unreadable] = unreadableKeys;
-  if (unreadable !== undefined) throw refuse(`${unreadable} does not contain variables`);
+  if (unreadable !== undefined) {
+    throw refuse(`${unreadable} ${objects.find(({ key }) => key === unreadable)?.problem ?? 'does not contain variables'}`);
+  }
   for (const [at, { name, key }] of variables.entries()) {
     const before = variables[at - 1];
     if (before?.name === name) throw refuse(`${before.key} and ${key} are the same variable ${name}`);
