@@ -91,9 +91,9 @@ describeOnRequest('the manual on a real kubelet', () => {
   afterAll(() => node?.stop());
 
   test('the installation gives a ready Store that passes helm test', async () => {
-    // Other pods leave 1 core: enough for the operator and the members, but not for the Job of a backup.
+    // Other pods leave 1.1 cores: enough for the operator, the members and helm test, but not for the Job of a backup.
     const cores = Number(await node.run(`kubectl get node node -o jsonpath='{.status.allocatable.cpu}'`));
-    const resources = { requests: { cpu: `${(cores - 1) * 1_000}m` } };
+    const resources = { requests: { cpu: `${cores * 1_000 - 1_100}m` } };
     const spec = { terminationGracePeriodSeconds: 0, containers: [{ name: 'other', image: 'busybox:1.37', resources }] };
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'other', namespace: 'default' }, spec };
     await until('the ServiceAccount of the pod', () => node.run('kubectl apply -f -', JSON.stringify(pod)));
