@@ -1,4 +1,4 @@
-import { hasStatus } from '../kube/kube-error.ts';
+import { hasStatus, requestedWaitMsOf } from '../kube/kube-error.ts';
 import { backoffMs } from './backoff.ts';
 import type { OperatorContext } from './context.ts';
 import { messageOf } from './log.ts';
@@ -69,7 +69,7 @@ export class WorkQueue {
         { queue, key, why: messageOf(error) },
         'cannot reconcile; trying again',
       );
-      return backoffMs(failures, retryMsMax);
+      return Math.max(backoffMs(failures, retryMsMax), requestedWaitMsOf(error));
     }
   }
 }
