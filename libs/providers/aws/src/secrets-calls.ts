@@ -29,7 +29,7 @@ import {
   stampOfValue,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
@@ -135,7 +135,7 @@ export class SecretsCalls implements StoreCalls {
           environment: names.environmentOf(Name!),
           changedMs: LastChangedDate?.getTime() ?? null,
           secret: true,
-          variables: value === undefined ? null : storedVariablesOf(this.#target, Name!, bytesOf(value)),
+          ...storedValueOf(this.#target, Name!, value === undefined ? null : bytesOf(value)),
           stamps: async () => readTags(Tags ?? []).stamps,
         };
       }

@@ -28,7 +28,7 @@ import {
   type StepOf,
   stepResults,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -131,7 +131,7 @@ export class SsmCalls implements StoreCalls {
         environment: this.#target.names.environmentOf(key),
         changedMs: parameter.LastModifiedDate?.getTime() ?? null,
         secret: parameter.Type === 'SecureString',
-        variables: withValues ? storedVariablesOf(this.#target, key, bytesOf(parameter)) : null,
+        ...storedValueOf(this.#target, key, withValues ? bytesOf(parameter) : null),
         stamps: async () => readTags((await this.#tags(key, calls)) ?? []).stamps,
       };
     }

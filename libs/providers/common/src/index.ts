@@ -11,7 +11,7 @@ export {
 } from './mirror-provider.ts';
 export { defaultTemplates, NameTemplate } from './name-template.ts';
 export { objectOptions, objectPoliciesOf, targetPrefixOption } from './object-options.ts';
-export { blobOf, type ObjectNames, type ObjectTarget, render, type StoreRules, variablesOf } from './rendering.ts';
+export { blobOf, type ObjectNames, type ObjectTarget, render, type StoreRules } from './rendering.ts';
 export {
   type DeliveredContent,
   describeWorkloads,
@@ -31,7 +31,7 @@ export {
   type StepOf,
   stepResults,
 } from './steps.ts';
-export { storedVariablesOf } from './stored-variables.ts';
+export { storedValueOf, variablesOf } from './stored-variables.ts';
 export { optionValuesOf, storedOptionsOf } from './stored-options.ts';
 export { matching, oneOf, type TargetOption } from './target-option.ts';
 export { layoutOf, nameOf, numberOf, objectValuesOf, optionOf, type WireObjects, wireObjectsOf } from './wire-objects.ts';
@@ -52,3 +52,4 @@ export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './worklo
 export { wireWorkloadsOf, workloadValuesOf } from './workloads/wire-workloads.ts';
 export { rolloutValuesOf, type WireRollouts, wireRolloutsOf } from './wire-rollouts.ts';
 export { unansweredCall } from './unanswered-call.ts';
+export { storedVariablesOf } from './stored-variables.ts';

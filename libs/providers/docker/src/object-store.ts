@@ -14,7 +14,7 @@ import {
   executeSteps,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 
@@ -125,7 +125,7 @@ export class ObjectStore implements StoreCalls {
         environment: stamp?.environment ?? place,
         changedMs: createdMs,
         secret: kind === 'secret',
-        variables: withValues && value !== null ? this.#variablesIn(key, current, value) : null,
+        ...storedValueOf(this.#target, key, withValues ? value : null, variableIn(current)),
         stamps: async () => (stamp === undefined ? [] : [stamp]),
       };
     }
@@ -185,11 +185,6 @@ export class ObjectStore implements StoreCalls {
 
   #variableOf(variables: readonly string[]): string | null {
     return this.#target.layout === 'per-variable' ? (variables[0] ?? null) : null;
-  }
-
-  #variablesIn(key: string, object: SwarmObject, value: Uint8Array): readonly ImportedVariable[] | null {
-    const variable = variableIn(object);
-    return variable === null ? storedVariablesOf(this.#target, key, value) : variablesOf(this.#target, [variable], value);
   }
 }
 

@@ -17,7 +17,7 @@ import {
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
-import { batchesOf, changedMeanwhile, type StoreCalls, storedVariablesOf, variablesOf } from '@env-cli/provider-common';
+import { batchesOf, changedMeanwhile, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
 
 import { type Entry, type Operation, operationsMax, readEntries, refusedBy, writeEntries } from './consul-transaction.ts';
@@ -118,7 +118,7 @@ export class ConsulStore implements StoreCalls {
           environment: names.environmentOf(key),
           changedMs: null,
           secret: true,
-          variables: withValues && entry !== undefined ? storedVariablesOf(this.#target, key, entry.bytes) : null,
+          ...storedValueOf(this.#target, key, withValues && entry !== undefined ? entry.bytes : null),
           stamps: async () => {
             const stampKey = this.#stampKey(key);
             const stamp = (await this.#entries([stampKey], calls)).get(stampKey);

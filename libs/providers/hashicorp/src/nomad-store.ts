@@ -9,7 +9,7 @@ import {
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
-import { blobOf, changedMeanwhile, stepResults, type StoreCalls, storedVariablesOf, variablesOf } from '@env-cli/provider-common';
+import { blobOf, changedMeanwhile, stepResults, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import type { HashicorpTarget } from './hashicorp-target.ts';
@@ -96,7 +96,7 @@ export class NomadStore implements StoreCalls {
         environment: names.environmentOf(key),
         changedMs: ModifyTime === undefined ? null : Math.floor(ModifyTime / 1_000_000),
         secret: true,
-        variables: variable === null ? null : storedVariablesOf(this.#target, key, bytesOf(variable)),
+        ...storedValueOf(this.#target, key, variable === null ? null : bytesOf(variable)),
         stamps: async () => stampsInDocument((variable ?? (await this.#variable(key, calls)))?.stamp ?? ''),
       };
     }
