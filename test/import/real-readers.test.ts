@@ -72,7 +72,7 @@ describeWhere('systemd', systemd.missing, () => {
   test('generated environment files have the same values as in systemd', () => {
     const files = accepted(parseSystemd, {
       separators: ['=', ' = ', '=\t'],
-      parts: [';', 'ü', '"a\nb"', '"\\\n"', '"\\\r\n"', '"\\$\\x"', "'\\\n'"],
+      parts: [';', 'ü', '"a\nb"', '"\\\n"', '"\\$\\x"', "'\\\n'"],
       between: ['# a\n', '; b\n'],
     });
     expect(files.length).toBeGreaterThan(500);

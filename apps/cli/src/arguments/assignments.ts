@@ -66,12 +66,6 @@ async function readValue(name: string, text: string, io: Io, literal: boolean): 
   return await readValueFrom(io, path === '-' ? './-' : path);
 }
 
-export async function readStdin(io: Io): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  for await (const part of io.stdin) parts.push(typeof part === 'string' ? Buffer.from(part) : part);
-  return Buffer.concat(parts);
-}
-
 /** Reads one value from a file, or from standard input for `-`. It is UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell 5. */
 export async function readValueFrom(io: Io, file: string): Promise<string> {
   const bytes = await readInput(io, file, inputLimits.value);

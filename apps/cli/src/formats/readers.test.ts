@@ -48,6 +48,7 @@ test.each<[string, string, string | Uint8Array, ImportFormat | null]>([
   ['line 1: \\u needs four hexadecimal digits', 'a.properties', String.raw`a=C:\users\x9kd`, null],
   ['line 3: a is already set in line 1', 'a.properties', 'a=1\\\n2\na=x9kd', null],
   ['line 1: a contains half of a surrogate pair', 'a.properties', String.raw`a=x9kd\uD83C`, null],
+  ['line 1: a backslash is followed by CR', 'a', 'A="x9kd \\\r\nb"\r\n', 'systemd'],
   ['line 3: the quote " is not closed', 'a', 'A=1\\\n2\nB="x9kd', 'systemd'],
   ["line 1: expected NAME=value: there is no '='", 'a', '[x9kd]\nA=1', 'systemd'],
   [
@@ -94,6 +95,7 @@ test.each<[string, string, ImportFormat, string]>([
   ['add --format systemd', 'A="-Xmx1g \\\n-Dmode=prod"', 'dotenv', '-Xmx1g \\\n-Dmode=prod'],
   ['add --format systemd', 'A=x \\\nC=2', 'dotenv', 'x \\'],
   ['add --format properties', String.raw`A=jdbc\:pg`, 'dotenv', String.raw`jdbc\:pg`],
+  ['the quotes are a part of the value', 'A="x"', 'properties', '"x"'],
   ['the text after # is a part of the value', 'A=1 # one', 'systemd', '1 # one'],
   ['encrypted by SOPS', `A=${ciphertext}`, 'dotenv', ciphertext],
   ['encrypted by dotenvx', `A="encrypted:${'B'.repeat(130)}"`, 'dotenv', `encrypted:${'B'.repeat(130)}`],

@@ -51,7 +51,7 @@ function valueAt(file: string, from: number, line: number): { value: string; end
     const character = file[at]!;
     hasComment ||= character === '#' && isBlank(file[at - 1]);
     if (character !== '\\') value.add(character);
-    else if (!isLineBreak(file[++at])) value.add(file[at] ?? '');
+    else if (escapedAt(file, ++at, line) !== '\n') value.add(file[at] ?? '');
     if (!isBlank(character)) lengthWithoutBlanks = value.length;
   }
   return { value: value.text.slice(0, lengthWithoutBlanks), end: at, hasComment };
@@ -67,10 +67,18 @@ function addQuoted(value: ValueBuilder, file: string, open: number, line: number
       value.add(character);
       continue;
     }
-    const escaped = file[++at] ?? '';
+    const escaped = escapedAt(file, ++at, line);
     if (escaped !== '\n') value.add('"\\`$'.includes(escaped) ? escaped : character + escaped);
   }
   throw new LineError(line, `the quote ${quote} is not closed`);
+}
+
+function escapedAt(file: string, at: number, line: number): string {
+  if (file[at] !== '\r') return file[at] ?? '';
+  throw new LineError(
+    line,
+    'a backslash is followed by CR, so systemd does not join the next line. Save the file with LF line breaks',
+  );
 }
 
 function isBlank(character: string | undefined): boolean {

@@ -12,13 +12,6 @@ export async function readText(io: Pick<Io, 'stdin'>, file: string, limit: Input
   return decodeText(inputName(file), bytes);
 }
 
-export async function readTextFile(from: string, bytes: Promise<Uint8Array>): Promise<string> {
-  const read = await bytes.catch((error: unknown) => {
-    throw refusedError(`cannot read ${from}: ${(error as Error).message}`);
-  });
-  return decodeText(from, read);
-}
-
 /**
  * Decodes UTF-8, or UTF-16, which `>` writes in Windows PowerShell 5. The result has no byte order mark. Other encodings are rejected with the
  * line number, because legacy code pages cannot be told apart.

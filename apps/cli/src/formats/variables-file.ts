@@ -91,8 +91,14 @@ async function parse(text: string, format: ImportFormat, resolved: boolean): Pro
       return { variables: await fromYaml(text) };
     case 'env-file':
       return { variables: parseEnvFile(text) };
-    case 'properties':
-      return { variables: parseProperties(text) };
+    case 'properties': {
+      const variables = parseProperties(text);
+      const problem = 'the quotes are a part of the value, as in Java. To remove them, add --format dotenv.';
+      return {
+        variables,
+        warnings: variables.filter(({ value }) => /^(["']).*\1$/.test(value)).map((each) => warning(each, problem)),
+      };
+    }
     case 'systemd': {
       const variables = parseSystemd(text);
       const problem = 'the text after # is a part of the value, as in systemd. Write a comment on a separate line.';
