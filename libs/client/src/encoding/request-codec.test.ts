@@ -186,7 +186,6 @@ const setting = (value: unknown): Operation => ({ kind: 'set', environment: 'e',
 describe('a value that cannot be encoded is rejected, and the next message is complete', () => {
   test.each<[string, () => unknown]>([
     ['half of a surrogate pair', () => encodeWrite('', { operations: [setting('a\uD800b')] }, '')],
-    ['a value that is a number', () => encodeWrite('', { operations: [setting({ value: 5 })] }, '')],
     ['a negative revision', () => encodeWrite('', { operations: [{ kind: 'restore', environment: 'e', revision: -1 }] }, '')],
     ['a broken revision', () => encodeGet('', 'e', { ...strong, revision: 1.5 }, [])],
     ['a negative lag', () => encodeGet('', 'e', { ...strong, consistency: { maxLagMs: -1 } }, [])],

@@ -194,14 +194,7 @@ function update(name: string, given: VariableUpdate | SealedUpdate | KeptUpdate)
   const { sealed } = given as Partial<SealedUpdate>;
   const isSealed = typeof sealed === 'string';
   const isKept = (given as Partial<KeptUpdate>).keepValue === true;
-  const { value = isSealed || isKept ? '' : undefined, secret, type, comment } = given;
-  // Callers without TypeScript can pass other types, which the encoding cannot represent.
-  if (typeof value !== 'string') {
-    throw new EnvCliError({
-      reason: 'INVALID_FIELD',
-      message: `the value of ${name} must be a string, not a value of type ${typeof value}`,
-    });
-  }
+  const { value = '', secret, type, comment } = given;
   writer.string(2, value);
   if (secret !== undefined) writer.presentUint(3, secret ? 1 : 0);
   if (type !== undefined) writer.presentUint(4, wireTypes[type]);

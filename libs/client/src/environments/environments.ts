@@ -192,10 +192,15 @@ export class Environments {
    * The write is executed once, even if the client has to send it several times. If no response arrives before the timeout, the
    * call rejects with OUTCOME_UNKNOWN, and the write is not sent again.
    */
-  async write(
+  write(
     request: { readonly operations: readonly Operation[]; readonly conditions?: readonly Condition[] },
     options: WriteOptions = {},
   ): Promise<WriteAnswer> {
+    return this.#write(request, options);
+  }
+
+  /** Other methods call this one, so that their arguments are checked only once. */
+  async #write(request: Parameters<Environments['write']>[0], options: WriteOptions): Promise<WriteAnswer> {
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
@@ -286,7 +291,7 @@ export class Environments {
     const { ifRevision } = options;
     const conditions: Condition[] =
       ifRevision === undefined ? [] : [{ kind: 'at-revision', environment: operation.environment, revision: ifRevision }];
-    return this.write({ operations: [operation], conditions }, options);
+    return this.#write({ operations: [operation], conditions }, options);
   }
 
   /** All pages use the same options and the same token, as the cluster requires. */

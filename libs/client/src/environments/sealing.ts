@@ -5,6 +5,7 @@ import {
   SecretMatch as WireMatch,
 } from '@env-cli/wire';
 
+import { requireArguments } from '../arguments/checks.ts';
 import type { Header } from '../calls/header.ts';
 import type { CallOptions } from '../calls/options.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -47,7 +48,9 @@ export interface CompareSecretsAnswer {
  * Encrypts a value for one variable of one cluster, without a connection. Write the result as `{ sealed }`. Throws INVALID_FIELD for
  * a damaged key.
  */
-export function seal({ publicKey, namespace = '', environment, variable, value }: SealRequest): string {
+export function seal(request: SealRequest): string {
+  requireArguments('seal', [request]);
+  const { publicKey, environment, variable, value } = request;
   const key = decodeSealingKey(publicKey.trim());
   if (key === null) {
     throw new EnvCliError({
@@ -55,13 +58,13 @@ export function seal({ publicKey, namespace = '', environment, variable, value }
       message: 'the public key is damaged, or does not start with sealing-key:v1:',
     });
   }
-  if (typeof value !== 'string' || /\p{Surrogate}/u.test(value)) {
+  if (/\p{Surrogate}/u.test(value)) {
     throw new EnvCliError({
       reason: 'INVALID_FIELD',
       message: `the value of ${variable} must be a string that UTF-8 can encode`,
     });
   }
-  return encodeSealedValue(key, { namespace: namespace === '' ? 'default' : namespace, environment, variable }, value);
+  return encodeSealedValue(key, { namespace: request.namespace || 'default', environment, variable }, value);
 }
 
 const matches: Readonly<Record<number, SecretComparison['match']>> = {
