@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 export function completeBillOfMaterials(path, dependencies) {
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
   const bill = JSON.parse(readFileSync(path, 'utf8'));
+  removeGeneratedModules(bill);
   for (const component of bill.components) {
     // Packages of Azure have a second manifest next to their code, without a licence.
     const name = component.group === undefined ? component.name : `${component.group}/${component.name}`;
@@ -24,6 +25,19 @@ export function completeBillOfMaterials(path, dependencies) {
   for (const name of Object.keys(dependencies)) add(name, 'required');
   // Without indentation, because programs read the file and it counts towards the size of the package.
   writeFileSync(path, `${JSON.stringify(bill)}\n`);
+}
+
+/** The modules that tools/bundle-imports.mjs generates are no packages. What depends on one depends on the package behind it. */
+function removeGeneratedModules(bill) {
+  const isGenerated = (ref) => ref.startsWith('VirtualComponent ');
+  const behind = (ref) => (isGenerated(ref) ? (bill.dependencies.find((each) => each.ref === ref)?.dependsOn ?? []) : [ref]);
+  bill.components = bill.components.filter((component) => !isGenerated(component['bom-ref']));
+  bill.dependencies = bill.dependencies
+    .filter(({ ref }) => !isGenerated(ref))
+    .map(({ ref, dependsOn = [] }) => ({
+      ref,
+      dependsOn: [...new Set(dependsOn.flatMap(behind))].filter((each) => each !== ref),
+    }));
 }
 
 function componentOf(name, { version, license, integrity }, scope) {
