@@ -29,7 +29,8 @@ const constants = new Map();
 
 const quoted = (text) => JSON.stringify(text);
 const sourceOf = (entries) => `{ ${entries.map(([key, shape]) => `${quoted(key)}: ${shape}`).join(', ')} }`;
-const isOptional = (property) => (property.flags & SymbolFlags.Optional) !== 0;
+/** Results always contain the `format` of a file mirror, so its type requires it. In a request, members have a default. */
+const isOptional = ({ flags, name }) => (flags & SymbolFlags.Optional) !== 0 || name === 'format';
 
 /** Returns the source of a shape. `name` is that of the argument or property. */
 function shapeOf(type, name) {
