@@ -29,8 +29,6 @@ const constants = new Map();
 
 const quoted = (text) => JSON.stringify(text);
 const sourceOf = (entries) => `{ ${entries.map(([key, shape]) => `${quoted(key)}: ${shape}`).join(', ')} }`;
-/** Results always contain the `format` of a file mirror, so its type requires it. In a request, members have a default. */
-const isOptional = ({ flags, name }) => (flags & SymbolFlags.Optional) !== 0 || name === 'format';
 
 /** Returns the source of a shape. `name` is that of the argument or property. */
 function shapeOf(type, name) {
@@ -65,6 +63,9 @@ function isLiteral(type) {
 
 /** `absent` are names of properties that the object must not have. */
 function objectOf(type, absent = []) {
+  // Members know the defaults of the options of a mirror target, and explain an option that is missing.
+  const isTarget = type.getProperty('provider') !== undefined;
+  const isOptional = ({ flags, name }) => (flags & SymbolFlags.Optional) !== 0 || (isTarget && name !== 'provider');
   const properties = type.getProperties().map((property) => {
     const own = checker.getTypeOfSymbol(property);
     const shape = isOptional(property) ? presentShapeOf(own, property.name) : shapeOf(own, property.name);

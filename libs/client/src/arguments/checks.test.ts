@@ -62,7 +62,10 @@ test.each<readonly [message: string, call: () => unknown]>([
     "environments.write: request.operations[0].kind must be 'create', 'replace', 'set', 'unset', 'label', 'describe', 'delete' or 'restore'",
     () => write({ kind: 'remove' }),
   ],
-  ['mirrors.create: definition.target.directory must be a string, not undefined', () => mirror({ provider: 'file' })],
+  [
+    'mirrors.create: definition.target.directory must be a string, not a number',
+    () => mirror({ provider: 'file', directory: 1 }),
+  ],
   [
     'client.live: options.schema.PORT must be a function, not a string',
     () => client.live('shop', { schema: { PORT: 'number' } }),

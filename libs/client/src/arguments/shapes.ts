@@ -71,7 +71,7 @@ const fileFormatShape: Shape = { values: ['dotenv', 'env-file', 'json'] };
 const mirrorLayoutShape: Shape = { values: ['blob', 'per-variable'] };
 const mirrorTargetShape: Shape = {
   either: [
-    { properties: { provider: { values: ['file'] }, directory: 'string', format: fileFormatShape } },
+    { properties: { provider: { values: ['file'] }, 'directory?': 'string', 'format?': fileFormatShape } },
     {
       properties: {
         provider: { values: ['aws-ssm'] },
@@ -197,7 +197,7 @@ const mirrorTargetShape: Shape = {
     {
       properties: {
         provider: { values: ['azure-app-configuration'] },
-        store: 'string',
+        'store?': 'string',
         'secrets?': { values: ['reference', 'refuse'] },
         'secretsVault?': 'string',
         'secretsPrefix?': 'string',
@@ -217,7 +217,7 @@ const mirrorTargetShape: Shape = {
     {
       properties: {
         provider: { values: ['azure-container-instances'] },
-        resourceGroup: 'string',
+        'resourceGroup?': 'string',
         'container?': 'string',
         'plainValues?': 'boolean',
         'nameTemplate?': 'string',
@@ -235,7 +235,7 @@ const mirrorTargetShape: Shape = {
     {
       properties: {
         provider: { values: ['azure-functions'] },
-        resourceGroup: 'string',
+        'resourceGroup?': 'string',
         'slot?': 'string',
         'nameTemplate?': 'string',
         'existingVariables?': { values: ['refuse', 'replace'] },
@@ -253,7 +253,7 @@ const mirrorTargetShape: Shape = {
       properties: {
         provider: { values: ['kubernetes'] },
         'context?': 'string',
-        kubernetesNamespace: 'string',
+        'kubernetesNamespace?': 'string',
         'prefix?': 'string',
         'nameTemplate?': 'string',
         'object?': { values: ['config-map', 'secret'] },
@@ -291,7 +291,7 @@ const mirrorTargetShape: Shape = {
       properties: {
         provider: { values: ['gcp-cloud-run'] },
         'projectId?': 'string',
-        location: 'string',
+        'location?': 'string',
         'container?': 'string',
         'serviceAccount?': 'string',
         'nameTemplate?': 'string',
@@ -315,7 +315,7 @@ const mirrorTargetShape: Shape = {
       properties: {
         provider: { values: ['gcp-functions'] },
         'projectId?': 'string',
-        location: 'string',
+        'location?': 'string',
         'serviceAccount?': 'string',
         'nameTemplate?': 'string',
         'existingVariables?': { values: ['refuse', 'replace'] },
