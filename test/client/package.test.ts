@@ -183,7 +183,10 @@ describe('the ways to load the package', () => {
   );
 
   test('the package works in Jest without configuration', () => {
-    writeFileSync(join(user, 'sdk.test.js'), "test('calls', () => require('./first-calls.cjs')(require('@env-cli/client')), 60_000);");
+    writeFileSync(
+      join(user, 'sdk.test.js'),
+      "test('calls', () => require('./first-calls.cjs')(require('@env-cli/client')), 60_000);",
+    );
     const cache = `--cacheDirectory=${join(folder, 'jest')}`;
     expect(run(process.execPath, user, resolve('node_modules/jest/bin/jest.js'), cache)).toMatchObject({
       status: 0,
