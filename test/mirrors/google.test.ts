@@ -158,7 +158,9 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     const secretKeyRef = { secret: 'env-cli-shop-prod--PASSWORD', version: 'latest' };
     const env = [{ name: 'PASSWORD', valueSource: { secretKeyRef } }];
     services.deploy('shop-prod', {}, { template: { containers: [{ image: 'app', env }] } });
-    await cli('mirror', 'create', 'secrets', '--gcp-secret-manager');
+    const replicas = ['--gcp-secret-manager', '--replica-locations', 'europe-west1,europe-west4'];
+    await expect(cli('mirror', 'create', 'secrets', ...replicas, '--location', 'eu')).rejects.toThrow('only global secrets');
+    await cli('mirror', 'create', 'secrets', ...replicas);
     await cli(
       'mirror',
       'create',
@@ -175,6 +177,11 @@ describe('a mirror of a real member to Google Cloud (our fakes)', () => {
     await cli('set', 'shop/prod', 'MODE=fast', '--wait', 'mirrored');
     expect(services.contentOf('shop-prod')).toEqual({ PASSWORD: JSON.stringify({ secretKeyRef }), MODE: 'fast' });
     expect(fake.value('env-cli-shop-prod--PASSWORD')).toBe('s3cret');
+    const created = fake.calls.findLast(({ method }) => method === 'createSecret')?.request;
+    expect(created?.secret.replication.userManaged.replicas).toMatchObject([
+      { location: 'europe-west1' },
+      { location: 'europe-west4' },
+    ]);
     expect(claimsOf(String(services.requests[0]!.headers['authorization']))).toMatchObject({ iss: email });
     expect(await cli('mirror', 'list')).toContain('gcp-cloud-run:test-project/europe-west1:{environment}');
     expect(await cli('mirror', 'status', 'run')).toContain('service shop-prod runs revision');

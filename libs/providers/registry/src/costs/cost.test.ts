@@ -66,3 +66,8 @@ test('an environment as one JSON object is large if it could exceed 4,096 bytes'
   expect(largeObjectsOf({ provider: 'aws-ssm', layout: 'blob' }, environment)).toBe(1);
   expect(largeObjectsOf({ provider: 'aws-ssm', layout: 'blob' }, { variables: [{ nameBytes: 1, valueBytes: 600 }] })).toBe(0);
 });
+
+test('a version of Secret Manager counts once for each replica location', () => {
+  const target = { provider: 'gcp-secret-manager', replicaLocations: 'europe-west1,europe-west4' };
+  expect(costOf(usage(target, 3), priceList).lines[0]).toMatchObject({ item: 'gcp-secret-manager version', quantity: 12 });
+});

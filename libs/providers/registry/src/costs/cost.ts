@@ -123,8 +123,8 @@ function counted(item: string, quantity: number): Quantity {
 }
 
 function versionsOf({ objects, mirror }: StoreUsage): Quantity {
-  const { provider, keepVersions = 2 } = mirror.target;
-  return { item: `${provider} version`, quantity: objects * keepVersions, basis: 'assumed' };
+  const { provider, keepVersions = 2, replicaLocations = '' } = mirror.target;
+  return { item: `${provider} version`, quantity: objects * keepVersions * replicaLocations.split(',').length, basis: 'assumed' };
 }
 
 /** An upper bound, because the leader counts calls and not their parameters. */

@@ -12,6 +12,8 @@ export interface PricedTarget {
   readonly tier?: 'auto' | 'standard' | 'advanced';
   readonly highThroughput?: boolean;
   readonly keepVersions?: number;
+  /** Regions, separated by commas. Google charges for a version in each of them. */
+  readonly replicaLocations?: string;
 }
 
 /** What a mirror stores and calls. */
@@ -38,6 +40,7 @@ export function pricedTargetOf(definition: TargetDefinition): PricedTarget {
     layout: definition.layout,
     tier: tier === 'standard' || tier === 'advanced' ? tier : 'auto',
     highThroughput: option('throughput') === 'high',
+    replicaLocations: option('replica_locations'),
     ...(keepVersions === '' ? {} : { keepVersions: Number(keepVersions) }),
   };
 }

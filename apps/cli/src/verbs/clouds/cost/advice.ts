@@ -64,7 +64,7 @@ function versionAdvice({ mirror, objects }: MirrorUsage, { prices }: PriceList):
   const price = prices['gcp-secret-manager version']?.usd ?? null;
   // The default is 2, so that readers can go back to the version before.
   if (target.provider !== 'gcp-secret-manager' || price === null || (target.keepVersions ?? 2) <= 2) return [];
-  const savingUsd = objects * (target.keepVersions! - 2) * price;
+  const savingUsd = objects * (target.keepVersions! - 2) * (target.replicaLocations ?? '').split(',').length * price;
   const change = 'keep 2 versions of each secret instead of more';
   return [{ mirror: name, change, effort: 'readers cannot go back to older versions', savingUsd, confidence: 'medium' }];
 }
