@@ -72,7 +72,50 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     const uri = 'https://payments-prod.vault.azure.net/secrets/shop-test--password';
     await store.written('shop/test', 'PASSWORD', JSON.stringify({ uri }));
     expect(store.values('shop/test')).toMatchObject({ LOG_LEVEL: 'info' });
+
+    const place = { mirror: 'settings' };
+    const differences = async () =>
+      (await client.clouds.compare(place, 'shop/test')).variables.map(({ difference }) => difference);
+    expect((await client.clouds.sync('check', { places: [place], environments: ['shop/test'] })).items).toMatchObject([
+      { outcome: 'equal' },
+    ]);
+    const imported = await client.clouds.import(place, 'shop/test', { environment: 'copy' });
+    expect(imported).toMatchObject({ variables: [{ name: 'LOG_LEVEL' }], skippedKeys: ['shop/test:PASSWORD'] });
+    await client.mirrors.pause('settings');
+    await client.environments.set('shop/test', { PASSWORD: { ...secret, value: 'another' } });
+    expect(await differences()).toEqual(['equal', 'changed']);
+    await client.mirrors.resume('settings');
     await client.mirrors.delete('settings');
+  }, 120_000);
+
+  test('an import reads the numbers of a JSON secret, a change keeps them, and a refusal names its cause', async () => {
+    const vault = azure.vault('legacy');
+    vault.put('db', '{"username":"shop","port":5432}');
+    vault.put('nested', '{"db":{"port":5432}}');
+    const place = { target: { provider: 'azure-key-vault', vault: 'legacy', layout: 'blob' } } as const;
+    await client.clouds.import(place, 'db', { environment: 'legacy/db', apply: true });
+    const { environment } = await client.environments.get('legacy/db', { view: 'full' });
+    expect(environment.variables).toMatchObject([
+      { name: 'port', value: '5432' },
+      { name: 'username', value: 'shop' },
+    ]);
+    const { version } = await client.clouds.get(place, 'db');
+    await expect(client.clouds.update(place, 'db', { set: { username: 'other' } }, { version })).rejects.toThrow(
+      'a change would make it a string',
+    );
+    await expect(client.clouds.import(place, 'nested')).rejects.toThrow('nested has an object in the field db');
+  });
+
+  test('with the policy report, a key-value that another program deleted is reported and stays deleted', async () => {
+    const store = azure.store('reporting');
+    const target = { provider: 'azure-app-configuration', store: 'reporting' } as const;
+    await client.mirrors.create({ name: 'reporting', target, prefix: 'reported', drift: 'report' });
+    const awaitMirrors = { names: ['reporting'], timeoutMs: 60_000 };
+    await client.environments.set('reported', { A: '1', B: '1' }, { createIfAbsent: true, awaitMirrors });
+    store.remove('reported', 'A');
+    await client.environments.set('reported', { B: '2' });
+    expect((await client.mirrors.wait(awaitMirrors)).stuck).toMatchObject([{ reason: 'dead-letter' }]);
+    expect(store.values('reported')).toEqual({ B: '2' });
   }, 120_000);
 
   test('a function app gets the variables of its environment, and loses them with the mirror', async () => {

@@ -16,7 +16,7 @@ import {
   executeSteps,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -29,7 +29,8 @@ import { SettingNames } from './setting-names.ts';
 import { referenceAttributesOf, secretHashOf } from './setting-rendering.ts';
 import { marks, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
 
-const referenceType = 'application/vnd.microsoft.appconfig.keyvaultref+json;charset=utf-8';
+const referenceMediaType = 'application/vnd.microsoft.appconfig.keyvaultref+json';
+const referenceType = `${referenceMediaType};charset=utf-8`;
 const blobType = 'application/json';
 /** The tag with the hash of the secret to which a key-value refers. */
 const secretTag = 'env-cli-secret';
@@ -135,13 +136,18 @@ export class AppConfigurationCalls implements StoreCalls {
         if (name === this.#target.sentinel) continue;
         const key = SettingNames.nameOf(label ?? '', name);
         const stamp = stampOf(tags);
-        const isReadable = withValues && contentType !== referenceType;
+        const isReference = contentType?.startsWith(referenceMediaType) === true;
+        const variable = isReference ? this.#target.names.variableOf(key) : null;
+        // The hashes of another cluster have another key.
+        const valueHash = stamp?.clusterId === this.#context.owner.clusterId ? (tags?.[secretTag] ?? null) : null;
         yield {
           key,
           environment: label ?? null,
           changedMs: lastModified?.getTime() ?? null,
           secret: false,
-          variables: isReadable ? storedVariablesOf(this.#target, key, encodeUtf8(value ?? '')) : null,
+          ...storedValueOf(this.#target, key, withValues && !isReference ? encodeUtf8(value ?? '') : null),
+          ...(isReference ? { problem: 'is a reference to Key Vault' } : {}),
+          ...(variable === null ? {} : { reference: { variable, valueHash } }),
           stamps: async () => (stamp === null ? [] : [stamp]),
         };
       }

@@ -25,7 +25,7 @@ import {
   ListedKeys,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8, shellWord } from '@env-cli/support';
@@ -160,7 +160,7 @@ export class KeyVaultCalls implements StoreCalls {
           environment: stamp?.environment ?? names.environmentOf(key),
           changedMs: updatedMsOf(secret),
           secret: true,
-          variables: value === null ? null : storedVariablesOf(this.#target, key, value),
+          ...storedValueOf(this.#target, key, value),
           stamps: async () => (stamp === null ? [] : [stamp]),
         };
       }

@@ -113,5 +113,3 @@ export function blobOf(variables: readonly PlainVariable[]): Uint8Array {
 function jsonString(text: string): string {
   return JSON.stringify(text).replaceAll('{{', String.raw`\u007b\u007b`);
 }
-
-export { variablesOf } from './stored-variables.ts';

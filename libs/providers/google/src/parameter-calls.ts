@@ -27,7 +27,7 @@ import {
   forEachConcurrently,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 
@@ -137,7 +137,7 @@ export class ParameterCalls implements StoreCalls {
         environment: stamp?.environment ?? names.environmentOf(key),
         changedMs: null,
         secret: true,
-        variables: isReadable ? storedVariablesOf(this.#target, key, bytesOf(version)) : null,
+        ...storedValueOf(this.#target, key, isReadable ? bytesOf(version) : null),
         stamps: async () => (stamp === null ? [] : [stamp]),
       };
     }

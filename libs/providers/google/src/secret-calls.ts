@@ -28,7 +28,7 @@ import {
   stampOfValue,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 
@@ -144,7 +144,7 @@ export class SecretCalls implements StoreCalls {
         environment: stamps.at(-1)?.environment ?? names.environmentOf(key),
         changedMs: null,
         secret: true,
-        variables: newest?.kind === 'value' ? this.#variablesOf(key, variable, newest.bytes) : null,
+        ...storedValueOf(this.#target, key, newest?.kind === 'value' ? newest.bytes : null, variable),
         stamps: async () => stamps,
       };
     }
@@ -152,12 +152,6 @@ export class SecretCalls implements StoreCalls {
 
   async close(): Promise<void> {
     await this.#connection.close();
-  }
-
-  /** The variables in a secret. The name of a secret loses the dots of a variable, and the stamp keeps them. */
-  #variablesOf(key: string, variable: string | null, bytes: Uint8Array): readonly ImportedVariable[] | null {
-    if (variable === null || this.#target.layout === 'blob') return storedVariablesOf(this.#target, key, bytes);
-    return variablesOf(this.#target, [variable], bytes);
   }
 
   /** The names of secrets that this process wrote for an environment. A list can be older than they are. */

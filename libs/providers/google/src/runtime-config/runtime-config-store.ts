@@ -26,7 +26,7 @@ import {
   stampsOf,
   type StepOf,
   type StoreCalls,
-  storedVariablesOf,
+  storedValueOf,
 } from '@env-cli/provider-common';
 
 import { notFound } from '../failure.ts';
@@ -130,7 +130,7 @@ export class RuntimeConfigStore implements StoreCalls {
         environment: stamp?.environment ?? names.environmentOf(key),
         changedMs: null,
         secret: false,
-        variables: withValues ? storedVariablesOf(this.#target, key, bytesOf(await this.#variables(key, calls))) : null,
+        ...storedValueOf(this.#target, key, withValues ? bytesOf(await this.#variables(key, calls)) : null),
         stamps: async () => (stamp === null ? [] : [stamp]),
       };
     }
