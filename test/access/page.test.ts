@@ -69,6 +69,13 @@ test('all commands of docs/access.md work in their order', () => {
   expect(failed).toEqual([]);
 }, 300_000);
 
+test('a rollback names the secrets that it makes readable', () => {
+  const { revision } = JSON.parse(output('env-cli set shop/prod KEY=in-use --create -o json')) as { readonly revision: number };
+  output('env-cli mark shop/prod KEY --secret');
+  expect(output(`env-cli get shop/prod --revision ${revision}`)).not.toContain('in-use');
+  expect(shell(`env-cli rollback shop/prod ${revision}`).stderr).toContain("run 'env-cli mark shop/prod KEY --secret'");
+});
+
 test('a removed person keeps no access through tokens, and the audit log names what happened', async () => {
   output(
     'env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/',

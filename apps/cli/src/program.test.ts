@@ -599,7 +599,7 @@ describe('arguments and requests', () => {
   });
 
   test('mirror update changes only the properties that have a flag', async () => {
-    expect((await run(['mirror', 'update', 'files', '--prefix', ''])).exitCode).toBe(0);
+    expect((await run(['mirror', 'update', 'files', '--no-prefix'])).exitCode).toBe(0);
     expect(fakeMember.calls.at(-1)).toMatchObject({
       method: 'Mirrors.Update',
       request: {

@@ -26,12 +26,14 @@ const documented: Readonly<Partial<Record<Role, readonly string[]>>> = {
 const environments = ['blog/prod', 'shop/prod', 'hr/prod'] as const;
 const users = ['ann', 'ben'] as const;
 const services = ['blog/deploy', 'shop/api'] as const;
-const environment = fc.constantFrom(...environments);
+/** Most steps concern one environment, so that they combine. */
+const environment = fc.oneof(fc.constant('shop/prod'), fc.constantFrom(...environments));
 const role = fc.constantFrom(...(Object.keys(documented) as Role[]));
 const scope = fc.constantFrom('blog/', 'shop/', 'shop/prod', 'hr/prod');
 const service = fc.constantFrom(...services);
 const serviceSubject = fc.constantFrom(...services.map((path) => `service:default/${path}`), 'service:default/*');
-const revision = fc.bigInt(1n, 12n);
+/** At revision 3, all values are still plain. */
+const revision = fc.oneof(fc.constant(3n), fc.bigInt(1n, 12n));
 const kind = <const Kind extends string>(name: Kind): fc.Arbitrary<Kind> => fc.constant(name);
 
 /** What the administrator does in the meantime. It never gives the users more rights. */

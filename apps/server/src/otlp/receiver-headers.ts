@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
-import { isKeyFilePrivate } from '@env-cli/support';
+import { isKeyFilePrivate, shellWord } from '@env-cli/support';
 
 const fileBytesMax = 64 * 1024;
 /** The member sets these headers itself. */
@@ -53,7 +53,7 @@ function readPrivate(path: string): string {
   try {
     const stat = fstatSync(file);
     if (!stat.isFile() || stat.size > fileBytesMax) throw problemOf(path, `it is not a file of at most ${fileBytesMax} bytes`);
-    if (!isKeyFilePrivate(stat)) throw problemOf(path, `other users can read it. Run: chmod 0600 ${path}`);
+    if (!isKeyFilePrivate(stat)) throw problemOf(path, `other users can read it. Run: chmod 0600 ${shellWord(path)}`);
     return readFileSync(file, 'utf8');
   } finally {
     closeSync(file);

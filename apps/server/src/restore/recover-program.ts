@@ -2,6 +2,7 @@ import { UnsupportedVersion } from '@env-cli/environments';
 import { LogFileError } from '@env-cli/log-file';
 import { BackupRefused } from '@env-cli/snapshot-file';
 import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
+import { shellWord } from '@env-cli/support';
 
 import { StartRefused } from '../options/exit-codes.ts';
 import type { OptionValues } from '../options/table.ts';
@@ -16,7 +17,7 @@ export async function runRecover(dataDir: string, to: string, options: OptionVal
       `${to} contains the data of member ${memberId} in cluster ${backup.clusterId}: ${backup.environments} environment${backup.environments === 1 ? '' : 's'}, revision ${backup.revision}, ` +
         `the log up to index ${last.index} of term ${last.term} (${replayed} entries after its checkpoint). ` +
         'If you have other data directories, recover them too. Use the backup with the highest term, and among these the one with the highest index. ' +
-        `Then restore a new cluster from it: run 'env-cli-server restore --from ${to}' on each machine, with new data directories.\n`,
+        `Then restore a new cluster from it: run 'env-cli-server restore --from ${shellWord(to)}' on each machine, with new data directories.\n`,
     );
   } catch (error) {
     if (error instanceof StoreFailed)

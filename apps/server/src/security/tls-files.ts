@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { isKeyFilePrivate } from '@env-cli/support';
+import { isKeyFilePrivate, shellWord } from '@env-cli/support';
 
 import { memberOf, memberUriOf } from './certificate-names.ts';
 
@@ -53,7 +53,7 @@ export function readTls(paths: TlsPaths, memberId: number, nowMs: number): TlsMa
   const keyStat = statSync(keyFile);
   if (!isKeyFilePrivate(keyStat)) {
     const mode = (keyStat.mode & 0o777).toString(8).padStart(4, '0');
-    throw new TlsProblem(`other users can read the private key ${keyFile} (mode ${mode}). Run chmod 0600 ${keyFile}`);
+    throw new TlsProblem(`other users can read the private key ${keyFile} (mode ${mode}). Run chmod 0600 ${shellWord(keyFile)}`);
   }
   parseCertificate(ca, caFile);
   const own = parseCertificate(cert, certFile);

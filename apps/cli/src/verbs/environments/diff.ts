@@ -1,4 +1,5 @@
 import type { DiffAnswer, DiffOptions } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { changeLines, labelLines, variableLine } from './change-lines.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
@@ -75,7 +76,9 @@ async function lastChange(invocation: Invocation, { name, revision }: Side): Pro
       const [newest] = page.items;
       if (newest !== undefined) return { header: page.header, change: newest };
       if (page.compacted)
-        throw refusedError(`the last change of ${name} has been compacted. To see the environment, run 'env-cli get ${name}'.`);
+        throw refusedError(
+          `the last change of ${name} has been compacted. To see the environment, run 'env-cli get ${shellWord(name)}'.`,
+        );
     }
     throw neverExistedError(name, revision);
   });

@@ -1,4 +1,5 @@
 import type { Variable } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { requireRevealed } from '../../formats/export-format.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
@@ -49,13 +50,13 @@ export async function get(invocation: Invocation, environment: string, names: re
     else if (missing.length === 0)
       await printMessage(
         invocation.io,
-        `${environment} has no variables. To set one, run 'env-cli set ${environment} NAME=value'.`,
+        `${environment} has no variables. To set one, run 'env-cli set ${shellWord(environment)} NAME=value'.`,
       );
   }
   if (missing.length > 0)
     throw new CliError(
       exitCodes.notFound,
-      `${environment} has no variable ${missing.join(', ')}. To list its variables, run 'env-cli get ${environment}'.`,
+      `${environment} has no variable ${missing.join(', ')}. To list its variables, run 'env-cli get ${shellWord(environment)}'.`,
     );
 }
 

@@ -1,4 +1,5 @@
 import type { Change } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { changeSummary } from './change-lines.ts';
@@ -66,6 +67,8 @@ function formatPage(table: TableWriter, changes: readonly Change[], style: Style
 export function neverExistedError(environment: string, revision: number): CliError {
   const at = revision === 0 ? '' : ` at revision ${revision}`;
   const next =
-    revision === 0 ? "To list all environments, run 'env-cli list'" : `To list all changes, run 'env-cli history ${environment}'`;
+    revision === 0
+      ? "To list all environments, run 'env-cli list'"
+      : `To list all changes, run 'env-cli history ${shellWord(environment)}'`;
   return new CliError(exitCodes.notFound, `environment ${oneLine(environment)} has never existed${at}. ${next}.`);
 }

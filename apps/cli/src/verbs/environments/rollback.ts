@@ -1,8 +1,11 @@
+import type { Client } from '@env-cli/client';
+
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printDiff } from './diff.ts';
 import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
+import { markAdvice } from './secret-marks-hint.ts';
 
 export interface RollbackFlags extends WaitFlags {
   readonly dryRun?: boolean;
@@ -29,15 +32,20 @@ export async function rollback(
     if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');
     return;
   }
-  const response = await withClient(invocation, ({ environments }) =>
-    environments.write(
+  const { response, unmarked } = await withClient(invocation, async ({ environments }) => {
+    const written = await environments.write(
       {
         operations: [{ kind: 'restore', environment, revision }],
         conditions: ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }],
       },
       { reason, ...waitOptions(flags) },
-    ),
-  );
+    );
+    // The rollback is done, so an error in the hint does not matter.
+    return {
+      response: written,
+      unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
+    };
+  });
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
@@ -45,5 +53,20 @@ export async function rollback(
         ? `${environment} has the state of revision ${revision} again. Its new revision is ${response.revision}.`
         : `${environment} already has the state of revision ${revision}. Nothing was changed.`,
     );
+  if (unmarked.length > 0) {
+    const problem = `The rollback removed the secret mark of ${unmarked.join(', ')}, so every viewer can read the value.`;
+    await printMessage(invocation.io, `${problem} ${markAdvice(invocation, environment, unmarked)}`);
+  }
   assertMirrored(response);
+}
+
+/** The variables that stopped being secrets at a revision. */
+async function unmarkedBy(
+  environments: Client['environments'],
+  environment: string,
+  revision: number,
+): Promise<readonly string[]> {
+  for await (const { variables } of environments.history(environment, { revision, pageSize: 1 }))
+    return variables.filter(({ before, after }) => before?.secret === true && after?.secret === false).map(({ name }) => name);
+  return [];
 }

@@ -71,23 +71,23 @@ export class SecretMarksHint {
     if (model !== null) {
       const are = model.secrets.length === 1 ? 'is a secret' : 'are secrets';
       const problem = `${model.secrets.join(', ')} ${are} in ${model.name}, but not in ${environment}.`;
-      hints.push(`${problem} ${this.#advice(environment, model.secrets)} 'env-cli copy' keeps secret marks.`);
+      hints.push(`${problem} ${markAdvice(this.#invocation, environment, model.secrets)} 'env-cli copy' keeps secret marks.`);
     }
     const others = unmarked.filter((name) => suspects.has(name) && model?.secrets.includes(name) !== true);
     if (others.length > 0) {
       const [look, them] = others.length === 1 ? ['looks like a secret', 'it'] : ['look like secrets', 'them'];
       hints.push(
-        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${this.#advice(environment, others)}`,
+        `${others.join(', ')} ${look}, but every viewer of ${environment} can read ${them}. ${markAdvice(this.#invocation, environment, others)}`,
       );
     }
     return hints;
   }
+}
 
-  #advice(environment: string, names: readonly string[]): string {
-    const { namespace } = this.#invocation.settings;
-    const words = [environment, ...names, '--secret', ...(namespace === 'default' ? [] : ['--namespace', namespace])];
-    return `To mark ${names.length === 1 ? 'it' : 'them'}, run 'env-cli mark ${words.map(shellWord).join(' ')}'.`;
-  }
+/** A sentence with the command that marks variables as secrets. */
+export function markAdvice({ settings: { namespace } }: Invocation, environment: string, names: readonly string[]): string {
+  const words = [environment, ...names, '--secret', ...(namespace === 'default' ? [] : ['--namespace', namespace])];
+  return `To mark ${names.length === 1 ? 'it' : 'them'}, run 'env-cli mark ${words.map(shellWord).join(' ')}'.`;
 }
 
 async function folderOf({ environments }: Pick<Client, 'environments'>, environment: string): Promise<readonly Environment[]> {

@@ -1,4 +1,5 @@
 import type { Environment, Operation, SecretCandidates, SecretComparison, Variable } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import {
   type DeclaredVariable,
@@ -122,7 +123,7 @@ export function providersOf({ labels }: Environment): readonly string[] {
 }
 
 function refuseOtherOwner({ name, source }: EnvironmentManifest, current: Environment, { set }: PlanFlags): void {
-  const next = `To move it, run 'env-cli edit ${name} --format yaml' and remove`;
+  const next = `To move it, run 'env-cli edit ${shellWord(name)} --format yaml' and remove`;
   if (isDeclaredByOperator(current))
     throw refusedAt(source, `an object in Kubernetes declares ${name}. ${next} the labels kubernetes/…`);
   const owner = current.labels[setLabel];

@@ -1,4 +1,5 @@
 import type { DeliveryFilter, EnvironmentDelivery, MirrorStatusPage } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -50,15 +51,19 @@ export async function status(
   const { failedCount, paused, missingRight } = totals!;
   if (failedCount > 0) {
     const them = failedCount === 1 ? 'the failed environment' : 'the failed environments';
-    await printMessage(invocation.io, `Fix the errors in the column ERROR, then run 'env-cli mirror retry ${name}'.`);
+    await printMessage(invocation.io, `Fix the errors in the column ERROR, then run 'env-cli mirror retry ${shellWord(name)}'.`);
     if (pages > 1 && states.length === 0)
-      await printMessage(invocation.io, `To list only ${them}, run 'env-cli mirror status ${name} --state dead-letter'.`);
+      await printMessage(
+        invocation.io,
+        `To list only ${them}, run 'env-cli mirror status ${shellWord(name)} --state dead-letter'.`,
+      );
   }
   if (missingRight !== '') {
-    const owned = `Give the owner this right, or run 'env-cli mirror update ${name} --own' to become the owner.`;
+    const owned = `Give the owner this right, or run 'env-cli mirror update ${shellWord(name)} --own' to become the owner.`;
     await printMessage(invocation.io, `The mirror delivers nothing, because ${cell(missingRight)}. ${owned}`);
   }
-  if (paused) await printMessage(invocation.io, `The mirror is paused. To continue, run 'env-cli mirror resume ${name}'.`);
+  if (paused)
+    await printMessage(invocation.io, `The mirror is paused. To continue, run 'env-cli mirror resume ${shellWord(name)}'.`);
 }
 
 /** A pager shows messages only at its end. On a terminal the summary is therefore the first line of the output. */

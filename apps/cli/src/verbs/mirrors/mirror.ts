@@ -1,4 +1,5 @@
 import type { DriftPolicy, Mirror, MirrorDefinition, WithdrawalPolicy } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
@@ -97,7 +98,7 @@ export async function pause(invocation: Invocation, name: string): Promise<void>
   await confirm(
     invocation,
     response,
-    `Mirror ${name} is paused. New changes are delivered after 'env-cli mirror resume ${name}'.`,
+    `Mirror ${name} is paused. New changes are delivered after 'env-cli mirror resume ${shellWord(name)}'.`,
   );
 }
 
@@ -184,7 +185,7 @@ export async function wait(
     const which = response.behind.join(', ');
     throw new CliError(
       exitCodes.unavailable,
-      `mirrors did not deliver ${what} within ${invocation.settings.timeoutMs / 1000} s: ${which}. To see the reason, run 'env-cli mirror status ${response.behind[0]}'.`,
+      `mirrors did not deliver ${what} within ${invocation.settings.timeoutMs / 1000} s: ${which}. To see the reason, run 'env-cli mirror status ${shellWord(response.behind[0]!)}'.`,
     );
   }
   if (!isData) await printMessage(invocation.io, `All mirrors have delivered ${what}.`);

@@ -1,4 +1,5 @@
 import type { StuckMirror } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { cell } from '../../output/table.ts';
 
@@ -10,18 +11,18 @@ export function formatStuckMirrors(stuck: readonly StuckMirror[]): string {
 function formatStuckMirror({ mirror, reason, environment, state, error }: StuckMirror): string {
   switch (reason) {
     case 'paused':
-      return `Mirror ${mirror} is paused. To continue, run 'env-cli mirror resume ${mirror}'.`;
+      return `Mirror ${mirror} is paused. To continue, run 'env-cli mirror resume ${shellWord(mirror)}'.`;
     case 'dead-letter': {
-      const retry = `'env-cli mirror retry ${mirror}${environment === '' ? '' : ` ${environment}`}'`;
+      const retry = `'env-cli mirror retry ${shellWord(mirror)}${environment === '' ? '' : ` ${shellWord(environment)}`}'`;
       if (environment === '') {
-        return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${mirror} --state dead-letter', fix the error, then run ${retry}.`;
+        return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${shellWord(mirror)} --state dead-letter', fix the error, then run ${retry}.`;
       }
       return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. Fix the error, then run ${retry}.`;
     }
     case 'owner-lacks-right':
-      return `Mirror ${mirror} delivers nothing, because ${cell(error)}. Give the owner this right, or run 'env-cli mirror update ${mirror} --own' to become the owner.`;
+      return `Mirror ${mirror} delivers nothing, because ${cell(error)}. Give the owner this right, or run 'env-cli mirror update ${shellWord(mirror)} --own' to become the owner.`;
     case 'unknown':
     default:
-      return `Mirror ${mirror} needs an operator. To see the reason, run 'env-cli mirror status ${mirror}'.`;
+      return `Mirror ${mirror} needs an operator. To see the reason, run 'env-cli mirror status ${shellWord(mirror)}'.`;
   }
 }

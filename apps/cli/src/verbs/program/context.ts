@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { findContext, contextsPath, contextNameProblem, readContexts, writeContexts } from '../../settings/contexts.ts';
@@ -62,7 +63,8 @@ export async function set(invocation: Invocation, name: string, flags: Flags): P
     current: Object.keys(contexts).length === 0 ? name : current,
     contexts: { ...contexts, [name]: { ...contexts[name], ...given } },
   });
-  const next = isNew && current !== null && current !== name ? ` To select it, run 'env-cli context use ${name}'.` : '';
+  const next =
+    isNew && current !== null && current !== name ? ` To select it, run 'env-cli context use ${shellWord(name)}'.` : '';
   await printMessage(invocation.io, `Context ${name} ${isNew ? 'was created' : 'was changed'}.${next}`);
   for (const option of fileOptionNames) {
     const path = given[option];

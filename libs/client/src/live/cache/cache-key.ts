@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises';
-import { isKeyFilePrivate } from '@env-cli/support';
+import { isKeyFilePrivate, shellWord } from '@env-cli/support';
 
 import { EnvCliError } from '../../errors/error.ts';
 import { sealKeyBytes } from './seal.ts';
@@ -34,7 +34,10 @@ async function contentOf(path: string): Promise<Buffer> {
       // Windows has no file modes. The permissions of the directory protect the file there.
       if (process.platform !== 'win32' && !isKeyFilePrivate({ mode, uid })) {
         const octal = (mode & 0o777).toString(8).padStart(4, '0');
-        throw refusal(`cache.key: other users can access ${path} (mode ${octal})`, `Restrict the permissions: chmod 600 ${path}`);
+        throw refusal(
+          `cache.key: other users can access ${path} (mode ${octal})`,
+          `Restrict the permissions: chmod 600 ${shellWord(path)}`,
+        );
       }
       if (size <= keyFileBytesMax) return await file.readFile();
       problem = `has ${size} bytes, and the limit for a key file is ${keyFileBytesMax} bytes`;
