@@ -109,8 +109,8 @@ function expectedFramesOf(stream: Buffer): string[] {
   const frames: string[] = [];
   for (let at = 0; at < stream.length;) {
     if (stream[at] !== 0) return [...frames, 'malformed'];
-    if (at + 5 > stream.length) break;
-    const length = stream.readUInt32BE(at + 1);
+    // The first bytes of a length can already exceed the limit.
+    const length = stream.subarray(at + 1, at + 5).reduce((sum, byte) => sum * 256 + byte, 0);
     if (length > frameBytesMax) return [...frames, 'malformed'];
     at += 5 + length;
     if (at <= stream.length) frames.push(stream.toString('hex', at - length, at));

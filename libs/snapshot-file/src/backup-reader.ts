@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { type StateCheckResult, StateCheck } from '@env-cli/keyspace';
-import { equalBytes, hexOf, MalformedBytes, shellWord } from '@env-cli/support';
+import { BrokenInvariant, equalBytes, hexOf, MalformedBytes, shellWord } from '@env-cli/support';
 
 import type { BackupMark, SnapshotRow } from './block.ts';
 import { SnapshotDamaged, SnapshotReader } from './snapshot-reader.ts';
@@ -105,6 +105,17 @@ export class BackupReader {
     try {
       return work();
     } catch (error) {
+      // The decoders of rows assert what holds for the state of this member. A backup is input, and can contain anything.
+      if (error instanceof BrokenInvariant) {
+        const what = `it has a row in a format that this version does not know, and was made by version ${JSON.stringify(this.mark.version)}`;
+        throw new BackupRefused(
+          'backup-foreign',
+          this.path,
+          what,
+          'Nothing was changed. Use that version, or another backup.',
+          error,
+        );
+      }
       if (!(error instanceof MalformedBytes)) throw error;
       const what = `its rows cannot be read (${error.message})`;
       throw new BackupRefused('backup-damaged', this.path, what, takeAnother, error);

@@ -139,6 +139,7 @@ function readHeader(reader: ByteReader): { readonly header: SnapshotHeader; read
   const clusterId = reader.raw(idBytes).slice();
   const position = readPositionBytes(reader);
   const backup = magic === magics.backup ? { takenAtMs: reader.u64(), memberId: reader.u32(), version: reader.text() } : null;
+  if (backup !== null && Number.isNaN(new Date(backup.takenAtMs).getTime())) throw new MalformedBytes('an impossible time');
   // Rows refer to a table by its position in this list, because an older version may have fewer tables.
   const tables: TableName[] = [];
   for (let left = reader.varint(); left > 0; left--) {

@@ -12,7 +12,8 @@ import {
   type SnapshotRow,
   trailerPayload,
 } from '@env-cli/snapshot-file';
-import { afterAll, expect } from '@jest/globals';
+import { metaKeys } from '@env-cli/keyspace';
+import { afterAll, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { fuzz, mutated } from '../../../../test/support/fuzz.ts';
@@ -53,6 +54,7 @@ const withDamagedRow = rows.flatMap((row, at) =>
     mutated(fc.constant(row[part])).map((bytes) => fileOf(header, blockOf(rows.with(at, { ...row, [part]: bytes })))),
   ),
 );
+/** Damaged backups. */
 const files = fc.oneof(
   mutated(fc.constant(intact)),
   mutated(fc.constant(header)).map((bytes) => fileOf(bytes, blockOf(rows))),
@@ -95,3 +97,9 @@ fuzz(
   },
   20,
 );
+
+test('a backup with a row in an unknown format is refused, and breaks no invariant', async () => {
+  const at = rows.findIndex(({ table, key }) => table === 'meta' && Buffer.from(key).equals(metaKeys.progress));
+  writeFileSync(path, fileOf(header, blockOf(rows.with(at, { ...rows[at]!, value: rows[at]!.value.with(0, 99) }))));
+  await expect(checkBackup(path)).rejects.toMatchObject({ code: 'backup-foreign' });
+});

@@ -8,7 +8,7 @@ import { printData, printBytes, printMessage } from '../../output/io.ts';
 import { createFile } from './new-file.ts';
 import { Progress } from '../../output/progress.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { formatCount, formatTime, formatSize } from '../../output/text.ts';
+import { formatCount, formatTime, formatSize, oneLine } from '../../output/text.ts';
 
 export interface BackupFlags {
   readonly force?: boolean;
@@ -77,7 +77,7 @@ export async function verify(invocation: Invocation, file: string): Promise<void
       `  cluster       ${facts.clusterId}, epoch ${facts.epoch}`,
       `  revision      ${facts.revision}, history since revision ${facts.compactedRevision}`,
       `  environments  ${facts.environments.toLocaleString('en')}`,
-      `  taken         ${formatTime(new Date(facts.takenAtMs))} by member ${facts.memberId}, version ${facts.version}`,
+      `  taken         ${formatTime(new Date(facts.takenAtMs))} by member ${facts.memberId}, version ${oneLine(facts.version)}`,
       `  size          ${formatSize(facts.bytes)} (${formatCount(facts.rows, 'row')})`,
       `  SHA-256       ${facts.digest}`,
     ];
