@@ -1,6 +1,7 @@
 import { create } from '@bufbuild/protobuf';
 import { Sessions, SessionsCloseRequestSchema, SessionsOpenRequestSchema } from '@env-cli/wire';
 
+import { checkMethods, requireArguments } from './arguments/checks.ts';
 import { parseAddresses } from './connection/address.ts';
 import { backoffDefault, type BackoffOptions } from './connection/backoff.ts';
 import { boundsFrom, type Bounds } from './calls/bounds.ts';
@@ -13,6 +14,7 @@ import { Cluster } from './cluster/cluster.ts';
 import { Environments } from './environments/environments.ts';
 import type { LiveOptions, TypedLiveOptions } from './live/live-options.ts';
 import { Live } from './live/live.ts';
+import { parse } from './live/parsers.ts';
 import { closedError, Members } from './connection/members.ts';
 import { Mirrors } from './mirrors/mirrors.ts';
 import type { CallOptions, Consistency } from './calls/options.ts';
@@ -79,6 +81,7 @@ const closeSessionMs = 500;
  * `connectTimeoutMs`.
  */
 export async function connect(addresses: string | readonly string[], options: ClientOptions = {}): Promise<Client> {
+  requireArguments('connect', [addresses, options]);
   const client = new Client(parseAddresses(addresses), options);
   if (options.lazy === true) return client;
   try {
@@ -241,6 +244,18 @@ export class Client {
     await this.#unary.call(Sessions.method.close, request, boundsFrom(closeSessionMs, undefined), 'repeatable');
   }
 }
+
+checkMethods({
+  Access: Access.prototype,
+  Client: Client.prototype,
+  Clouds: Clouds.prototype,
+  Cluster: Cluster.prototype,
+  Environments: Environments.prototype,
+  Identities: Identities.prototype,
+  Live: Live.prototype,
+  Mirrors: Mirrors.prototype,
+  parse,
+});
 
 function unencryptedError(): EnvCliError {
   return new EnvCliError({
