@@ -15,6 +15,8 @@ interface PreparedTarget {
   readonly options: object;
   /** Reads what the target contains, as another program does. The JSON of the result contains the value. */
   readonly read: () => unknown;
+  /** The mirror watches the restarted workload for 30 s before it reports `synced`. The test ends when the value has arrived. */
+  readonly isWatched?: true;
 }
 
 /** `name` is the name of the environment and of its workload. */
@@ -104,16 +106,18 @@ export const targetCases: Readonly<Record<Exclude<MirrorTarget['provider'], 'unk
     'azure',
     ({ azure }, name) => {
       const app = azure.management.app(name, name);
-      return { options: { ...workloads, resourceGroup: name }, read: () => app.settings() };
+      return { options: { ...workloads, resourceGroup: name }, read: () => app.settings(), isWatched: true };
     },
   ],
   'azure-container-instances': [
     'azure',
     ({ azure }, name) => {
       const group = azure.management.containers(name, name, groupOf({ web: { image: 'nginx' } }));
-      // The mirror waits until a container has run for some time.
-      group.nowMs = () => 0;
-      return { options: { ...workloads, resourceGroup: name, plainValues: true }, read: () => group.variables() };
+      return {
+        options: { ...workloads, resourceGroup: name, plainValues: true },
+        read: () => group.variables(),
+        isWatched: true,
+      };
     },
   ],
   'gcp-secret-manager': [

@@ -95,17 +95,18 @@ export function describeOutsideCalls(installedServer: () => string): void {
           `a mirror delivers to ${provider}`,
           async () => {
             const name = `${way}-${index + 10}`;
-            const { options: given, read } = await prepare(servers, name, folder);
+            const { options: given, read, isWatched = false } = await prepare(servers, name, folder);
             await client.environments.create(name, { variables: { MODE: `value-of-${name}` } });
             await client.mirrors.create({ name, prefix: name, target: { provider, ...given } as MirrorTarget });
+            const hasArrived = async (): Promise<boolean> => JSON.stringify(await read()).includes(`value-of-${name}`);
             let delivery: { readonly state: string; readonly error: string } | undefined;
             // `mirrors.wait` would not end at an error that the mirror retries.
             await cluster.until(async () => {
               for await (const { state, error } of client.mirrors.status(name)) delivery = { state, error };
-              return delivery !== undefined && delivery.state !== 'pending';
+              return delivery !== undefined && (delivery.state !== 'pending' || (isWatched && (await hasArrived())));
             }, waitMs);
-            expect(delivery).toEqual({ state: 'synced', error: '' });
-            expect(JSON.stringify(await read())).toContain(`value-of-${name}`);
+            if (!isWatched || delivery?.state !== 'pending') expect(delivery).toEqual({ state: 'synced', error: '' });
+            expect(await hasArrived()).toBe(true);
             expectWay(server);
           },
           testMs,
