@@ -29,9 +29,9 @@ const isMissing = Object.values(bins).includes(null);
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
   }, 120_000);
   afterAll(async () => {
-    await client.close();
-    await cluster.close();
-    await Promise.all([consul.stop(), nomad.stop()]);
+    await client?.close();
+    await cluster?.close();
+    await Promise.all([consul?.stop(), nomad?.stop()]);
   });
 
   test('a committed environment arrives as keys of Consul and as items of a Nomad variable', async () => {
