@@ -52,4 +52,3 @@ export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './worklo
 export { wireWorkloadsOf, workloadValuesOf } from './workloads/wire-workloads.ts';
 export { rolloutValuesOf, type WireRollouts, wireRolloutsOf } from './wire-rollouts.ts';
 export { unansweredCall } from './unanswered-call.ts';
-export { storedVariablesOf } from './stored-variables.ts';
