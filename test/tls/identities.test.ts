@@ -161,7 +161,7 @@ describe('a token of an issuer', () => {
   test('people can ask how to log in before they have a token', async () => {
     const stranger = await clientOf({});
     expect(await stranger.identities.loginOptions()).toEqual([
-      { issuer: 'corp', url: issuer.url, clientId: 'env-cli-login', scopes: [] },
+      { issuer: 'corp', url: issuer.url, publicClientSecret: '', groupsClaim: 'groups', clientId: 'env-cli-login', scopes: [] },
     ]);
   });
 
