@@ -1,6 +1,4 @@
-import { once } from 'node:events';
-import { request, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
+import { HttpClient, type HttpResponse } from '@env-cli/http';
 
 import { refusedError } from '../errors/cli-error.ts';
 
@@ -17,6 +15,8 @@ const identifierHeader = 'lambda-extension-identifier';
 /** https://docs.aws.amazon.com/lambda/latest/dg/runtimes-extensions-api.html */
 export class ExtensionsApi {
   readonly #address: string;
+  /** The API is inside the function's machine, so no proxy applies. */
+  readonly #client = new HttpClient({ env: {} });
   #identifier = '';
 
   constructor(address: string) {
@@ -31,7 +31,7 @@ export class ExtensionsApi {
 
   /** Allows Lambda to freeze this process, and waits for the next event. */
   async next(): Promise<LambdaEvent> {
-    return JSON.parse((await this.#call('event/next', { [identifierHeader]: this.#identifier })).body) as LambdaEvent;
+    return JSON.parse((await this.#call('event/next', { [identifierHeader]: this.#identifier })).body.toString()) as LambdaEvent;
   }
 
   async failStart(errorMessage: string): Promise<void> {
@@ -40,17 +40,17 @@ export class ExtensionsApi {
     await this.#call('init/error', headers, { errorMessage, errorType });
   }
 
-  /** Does not use `fetch`, which waits only five minutes for a response. */
-  async #call(
-    path: string,
-    headers: Record<string, string>,
-    content?: object,
-  ): Promise<{ readonly headers: IncomingHttpHeaders; readonly body: string }> {
-    const method = content === undefined ? 'GET' : 'POST';
-    const sent = request(`http://${this.#address}/2020-01-01/extension/${path}`, { method, headers, agent: false });
-    const [response] = (await once(sent.end(JSON.stringify(content)), 'response')) as [IncomingMessage];
-    const body = await text(response);
-    if (response.statusCode! >= 300) throw refusedError(`Lambda refused ${path} with status ${response.statusCode}: ${body}`);
-    return { headers: response.headers, body };
+  /** A call has no timeout, because the next event can come after hours. It closes its connection, which could break while the process is frozen. */
+  async #call(path: string, headers: Record<string, string>, content?: object): Promise<HttpResponse> {
+    const response = await this.#client.send({
+      url: `http://${this.#address}/2020-01-01/extension/${path}`,
+      method: content === undefined ? 'GET' : 'POST',
+      headers: { ...headers, connection: 'close' },
+      body: content && JSON.stringify(content),
+      timeoutMs: null,
+    });
+    const { status, body } = response;
+    if (status >= 300) throw refusedError(`Lambda refused ${path} with status ${status}: ${body.toString()}`);
+    return response;
   }
 }
