@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { join, resolve } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
@@ -36,7 +37,7 @@ onRequest("the Lambda layer in AWS's runtime interface emulator (PLATFORMS_ALL=1
       '--kill-child',
       'sh',
       '-c',
-      'mount --bind opt /opt && exec "$@"',
+      `mount --bind opt /opt && ${'AWS_LAMBDA_MAX_CONCURRENCY' in env ? 'mount -t tmpfs none /var && mkdir /var/task && ' : ''}exec "$@"`,
       'sh',
     ];
     // At AWS, the runtime puts AWS_LAMBDA_EXEC_WRAPPER before its command in this way.
@@ -86,9 +87,15 @@ onRequest("the Lambda layer in AWS's runtime interface emulator (PLATFORMS_ALL=1
 
   test('a function on a managed instance gets variables and changes', async () => {
     const { env } = await world.consumerOf('shop/managed');
-    // This variable selects the emulator of managed instances.
+    // The processes run as another user, who can read only the layer.
+    for (const file of [env['ENV_CLI_CA']!, join(source, 'runtime.mjs')])
+      writeFileSync(join(world.folder, 'opt', basename(file)), readFileSync(file));
+    const bootstrap = '#!/bin/sh\nexec /opt/env-cli/wrapper /opt/env-cli/node /opt/runtime.mjs\n';
+    writeFileSync(join(world.folder, 'opt/bootstrap'), bootstrap, { mode: 0o755 });
+    // AWS_LAMBDA_MAX_CONCURRENCY selects the emulator of managed instances. It ignores its command, and runs /opt/bootstrap in /var/task.
     const invoke = await coldStart({
       ...env,
+      ENV_CLI_CA: '/opt/ca.pem',
       ENV_CLI_ENVIRONMENTS: 'shop/managed',
       AWS_LAMBDA_MAX_CONCURRENCY: '1',
       ENV_CLI_TTL: '0s',
