@@ -27,9 +27,10 @@ export function completeBillOfMaterials(path, dependencies) {
   writeFileSync(path, `${JSON.stringify(bill)}\n`);
 }
 
+const isGenerated = (ref) => ref.startsWith('VirtualComponent ');
+
 /** The modules that tools/bundle-imports.mjs generates are no packages. What depends on one depends on the package behind it. */
 function removeGeneratedModules(bill) {
-  const isGenerated = (ref) => ref.startsWith('VirtualComponent ');
   const behind = (ref) => (isGenerated(ref) ? (bill.dependencies.find((each) => each.ref === ref)?.dependsOn ?? []) : [ref]);
   bill.components = bill.components.filter((component) => !isGenerated(component['bom-ref']));
   bill.dependencies = bill.dependencies

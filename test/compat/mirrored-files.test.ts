@@ -18,29 +18,33 @@ async function mirrored(client: Client, directory: string): Promise<string> {
   return readFileSync(join(directory, 'shop', 'prod.env'), 'utf8');
 }
 
-test.each(releasedBuilds())('a mirror that reports drift accepts its files after an upgrade from %s, and after the return to that build', async (build) => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-  const directory = join(folder, 'mirrored');
-  const earlier = unpackBuild(build, join(folder, 'build'));
-  let program = earlier;
-  const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
-  const client = await connect(cluster.addresses);
-  try {
-    await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' }, drift: 'report' });
-    const values = { PORT: '5432', TEXT: 'two words' };
-    for (const [index, next] of [earlier, 'apps/server/dist/main.js', earlier].entries()) {
-      if (index > 0) {
-        await cluster.end(1, 'SIGTERM');
-        program = next;
-        cluster.startMember(1);
-        await cluster.ready();
+test.each(releasedBuilds())(
+  'a mirror that reports drift accepts its files after an upgrade from %s, and after the return to that build',
+  async (build) => {
+    const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+    const directory = join(folder, 'mirrored');
+    const earlier = unpackBuild(build, join(folder, 'build'));
+    let program = earlier;
+    const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
+    const client = await connect(cluster.addresses);
+    try {
+      await client.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'dotenv' }, drift: 'report' });
+      const values = { PORT: '5432', TEXT: 'two words' };
+      for (const [index, next] of [earlier, 'apps/server/dist/main.js', earlier].entries()) {
+        if (index > 0) {
+          await cluster.end(1, 'SIGTERM');
+          program = next;
+          cluster.startMember(1);
+          await cluster.ready();
+        }
+        await client.environments.set('shop/prod', { ...values, ROUND: `${index}` }, { createIfAbsent: true });
+        expect(parseEnv(await mirrored(client, directory))).toEqual({ ...values, ROUND: `${index}` });
       }
-      await client.environments.set('shop/prod', { ...values, ROUND: `${index}` }, { createIfAbsent: true });
-      expect(parseEnv(await mirrored(client, directory))).toEqual({ ...values, ROUND: `${index}` });
+    } finally {
+      await client.close();
+      await cluster.close();
+      rmSync(folder, { recursive: true, force: true });
     }
-  } finally {
-    await client.close();
-    await cluster.close();
-    rmSync(folder, { recursive: true, force: true });
-  }
-}, 180_000);
+  },
+  180_000,
+);

@@ -107,8 +107,6 @@ const reasonOf = (call: Promise<unknown>): Promise<string> =>
 
 describe.each(releasedBuilds())('a rolling upgrade from the released build %s under load', (build) => {
   const levelBefore = levelOf(build);
-  // After a release, the sources have the level of that release until a change needs the next one.
-  const testOfNewLevel = levelBefore < featureLevelMax ? test : test.skip;
   let mixed: MixedCluster;
   let client: Client;
   const ledger = new Ledger();
@@ -188,57 +186,60 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
     expect(await restarted(1, 'present')).toBe(0);
     expect(await restarted(2, 'present')).toBe(0);
-    if (levelBefore < writeBufferLevel) expect(await mixed.bufferedBytes(1)).toBe(0);
+    expect(await mixed.bufferedBytes(1)).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
   }, 120_000);
 
-  testOfNewLevel('while one member runs the earlier build, every leader rejects commands that this build does not understand', async () => {
-    const unready = `member 3 supports only feature level ${levelBefore}, not ${featureLevelMax}: upgrade it`;
-    // The leader handles this call. A leader with the earlier build knows no higher level than its own.
-    for (const [leader, levelMax, raised] of [
-      [3, levelBefore, 'success'],
-      [1, featureLevelMax, unready],
-    ] as const) {
-      await client.cluster.transferLeader(leader);
-      expect(await withMember(2, ({ cluster }) => cluster.level())).toMatchObject({
-        level: levelBefore,
-        readyLevel: levelBefore,
-        levelMax,
-        raisesInMs: null,
-      });
-      const { members } = await withMember(2, ({ cluster }) => cluster.level());
-      expect(members.map((member) => member.featureLevelMax)).toEqual([featureLevelMax, featureLevelMax, levelBefore]);
-      expect(await reasonOf(withMember(2, ({ cluster }) => cluster.raiseLevel()))).toContain(raised);
-      await withMember(2, ({ environments }) => environments.set('shop/prod', { KEY: 'hush' }));
+  // After a release, the sources have the level of that release until a change needs the next one.
+  if (levelBefore < featureLevelMax) {
+    test('while one member runs the earlier build, every leader rejects commands that this build does not understand', async () => {
+      const unready = `member 3 supports only feature level ${levelBefore}, not ${featureLevelMax}: upgrade it`;
+      // The leader handles this call. A leader with the earlier build knows no higher level than its own.
+      for (const [leader, levelMax, raised] of [
+        [3, levelBefore, 'success'],
+        [1, featureLevelMax, unready],
+      ] as const) {
+        await client.cluster.transferLeader(leader);
+        expect(await withMember(2, ({ cluster }) => cluster.level())).toMatchObject({
+          level: levelBefore,
+          readyLevel: levelBefore,
+          levelMax,
+          raisesInMs: null,
+        });
+        const { members } = await withMember(2, ({ cluster }) => cluster.level());
+        expect(members.map((member) => member.featureLevelMax)).toEqual([featureLevelMax, featureLevelMax, levelBefore]);
+        expect(await reasonOf(withMember(2, ({ cluster }) => cluster.raiseLevel()))).toContain(raised);
+        await withMember(2, ({ environments }) => environments.set('shop/prod', { KEY: 'hush' }));
+        await waitForWrites();
+      }
+      // Member 3 would have stopped at the first command that it does not understand.
+      expect(await mixed.cluster.isReady(3)).toBe(true);
+    }, 90_000);
+
+    test('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
+      await restarted(3, 'present');
+      await Promise.all(
+        [1, 2, 3].map((memberId) =>
+          mixed.waitForLog(memberId, `the feature level was raised from ${levelBefore} to ${featureLevelMax}`),
+        ),
+      );
+      expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
       await waitForWrites();
-    }
-    // Member 3 would have stopped at the first command that it does not understand.
-    expect(await mixed.cluster.isReady(3)).toBe(true);
-  }, 90_000);
+      await mixed.cluster.until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
+    }, 90_000);
 
-  testOfNewLevel('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
-    await restarted(3, 'present');
-    await Promise.all(
-      [1, 2, 3].map((memberId) =>
-        mixed.waitForLog(memberId, `the feature level was raised from ${levelBefore} to ${featureLevelMax}`),
-      ),
-    );
-    expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
-    await waitForWrites();
-    await mixed.cluster.until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
-  }, 90_000);
-
-  testOfNewLevel('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
-    await mixed.change(3, 'earlier');
-    await mixed.waitForLog(
-      3,
-      `its state is of feature level ${featureLevelMax}, and this program understands up to ${levelBefore}. Start it with the version that the other members run.`,
-    );
-    await waitForWrites();
-    expect(await mixed.cluster.isReady(3)).toBe(false);
-    await restarted(3, 'present');
-  }, 90_000);
+    test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
+      await mixed.change(3, 'earlier');
+      await mixed.waitForLog(
+        3,
+        `its state is of feature level ${featureLevelMax}, and this program understands up to ${levelBefore}. Start it with the version that the other members run.`,
+      );
+      await waitForWrites();
+      expect(await mixed.cluster.isReady(3)).toBe(false);
+      await restarted(3, 'present');
+    }, 90_000);
+  }
 
   test('access control can be switched on under load, and denies only callers without a grant', async () => {
     const admin = { subject: 'alice', role: 'admin', namespace: '*', environments: '' } as const;

@@ -77,7 +77,7 @@ export const targetCases: Readonly<Record<Exclude<MirrorTarget['provider'], 'unk
     async (servers, name) => {
       const functions = new RawFunctions(awsPlace(servers));
       await functions.create(name);
-      return { options: workloads, read: () => functions.variables(name).finally(() => functions.close()) };
+      return { options: workloads, read: () => functions.variables(name) };
     },
   ],
   'aws-ecs': [
@@ -85,7 +85,7 @@ export const targetCases: Readonly<Record<Exclude<MirrorTarget['provider'], 'unk
     async (servers, name) => {
       const services = new RawServices(awsPlace(servers));
       await services.create(name, {});
-      return { options: workloads, read: () => services.variables(name).finally(() => services.close()) };
+      return { options: workloads, read: () => services.variables(name) };
     },
   ],
   'azure-key-vault': [
