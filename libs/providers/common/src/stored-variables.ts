@@ -20,11 +20,6 @@ export function variablesOf(
   return valueOf(target, variables, bytes).variables;
 }
 
-/** The variables in an object that any program can have written. Null if the value does not consist of variables. */
-export function storedVariablesOf(target: BrowsableTarget, key: string, bytes: Uint8Array): readonly ImportedVariable[] | null {
-  return storedValueOf(target, key, bytes).variables;
-}
-
 /**
  * Reads an object that any program can have written. `bytes` is null if the value was not read. `variable` is the name in its stamp, for a store
  * that loses the spelling of names.
