@@ -85,6 +85,7 @@ test('mark and edit change a comment and a type without the value', async () => 
   const env = { EDITOR: 'sed -i s/old/new/', PATH: process.env['PATH']! };
   expect(await cli('edit marks --format yaml', '', { env })).toMatchObject({ exitCode: 0 });
   expect(await variablesOf('marks')).toMatchObject([{ value: '1234', secret: true, type: 'number', comment: 'new' }]);
+  expect(await cli('mark marks PIN --secret --no-secret')).toMatchObject(ends(2, 'Remove one of them'));
   expect(await cli('mark marks PIN')).toMatchObject(ends(2, 'mark needs --secret'));
   expect(await cli(`mark marks PIN=${secret} --secret`)).toMatchObject(ends(2, 'only names'));
   expect(await cli('mark marks PIN NONE --no-secret')).toMatchObject(ends(1, 'NONE'));

@@ -86,9 +86,10 @@ test.each<[ImportFormat, (count: number) => string]>([
   await expect(read(variablesMax + 1)).rejects.toThrow('more than 4,096 variables');
 });
 
+const manifestOf = (count: number): string =>
+  `apiVersion: env-cli.io/v1\nkind: Environment\nspec:\n name: a\n variables:\n${linesOf(count, (index) => `  - name: K${index}`)}`;
+
 test('a manifest can have 4,096 variables, but not one more', () => {
-  const manifestOf = (count: number): string =>
-    `apiVersion: env-cli.io/v1\nkind: Environment\nspec:\n name: a\n variables:\n${linesOf(count, (index) => `  - name: K${index}`)}`;
   expect(parseManifests('a', manifestOf(variablesMax))).toHaveLength(1);
   expect(() => parseManifests('a', manifestOf(variablesMax + 1))).toThrow('more than 4,096 variables');
 });

@@ -1,5 +1,5 @@
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { CliError } from '../../apps/cli/src/errors/cli-error.ts';
 import { parseDotenv, quotedDotenvAssignment } from '../../apps/cli/src/formats/dotenv.ts';
@@ -17,7 +17,7 @@ const textOf = (...parts: readonly string[]): fc.Arbitrary<string> =>
   fc.array(fc.constantFrom(...parts), { maxLength: 24, size: 'max' }).map((chosen) => chosen.join(''));
 
 const lines = textOf(
-  ...[
+  
     'A=',
     '\nB=',
     '\nC = ',
@@ -35,8 +35,7 @@ const lines = textOf(
     'ü',
     '🌍',
     secret,
-  ],
-  ...['"', "'", '`', '\\', '\\\n', '\\u', '00fc', 'd83c', '#', ' #', ';', '!', '=', ':', '$', '${', '${A:-', '}', "'\\''"],
+  '"', "'", '`', '\\', '\\\n', '\\u', '00fc', 'd83c', '#', ' #', ';', '!', '=', ':', '$', '${', '${A:-', '}', "'\\''"],
 );
 const bytesOf = (texts: fc.Arbitrary<string>): fc.Arbitrary<Uint8Array> => {
   const valid = texts.map((text) => Buffer.from(text));

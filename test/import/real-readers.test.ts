@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { LineError } from '../../apps/cli/src/formats/line-error.ts';
 import { parseProperties } from '../../apps/cli/src/formats/properties.ts';

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 
+import { usageError } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
 import { durationArgument, ifRevisionArgument, revisionArgument } from './argument-parsers.ts';
 
@@ -48,6 +49,15 @@ export function addWaitOption(command: Command): Command {
 export function addOutputOption(command: Command, first = 'table', ...others: readonly string[]): Command {
   const formats = [first, 'json', 'yaml', ...others];
   return command.addOption(new Option('-o, --output <form>', 'output format').choices(formats).default(first));
+}
+
+/** Returns a function that refuses --secret together with --no-secret. Both set the same value, so `conflicts` cannot distinguish them. */
+export function secretFlagsCheck(command: Command): () => void {
+  const given = new Set<string>();
+  for (const flag of ['secret', 'no-secret']) command.on(`option:${flag}`, () => given.add(flag));
+  return () => {
+    if (given.size > 1) throw usageError('--secret cannot be used with --no-secret. Remove one of them');
+  };
 }
 
 export function addRevealOption(command: Command): Command {

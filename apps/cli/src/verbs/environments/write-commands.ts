@@ -8,6 +8,7 @@ import {
   addRevealOption,
   addWaitOption,
   addWriteOptions,
+  secretFlagsCheck,
 } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
@@ -57,7 +58,9 @@ export function addMarkVerb(program: Command, state: ProgramState): void {
     `--secret also masks the earlier values of the variables in the history. Anyone who has read a value before still
 knows it, and mirrors may have copied it. --no-secret and --type need the right reveal. The cluster needs feature level 4.`,
   );
+  const assertOneSecretFlag = secretFlagsCheck(mark);
   setAction<MarkFlags>(mark, state, async (invocation, { one, many }, flags) => {
+    assertOneSecretFlag();
     await (await import('./mark.ts')).mark(invocation, one(0), many(1), flags);
   });
 }

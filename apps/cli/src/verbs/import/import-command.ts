@@ -1,8 +1,13 @@
 import { Option, type Command } from 'commander';
 
 import { namesArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addWaitOption, addWriteOptions } from '../../arguments/command-options.ts';
-import { usageError } from '../../errors/cli-error.ts';
+import {
+  addExamples,
+  addOutputOption,
+  addWaitOption,
+  addWriteOptions,
+  secretFlagsCheck,
+} from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ImportFlags } from './import-flags.ts';
 
@@ -67,11 +72,9 @@ again: equal values change nothing.
 All files are UTF-8, or UTF-16 as Windows PowerShell writes them. If a line of another format has an error, the message
 names the line, and nothing is written.`,
   );
-  // Both flags set the same value, so `conflicts` of Commander cannot distinguish them.
-  const secretFlags = new Set<string>();
-  for (const flag of ['secret', 'no-secret']) importVerb.on(`option:${flag}`, () => secretFlags.add(flag));
+  const assertOneSecretFlag = secretFlagsCheck(importVerb);
   setAction<ImportFlags>(importVerb, state, async (invocation, { one, optional }, flags) => {
-    if (secretFlags.size > 1) throw usageError('--secret cannot be used with --no-secret. Remove one of them');
+    assertOneSecretFlag();
     await (await import('./import.ts')).importFile(invocation, one(0), optional(1), flags);
   });
 }
