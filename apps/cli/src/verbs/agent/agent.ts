@@ -5,7 +5,7 @@ import type { Client } from '@env-cli/client';
 import { lazyClient, type Invocation } from '../../invocation.ts';
 import { printMessage, type Io } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { credentialsOf } from '../../settings/credentials.ts';
+import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { withInterruption } from '../backup/interruption.ts';
 import { agentOptionsOf, readPassword, type AgentFlags, type AgentOptions } from './agent-options.ts';
 import { FileRemover } from './file-remover.ts';
@@ -22,6 +22,7 @@ export async function agent(invocation: Invocation, names: readonly string[], fl
   const files = options.files.map((file) => new OutputFile(file));
   // Without a listener, SIGHUP ends the program. This one covers the start and the end.
   if (flags.once !== true) process.on('SIGHUP', ignore);
+  await noteIgnoredToken(io, settings);
   const client = await lazyClient(settings, credentialsOf(io, settings));
   try {
     for (const file of files) await file.prepare();
