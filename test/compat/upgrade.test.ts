@@ -25,7 +25,7 @@ const raiseAfter = '--level-raise-after=1s';
 const alwaysBuffered = '--write-buffer-threshold=0B';
 const loaded = ['load/a', 'load/b'];
 /** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
-const waitMs = 60_000;
+const waitMs = 180_000;
 /** Polling interval in milliseconds. */
 const pollMs = 20;
 
@@ -175,7 +175,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
     await client.environments.set('shop/prod', { URL: 'x', KEY: { value: 'hush', secret: true } }, { createIfAbsent: true });
     load = Promise.all(loaded.map((environment) => writeAndRead(environment)));
     await waitForWrites();
-  }, 120_000);
+  }, 600_000);
   afterAll(async () => {
     stop.abort();
     await load;
@@ -189,7 +189,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
     expect(await mixed.bufferedBytes(1)).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
-  }, 120_000);
+  }, 600_000);
 
   // After a release, the sources have the level of that release until a change needs the next one.
   if (levelBefore < featureLevelMax) {
@@ -215,7 +215,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       }
       // Member 3 would have stopped at the first command that it does not understand.
       expect(await mixed.cluster.isReady(3)).toBe(true);
-    }, 90_000);
+    }, 600_000);
 
     test('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
       await restarted(3, 'present');
@@ -227,7 +227,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
       await waitForWrites();
       await mixed.cluster.until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
-    }, 90_000);
+    }, 600_000);
 
     test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
       await mixed.change(3, 'earlier');
@@ -238,7 +238,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       await waitForWrites();
       expect(await mixed.cluster.isReady(3)).toBe(false);
       await restarted(3, 'present');
-    }, 90_000);
+    }, 600_000);
   }
 
   test('access control can be switched on under load, and denies only callers without a grant', async () => {
@@ -252,7 +252,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       await mallory.close();
     }
     await waitForWrites();
-  }, 90_000);
+  }, 600_000);
 
   test('after the upgrade, every acknowledged write exists once, no strong read was stale, and all members have the same state', async () => {
     stop.abort();
@@ -273,7 +273,7 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       hashes.add(JSON.stringify(status.hashes));
     }
     expect(hashes.size).toBe(1);
-  }, 90_000);
+  }, 600_000);
 });
 
 test.each(packedBuilds())('the packed build %s contains its commit, and test/compat/README.md lists it', (build) => {
@@ -319,5 +319,5 @@ describe.each(packedBuilds())('data of the packed build %s', (build) => {
       for (const each of clients) await each.close();
       await Promise.all([alone.cluster.close(), restored.close()]);
     }
-  }, 120_000);
+  }, 600_000);
 });

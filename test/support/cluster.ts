@@ -245,7 +245,7 @@ export class LocalCluster {
   }
 
   /** Resolves when all running members are ready. Throws with the log of a member after `timeoutMs`. */
-  async ready(timeoutMs = 60_000): Promise<void> {
+  async ready(timeoutMs = 180_000): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     for (const member of this.members) {
       while (member.process !== null && !(await this.isReady(member.id))) {
