@@ -6,6 +6,6 @@ import { addEventHandler } from 'jest-circus';
 
 const hookMsMin = 300_000;
 
-addEventHandler((event) => {
-  if (event.name === 'hook_start') event.hook.timeout = Math.max(event.hook.timeout ?? 0, hookMsMin);
+addEventHandler((event, { testTimeout }) => {
+  if (event.name === 'hook_start') event.hook.timeout = Math.max(event.hook.timeout ?? testTimeout, hookMsMin);
 });
