@@ -87,7 +87,7 @@ describeOnRequest('the manual on a real kubelet', () => {
     node = await RealNode.start();
     await node.addVolumes('disk', 10, '20Gi');
     await node.addVolumes('small', 1, '200Mi', '200m');
-  });
+  }, 3 * waitMsMax);
   afterAll(() => node?.stop());
 
   test('the installation gives a ready Store that passes helm test', async () => {
