@@ -69,6 +69,7 @@ function valuesHelp(): string {
   NAME=@path     the content of the file, without one line break at its end
   NAME=-         standard input, without one line break at its end
   NAME=@@text    the value @text
+  --secret NAME  asks for the value on a terminal, and does not show it
   --literal      @ and - have no special meaning
 
 Keys and certificates that end with a line such as -----END OPENSSH PRIVATE KEY----- keep the line break,
