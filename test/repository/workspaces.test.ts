@@ -37,6 +37,8 @@ describe.each(manifests)('%s', (path) => {
     const undeclared = globSync(`${folder}/${folder === 'test' ? '**' : 'src/**'}/*.ts`, {
       exclude: ['**/node_modules/**', '**/dist/**', '**/gen/**'],
     })
+      // This test writes packages of its own, and its strings import them.
+      .filter((file) => file !== 'test/repository/bundle-imports.test.ts')
       .flatMap((file) => packagesOf(file).map((name) => ({ file, name })))
       .filter(({ file, name }) => !declared.has(name) && !(isTest(file) && forTests.has(name)))
       .map(({ file, name }) => `${file}: ${name}`);

@@ -66,9 +66,11 @@ export class Rights {
   missingFor({ role, namespace, names, targets }: Omit<GrantInput, 'subject' | 'untilMs'>): Verb | null {
     const missing = verbsOf(role).find((verb) => !this.allowsScope(verb, { namespace, names }));
     if (missing !== undefined) return missing;
-    // Mirrors select by a prefix, so the targets of a grant for one environment give nothing.
-    const hasTargets = names === '' || names.endsWith('/');
-    return hasTargets && targets.some((target) => !this.allowsTarget({ namespace, name: names }, target)) ? 'mirror' : null;
+    // A grant for one environment allows no mirror, but it allows calls to the stores at its targets.
+    const isPrefix = names === '' || names.endsWith('/');
+    const hasTarget = (target: string): boolean =>
+      isPrefix ? this.allowsTarget({ namespace, name: names }, target) : this.allowsTargetFromAny(namespace, target);
+    return targets.every(hasTarget) ? null : 'mirror';
   }
 
   /** The rights that last until a time in milliseconds since 1970, or for ever if it is 0. */

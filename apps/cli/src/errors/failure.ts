@@ -97,11 +97,11 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
     return role === undefined ? sentences(message) : sentences(message, `The role ${role} contains this right`);
   },
   GRANT_EXTENDS_TOKEN: ({ details: { metadata } }) => {
-    const { subject = '', token, created_by: creator = '' } = metadata;
+    const { subject = '', token, service = '', created_by: creator = '' } = metadata;
     const extend = 'add --extend-tokens';
     return token === undefined
       ? `a token of ${subject} was created by a user who does not have these rights, and would get them. Ask an administrator to replace the token, or ${extend}.`
-      : `${creator} created the token ${token} of ${subject}, and is not known to have these rights. Run 'env-cli token delete ${shellWord(token)}' and create a new token yourself. If you trust ${creator} with the rights, ${extend}.`;
+      : `${creator} created the token ${token} of service:${service}, and is not known to have these rights. Run 'env-cli token delete ${shellWord(token)}' and create a new token yourself. If you trust ${creator} with the rights, ${extend}.`;
   },
   UNREACHABLE: ({ message, details }) => {
     const { cause } = details.metadata;

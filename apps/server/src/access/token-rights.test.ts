@@ -46,6 +46,8 @@ test.each<[string, GrantInput, string]>([
   ['a role in all namespaces', { ...grantOf(deploy, 'viewer', 'blog/'), namespace: '*' }, 'token-exceeds'],
   ['a role for the cluster', { ...grantOf(deploy, 'backup'), namespace: '*' }, 'token-exceeds'],
   ['a target of the creator', grantOf(deploy, 'maintainer', 'blog/', ['file/srv/blog/a']), 'ok'],
+  ['another target for one environment', grantOf(deploy, 'maintainer', 'blog/prod', ['file/srv/legacy']), 'token-exceeds'],
+  ['a target of the creator for one environment', grantOf(deploy, 'maintainer', 'blog/prod', ['file/srv/blog/a']), 'ok'],
   ['another target', grantOf(deploy, 'maintainer', 'blog/', ['file/srv/']), 'token-exceeds'],
 ])('a maintainer gets a token only within its own rights: a service with %s', async (_what, grant, outcome) => {
   await store(grant);
@@ -89,6 +91,24 @@ test('a token that a service created for itself is not extended', async () => {
   await createToken(first.token);
   await api.calls.call(Access.method.deleteToken, { id: first.id }, 'owner');
   expect(await outcomeOf(give('root', deploy, 'hr/prod'))).toBe('token-extended');
+});
+
+test('a service does not extend a token that was created in its name before it had the right', async () => {
+  await give('owner', 'service:default/blog/a', 'blog/', false, 'maintainer');
+  const first = await createToken('owner', 'blog/a');
+  await createToken(first.token);
+  await api.calls.call(Access.method.deleteToken, { id: first.id }, 'owner');
+  await give('root', 'service:default/blog/a', 'hr/', false, 'maintainer');
+  const { token } = await createToken('root', 'blog/a');
+  expect(await outcomeOf(give(token, deploy, 'hr/prod'))).toBe('token-extended');
+});
+
+test('a request of a maintainer checks a limited number of tokens', async () => {
+  await Promise.all(Array.from({ length: 51 }, () => createToken('root')));
+  const edit = { edit: { case: 'give', value: { subject: deploy, role: 'viewer', environments: 'blog/' } } } as const;
+  const request = { edits: Array.from({ length: 100 }, () => edit), dryRun: true };
+  expect(await messageOf(api.calls.call(Access.method.change, request, 'owner'))).toContain('at most 5000 tokens');
+  expect(await outcomeOf(api.calls.call(Access.method.change, request, 'root'))).toBe('ok');
 });
 
 test.each([0, 1, 2, 3, 4])('of a token and a wider grant at the same time, only one succeeds (%i turns apart)', async (turns) => {

@@ -6,19 +6,21 @@ import {
   isPattern,
   listTokens,
   type Place,
-  type Rights,
+  Rights,
   rulesAfter,
   type ServiceToken,
 } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
 
-import { Refused } from '../errors/refusal.ts';
+import { invalid, Refused } from '../errors/refusal.ts';
 import { type CallerRights, hasOnlyGrantedRights } from './caller-rights.ts';
 import { scopeText } from './edit-rights.ts';
 
 const servicePrefix = 'service:';
 /** Tokens that are read at once. */
 const pageRows = 1_000;
+/** Pairs of a grant and a token that one request checks, unless an administrator sends it. This takes about 0.1 s. */
+const checkedTokensMax = 5_000;
 
 /** The namespace and the path of the service of a token. */
 export function placeOfService({ service }: Pick<ServiceToken, 'service'>): Place {
@@ -65,15 +67,21 @@ export function requireTokensUnextended(
   const nowMs = Date.now();
   const isTrusted = (token: ServiceToken, grant: GrantInput): boolean => {
     const creator = { principal: token.madeBy, groups: [] };
+    if (creator.principal.startsWith(servicePrefix)) {
+      // Any user with a token of that service can have made this one. Such a user did not get the later rights of the service.
+      const earlier = rules.rightsOf(creator, nowMs).grants.filter(({ givenAtMs }) => givenAtMs < token.madeAtMs);
+      return covers(new Rights(earlier), grant, token);
+    }
     if (creator.principal === caller.identity.principal) return true;
-    // A user who once had a token of that service can have made this one, and the service can have gained rights since.
-    if (creator.principal.startsWith(servicePrefix)) return false;
     return (after.mode !== 'on' && !hasOnlyGrantedRights(creator)) || covers(after.rightsOf(creator, nowMs), grant, token);
   };
+  let left = caller.isLimited && !caller.granted.allowsCluster('administer') ? checkedTokensMax : Infinity;
   for (const edit of edits) {
     if (edit.kind !== 'give') continue;
     const { grant } = edit;
     for (const token of tokensOf(tables, grant.subject)) {
+      if (--left < 0)
+        throw invalid('edits', `can concern at most ${checkedTokensMax} tokens without the role admin. Name fewer services`);
       if (token.untilMs <= nowMs || isTrusted(token, grant) || covers(rules.rightsOf(identityOf(token), nowMs), grant, token))
         continue;
       const { id, service, madeBy } = token;

@@ -44,6 +44,8 @@ const tokenAgeMaxDays = 365;
 @Controller()
 export class TokensController {
   readonly #api: ApiServices;
+  /** Creations that name a version of the rules run one after another, because each of them would make the others start again. */
+  #lastCreation: Promise<unknown> = Promise.resolve();
 
   constructor(@Inject(API) api: ApiServices) {
     this.#api = api;
@@ -63,7 +65,7 @@ export class TokensController {
       untilMs,
     };
     const { access } = this.#api;
-    const { header } = await whileRulesChange(async () => {
+    const attempt = async (): Promise<{ readonly header: Header }> => {
       const rights = await this.#read(context, 'strong', (snapshot) => snapshot.rights);
       const required = (): void => {
         const newest = access.rightsOf(context.identity);
@@ -79,7 +81,12 @@ export class TokensController {
         required,
         hasEveryRight ? null : rights.version,
       );
-    });
+    };
+    const known = access.rightsOf(context.identity);
+    const isPinned = known.isLimited && !known.granted.allowsCluster('administer');
+    const creation = isPinned ? this.#lastCreation.then(() => whileRulesChange(attempt)) : whileRulesChange(attempt);
+    if (isPinned) this.#lastCreation = creation.catch(() => undefined);
+    const { header } = await creation;
     return responseOf(AccessCreateTokenResponseSchema, header, {
       id: created.id,
       token: created.text,

@@ -320,7 +320,10 @@ export const refusalRows: Rows = {
       token === null
         ? `the grant to ${subject} would extend a token whose creator does not have these rights`
         : `the grant to ${subject} would extend the token ${token.id} of ${token.service}, and its creator ${token.madeBy} is not known to have these rights`,
-    metadata: ({ subject, token }) => ({ subject, ...(token === null ? {} : { token: token.id, created_by: token.madeBy }) }),
+    metadata: ({ subject, token }) => ({
+      subject,
+      ...(token === null ? {} : { token: token.id, service: token.service, created_by: token.madeBy }),
+    }),
   },
   'place-mirrored': {
     reason: 'PLACE_MIRRORED',

@@ -115,6 +115,7 @@ describe('empty arguments', () => {
     ['environments:', 'environments is blank'],
     ['environments: ""', 'environments is blank'],
     ['environments: " "', 'environments is blank'],
+    ['environments: ~', 'environments is blank'],
     ['namespace:', 'namespace is blank'],
     ['until:', 'until is blank'],
   ])('a grant with the line %j is refused with its line', async (line, message) => {
@@ -137,6 +138,7 @@ describe('the command that access denials proposes', () => {
     ['shell text in a name', { environment: 'x;touch pwned;' }],
     ['a substitution in a name', { environment: '$(id)' }],
     ['an option as a name', { environment: '--all-namespaces' }],
+    ['the environments of all namespaces', { verb: 'grant', namespace: '*', environment: '' }],
     ['the right administer', { verb: 'administer', namespace: '*', environment: '' }],
   ])('no command is proposed for a denial with %s', async (_what, fields) => {
     denials = [{ ...denial, ...fields }];
@@ -165,6 +167,22 @@ test.each(['revoke corp:carol', 'can-i write payments/prod --as corp:carol'])(
     expect((await cli(line)).stderr).toContain('Grants to groups were not checked');
   },
 );
+
+test('access remove says if no grant names the subject, and lists the tokens that services created', async () => {
+  const token = {
+    id: 't2',
+    namespace: 'default',
+    service: 'shop/api',
+    createdBy: 'service:default/shop/tmp',
+    expireTime: lastTime,
+    createTime: lastTime,
+  };
+  Object.assign(member.handlers, { 'Access.Issuers': () => ({}), 'Access.Tokens': () => ({ tokens: [token] }) });
+  const { stdout, stderr } = await cli('access remove corp:carl');
+  member.handlers['Access.Tokens'] = () => ({});
+  expect(stdout).toContain('review  token t2 of service:default/shop/api');
+  expect(stderr).toContain('No grant and no token names corp:carl');
+});
 
 describe('grant', () => {
   test('a grant can have an end, a reason and targets', async () => {

@@ -6,7 +6,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
-import { smallestRoles } from './roles.ts';
+import { isClusterRight, smallestRoles } from './roles.ts';
 import { scopeArguments } from './scope.ts';
 
 const columns: readonly Column[] = [
@@ -100,12 +100,16 @@ const scopePattern = /^(?:[a-z0-9][a-z0-9._/-]*)?$/;
 
 /**
  * The command that gives the first missing right with the smallest role. Null if there is none to propose. Any user can cause a denial,
- * so the role `admin` is never proposed.
+ * so neither the role `admin` nor the environments of all namespaces are proposed.
  */
 export function proposalFor(all: readonly Denial[]): { readonly principal: string; readonly command: string } | null {
   const missing = all.find(
-    ({ granted, verb, environment, principal }) =>
-      !granted && smallestRoles[verb] !== 'admin' && scopePattern.test(environment) && !principal.startsWith('-'),
+    ({ granted, verb, namespace, environment, principal }) =>
+      !granted &&
+      (namespace !== '*' || isClusterRight(verb)) &&
+      smallestRoles[verb] !== 'admin' &&
+      scopePattern.test(environment) &&
+      !principal.startsWith('-'),
   );
   if (missing === undefined) return null;
   const { principal, verb, namespace, environment: environments } = missing;

@@ -4,15 +4,11 @@ import { formatTime, oneLine } from '../../output/text.ts';
 
 /**
  * Returns the tokens that a subject created, and those that their services created afterwards: the subject can have used its token for
- * this. Contains only tokens that the user can see.
+ * this. The chain ends at a token that no longer exists.
  */
-export async function tokensMadeBy(
-  client: Client,
-  subject: string,
-  namespaces: readonly string[],
-): Promise<readonly ServiceToken[]> {
+export function tokensMadeBy(subject: string, tokens: readonly ServiceToken[]): readonly ServiceToken[] {
   const byCreator = new Map<string, ServiceToken[]>();
-  for (const token of await visibleTokens(client, namespaces)) {
+  for (const token of tokens) {
     const same = byCreator.get(token.createdBy);
     if (same === undefined) byCreator.set(token.createdBy, [token]);
     else same.push(token);
@@ -34,11 +30,19 @@ export function formatToken(token: ServiceToken): string {
   return `token ${token.id} of ${oneLine(principalOf(token))} until ${formatTime(token.expireTime)}`;
 }
 
-/** Users with few rights and earlier members cannot list all namespaces at once. Then only `namespaces` are listed. */
-async function visibleTokens(client: Client, namespaces: readonly string[]): Promise<readonly ServiceToken[]> {
-  const all = await tokensIn(client, '*');
+/**
+ * Lists the tokens that the user can see. It asks only where the user has the right, because members record each denial. `namespaces`
+ * are used in place of all namespaces if the user or an earlier member cannot list these at once.
+ */
+export async function visibleTokens(client: Client, namespaces: readonly string[]): Promise<readonly ServiceToken[]> {
+  const { mode, grants } = await client.access.whoAmI();
+  const own = grants.filter(({ role }) => role === 'maintainer' || role === 'admin');
+  const everywhere = own.filter(({ namespace }) => namespace === '*');
+  const seesAll = mode === 'off' || everywhere.some(({ environments }) => environments === '');
+  const all = seesAll ? await tokensIn(client, '*') : null;
   if (all !== null) return all;
-  const named = [...new Set(namespaces)].filter((namespace) => namespace !== '*');
+  const candidates = [...own.map(({ namespace }) => namespace), ...(seesAll || everywhere.length > 0 ? namespaces : [])];
+  const named = [...new Set(candidates)].filter((namespace) => namespace !== '*');
   const found: ServiceToken[] = [];
   for (const namespace of named) found.push(...((await tokensIn(client, namespace)) ?? []));
   return found;

@@ -10,7 +10,7 @@ import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { grantsMadeBy } from './made-grants.ts';
-import { formatToken, principalOf, tokensMadeBy } from './made-tokens.ts';
+import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { requireOneIdentity } from './one-identity.ts';
 import { formatGrant } from './scope.ts';
 import { similarWord } from './similar-word.ts';
@@ -30,7 +30,11 @@ interface Removal {
   readonly deletedTokens: readonly ServiceToken[];
   /** The grants that the person gave to others and that stay. */
   readonly remainingGrants: readonly Grant[];
+  /** The other tokens and grants that services made. The cluster does not record who used the token of such a service. */
+  readonly madeByServices: { readonly tokens: readonly ServiceToken[]; readonly grants: readonly Grant[] };
   readonly stoppedMirrors: readonly string[];
+  /** Whether a grant or a token names the subject. */
+  readonly isKnown: boolean;
   /** A subject with a similar name, if the cluster does not know this one. */
   readonly meant: string | null;
 }
@@ -61,12 +65,24 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     const late = await planOf(client, subject, andMade);
     stoppedMirrors.push(...(await revoke(late.revoked)));
     for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
-    return { ...late, revoked: [...planned.revoked, ...late.revoked], stoppedMirrors, meant: planned.meant };
+    return {
+      ...late,
+      revoked: [...planned.revoked, ...late.revoked],
+      stoppedMirrors,
+      isKnown: planned.isKnown,
+      meant: planned.meant,
+    };
   });
   const { meant, ...data } = removal;
   if (!(await printAsData(invocation, { ...data, done: yes }))) {
     await printData(invocation.io, changeLines(removal).join(''));
-    if (meant !== null) await printMessage(invocation.io, `No grant names ${oneLine(subject)}. Did you mean ${oneLine(meant)}?`);
+    if (!removal.isKnown) {
+      const next =
+        meant === null
+          ? `Check the name with 'env-cli audit search --who ${shellWord(subject)}'.`
+          : `Did you mean ${oneLine(meant)}?`;
+      await printMessage(invocation.io, `No grant and no token names ${oneLine(subject)}, so the name can be wrong. ${next}`);
+    }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
   }
   if (!yes) throw refusedError(`nothing was changed. To remove ${oneLine(subject)}, add --yes.`);
@@ -74,11 +90,11 @@ export async function removePerson(invocation: Invocation, subject: string, flag
 
 async function planOf(client: Client, subject: string, andMade: boolean): Promise<Removal> {
   const { grants } = await currentRules(client);
-  const deletedTokens = await tokensMadeBy(
+  const tokens = await visibleTokens(
     client,
-    subject,
     grants.map(({ namespace }) => namespace),
   );
+  const deletedTokens = tokensMadeBy(subject, tokens);
   const made = new Set(grantsMadeBy(subject, grants));
   for (const grant of grants) {
     const canBeByToken = (token: ServiceToken): boolean =>
@@ -92,7 +108,12 @@ async function planOf(client: Client, subject: string, andMade: boolean): Promis
     revoked: [...made].filter(isRevoked),
     deletedTokens,
     remainingGrants: [...made].filter((grant) => !isRevoked(grant)),
+    madeByServices: {
+      tokens: tokens.filter((token) => token.createdBy.startsWith('service:') && !deletedTokens.includes(token)),
+      grants: grants.filter((grant) => grant.givenBy.startsWith('service:') && !made.has(grant)),
+    },
     stoppedMirrors: [],
+    isKnown,
     meant: isKnown
       ? null
       : similarWord(
@@ -102,21 +123,29 @@ async function planOf(client: Client, subject: string, andMade: boolean): Promis
   };
 }
 
-function changeLines({ subject, revoked, deletedTokens, remainingGrants }: Removal): readonly string[] {
-  const described = (grant: Grant): string => `${oneLine(grant.subject)}: ${formatGrant(grant)}`;
+function described(grant: Grant): string {
+  return `${oneLine(grant.subject)}: ${formatGrant(grant)}`;
+}
+
+function searchForReveals(who: string): string {
+  return `'env-cli audit search --verb reveal --who ${shellWord(who)}'`;
+}
+
+function changeLines({ subject, revoked, deletedTokens, remainingGrants, madeByServices }: Removal): readonly string[] {
   return [
     `block   ${oneLine(subject)}\n`,
     ...revoked.map((grant) => `revoke  ${described(grant)}\n`),
     ...deletedTokens.map((token) => `delete  ${formatToken(token)}\n`),
     ...remainingGrants.map((grant) => `keep    ${described(grant)}, given by ${oneLine(grant.givenBy)}\n`),
+    ...madeByServices.tokens.map((token) => `review  ${formatToken(token)}, created by ${oneLine(token.createdBy)}\n`),
+    ...madeByServices.grants.map((grant) => `review  ${described(grant)}, given by ${oneLine(grant.givenBy)}\n`),
   ];
 }
 
-function remainingWork({ subject, deletedTokens, remainingGrants, stoppedMirrors }: Removal): readonly string[] {
+function remainingWork({ subject, deletedTokens, remainingGrants, madeByServices, stoppedMirrors }: Removal): readonly string[] {
   const services = [...new Set(deletedTokens.map(principalOf))];
-  const search = (who: string): string => `'env-cli audit search --verb reveal --who ${shellWord(who)}'`;
   const steps = [
-    `Replace the secrets that it has read: see ${[subject, ...services].map(search).join(' and ')}.`,
+    `Replace the secrets that it has read: see ${[subject, ...services].map(searchForReveals).join(' and ')}.`,
     ...deletedTokens.map(
       ({ namespace, service, id }) =>
         `If a program uses the token ${id}, give it a new one: 'env-cli token create ${shellWord(service)} -n ${shellWord(namespace)}'.`,
@@ -126,6 +155,9 @@ function remainingWork({ subject, deletedTokens, remainingGrants, stoppedMirrors
       : [
           `Review the ${formatCount(remainingGrants.length, 'grant')} marked with keep. To revoke all of them, repeat the command with --and-made.`,
         ]),
+    ...(madeByServices.tokens.length + madeByServices.grants.length === 0
+      ? []
+      : ['Check the lines marked with review. Services made them, and the person can have had a token of such a service.']),
     ...stoppedMirrors.map((mirror) => {
       const [namespace = '', name = ''] = mirror.split('/');
       return `Mirror ${mirror} has stopped. To become its owner, run 'env-cli mirror update ${shellWord(name)} -n ${shellWord(namespace)} --own'.`;

@@ -11,7 +11,7 @@ import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { groupsNote } from './groups-note.ts';
 import { grantsMadeBy } from './made-grants.ts';
-import { formatToken, tokensMadeBy } from './made-tokens.ts';
+import { formatToken, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
 import { similarWord } from './similar-word.ts';
@@ -58,7 +58,10 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
     );
     if (selected.length === 0) throw await notFoundError(client, subject, grants, { role, place });
     // The user can lose the right to see tokens with this change. An error in this hint must not prevent it.
-    const made = invocation.output === 'table' ? await tokensMadeBy(client, subject, namespacesOf(grants)).catch(() => []) : [];
+    const made =
+      invocation.output === 'table'
+        ? tokensMadeBy(subject, await visibleTokens(client, namespacesOf(grants)).catch(() => []))
+        : [];
     const stopped = await changeInSteps(
       invocation,
       client,
@@ -93,7 +96,7 @@ async function revokeWithMade(invocation: Invocation, subject: string, confirmed
   const result = await withClient(invocation, async (client) => {
     const { grants, version } = await currentRules(client);
     const revoked = grantsMadeBy(subject, grants);
-    const deletedTokens = await tokensMadeBy(client, subject, namespacesOf(grants));
+    const deletedTokens = tokensMadeBy(subject, await visibleTokens(client, namespacesOf(grants)));
     if (revoked.length + deletedTokens.length === 0)
       throw await notFoundError(client, subject, [], { role: undefined, place: everywhere });
     if (!confirmed) return { revoked, deletedTokens, stoppedMirrors: [] };

@@ -4,7 +4,7 @@ import { isMap, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { LineError } from '../../formats/line-error.ts';
-import { parseYamlDocument, type YamlDocument } from '../../formats/yaml.ts';
+import { parseYamlDocument, stringOf, type YamlDocument } from '../../formats/yaml.ts';
 import { yamlLimits } from '../../formats/yaml-limits.ts';
 import { oneLine } from '../../output/text.ts';
 import { isClusterRole, roles } from './roles.ts';
@@ -71,7 +71,7 @@ function grantOf(map: YAMLMap, fail: Fail): NewGrant {
     const name = fields.find((field) => isScalar(key) && key.value === field);
     if (name === undefined) throw fail(`unknown field ${String(key)}. Fields are ${fields.join(', ')}`, key as Node);
     // A template leaves a blank value if its variable is not set. It must not mean all environments, or a grant without an end.
-    if (value === null || (isScalar(value) && (value.value === null || /^\s*$/.test(String(value.value)))))
+    if (value === null || (isScalar(value) && (value.value === null || /^(?:\s*|~)$/.test(stringOf(value)))))
       throw fail(`${name} is blank. Fill it in${omissions[name]}`, key as Node);
     values.set(name, value as Node);
   }
