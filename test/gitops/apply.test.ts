@@ -143,6 +143,8 @@ test('prune refuses an empty file in a directory, and deletes its environment af
   writeFileSync(file, '');
   expect(await cli(line)).toMatchObject(matches);
   expect(await cli(`${line} --prune`)).toMatchObject(ends(1, 'b.yaml, line 1: the file is empty'));
+  writeFileSync(file, '---\n# nothing\n{}\n');
+  expect(await cli(`${line} --prune`)).toMatchObject(ends(1, 'b.yaml, line 1: the file is empty'));
   expect(await namesBelow('emptied/')).toEqual(['emptied/a', 'emptied/b']);
   rmSync(file);
   expect(await cli(`${line} --prune`)).toMatchObject(applied);

@@ -96,6 +96,8 @@ test.each<[string, string, ImportFormat, string]>([
   ['add --format systemd', 'A=x \\\nC=2', 'dotenv', 'x \\'],
   ['add --format properties', String.raw`A=jdbc\:pg`, 'dotenv', String.raw`jdbc\:pg`],
   ['the quotes are a part of the value', 'A="x"', 'properties', '"x"'],
+  ['the text after # is a part of the value', 'A=1 # one', 'properties', '1 # one'],
+  ['lost its backslashes', String.raw`A=C:\temp\new`, 'properties', 'C:\temp\new'],
   ['the text after # is a part of the value', 'A=1 # one', 'systemd', '1 # one'],
   ['encrypted by SOPS', `A=${ciphertext}`, 'dotenv', ciphertext],
   ['encrypted by dotenvx', `A="encrypted:${'B'.repeat(130)}"`, 'dotenv', `encrypted:${'B'.repeat(130)}`],

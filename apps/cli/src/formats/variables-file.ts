@@ -16,6 +16,13 @@ import { parseSystemd } from './systemd.ts';
 import { decodeText, detectUtf16 } from './text-file.ts';
 import { Assignments, type FileVariable } from './variable-limits.ts';
 
+/** Signs in a value that the author of a .properties file meant dotenv. */
+const dotenvSigns: readonly (readonly [RegExp, string])[] = [
+  [/^(["']).*\1$/, 'the quotes are a part of the value, as in Java. To remove them, add --format dotenv.'],
+  [/[ \t]#/, 'the text after # is a part of the value, as in Java. If it is a comment, add --format dotenv.'],
+  [/^[A-Z]:[^\\/]/, 'the value looks like a path that has lost its backslashes. Double them as in Java, or add --format dotenv.'],
+];
+
 export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties' | 'systemd';
 
 export interface FileVariables {
@@ -93,11 +100,10 @@ async function parse(text: string, format: ImportFormat, resolved: boolean): Pro
       return { variables: parseEnvFile(text) };
     case 'properties': {
       const variables = parseProperties(text);
-      const problem = 'the quotes are a part of the value, as in Java. To remove them, add --format dotenv.';
-      return {
-        variables,
-        warnings: variables.filter(({ value }) => /^(["']).*\1$/.test(value)).map((each) => warning(each, problem)),
-      };
+      const warnings = variables.flatMap((each) =>
+        dotenvSigns.filter(([sign]) => sign.test(each.value)).map(([, problem]) => warning(each, problem)),
+      );
+      return { variables, warnings };
     }
     case 'systemd': {
       const variables = parseSystemd(text);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
-import { toRevision } from '@env-cli/keyspace';
+import { encodeProgress, metaKeys, readProgress, toRevision } from '@env-cli/keyspace';
 import { statusOfAll, synced } from '@env-cli/mirroring';
-import { decodeUtf8 } from '@env-cli/support';
+import { ByteWriter, decodeUtf8 } from '@env-cli/support';
 import { Cluster, DriftPolicy, Environments, Mirrors } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
@@ -96,4 +96,11 @@ test('with the drift policy report, the worker learns which variables are delive
   const later = await write('shop', { A: '1', B: '2', C: '1' });
   await client.call(Cluster, 'compact', { revision: later.revision });
   expect(await contentOf()).toMatchObject({ delivered: new Set(['A']) });
+
+  // After a restore, the mirror itself can have deleted the key, so that it must write all variables again.
+  const progress = readProgress(member.tables);
+  const above = toRevision(progress.revision + 1_000);
+  const restored = { ...progress, revision: above, gaps: [{ below: progress.revision, above }] };
+  member.tables.put('meta', metaKeys.progress, encodeProgress(new ByteWriter(), restored));
+  expect(await contentOf()).toMatchObject({ delivered: new Set() });
 });

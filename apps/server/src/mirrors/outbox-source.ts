@@ -76,18 +76,20 @@ export class MemberOutboxSource implements OutboxSource {
     return this.#read((tables) => {
       const untilMs = performance.now() + snapshotsMsMax;
       const row = readMirrors(tables, null).find(({ id }) => id === mirror) ?? null;
-      const { revision, accessVersion } = readProgress(tables);
+      const { revision, accessVersion, gaps } = readProgress(tables);
       // The worker repeats the read until it has learnt from `mirrors` that the mirror cannot deliver.
       if (row !== null && this.#owners.missingRight(tables, accessVersion, row) !== '') throw new OwnerLacksRight();
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
         const delivery = readDelivery(tables, mirror, environment);
+        // A restored report says nothing about the target: the mirror itself can have deleted keys after the backup.
+        const isRestored = due !== null && due.firstRevision <= (gaps.at(-1)?.below ?? -1);
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
-          content: contentOf(tables, row, environment, delivery, this.#secrets),
+          content: contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets),
         });
         if (performance.now() > untilMs) break;
       }

@@ -61,7 +61,7 @@ const simpleShapes = {
  * Options for which null means the default. Elsewhere null is refused, because an omitted `ifRevision` or `environments` would
  * widen a change.
  */
-const nullableOptions: readonly string[] = ['namespace?', 'reason?', 'signal?', 'tls?', 'backoff?'];
+const nullableOptions: readonly string[] = ['namespace?', 'reason?', 'signal?', 'tls?', 'backoff?', 'token?', 'type?'];
 
 /** These have no own properties, so they would count as empty, and `replace` would remove all variables. */
 const containers: readonly string[] = ['Array', 'Map', 'Set', 'Promise'];

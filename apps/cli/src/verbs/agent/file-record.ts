@@ -9,7 +9,7 @@ const recordBytesMax = 4096;
 /**
  * A hidden file next to a file of the agent. It tells a later agent that it may remove the file.
  *
- * It identifies the file by size and time. A hash would allow guesses at the secrets, and an inode changes when a volume is copied.
+ * It identifies the file by its size. A hash would allow guesses at the secrets, and the inode and the time change when a volume is copied.
  */
 export class FileRecord {
   readonly #file: FileOptions;
@@ -47,8 +47,8 @@ export class FileRecord {
     await rm(this.#path, { force: true });
   }
 
-  #textOf({ size, mtimeMs }: Stats): string {
-    return `${JSON.stringify({ environment: this.#file.environment, size, modifiedMs: Math.floor(mtimeMs) })}\n`;
+  #textOf({ size }: Stats): string {
+    return `${JSON.stringify({ environment: this.#file.environment, size })}\n`;
   }
 
   async #read(): Promise<string | null> {

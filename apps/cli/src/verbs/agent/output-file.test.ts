@@ -7,6 +7,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -70,6 +71,12 @@ test('a later agent removes a file only if it is unchanged and was written for t
   expect(await (await prepared()).remove(always)).toBe('kept');
   await (await prepared()).replace('A=1\n');
   expect([await (await prepared()).remove(never), readdirSync(dirname(path))]).toEqual(['removed', []]);
+});
+
+test('a later agent removes its file after another program has touched it', async () => {
+  await (await prepared()).replace('A=1\n');
+  utimesSync(path, 1, 1);
+  expect(await (await prepared()).remove(never)).toBe('removed');
 });
 
 test('the agent records an equal file of an earlier version, and can then remove it', async () => {

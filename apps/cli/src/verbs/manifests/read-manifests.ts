@@ -26,7 +26,7 @@ export async function readManifests(
       const text = await readText(io, path === '-' ? path : file, inputLimits.manifests, 'env-cli apply -f -');
       total.add(text.length);
       // `PROGRAM > FILE` leaves an empty file if the program fails.
-      if (prune && file !== from && ['', '{}'].includes(text.trim()))
+      if (prune && file !== from && isEmptied(text))
         throw refusedAt(
           { file, line: 1 },
           'the file is empty, so --prune would delete its environments. Restore or remove the file',
@@ -42,6 +42,11 @@ export async function readManifests(
     throw refusedError(`${from} contains no Environment and no Mirror. ${next}. Nothing was written.`);
   }
   return [...manifests.values()];
+}
+
+/** Whether a file is blank, or contains only the `{}` that `sops -d` prints for an empty document. */
+function isEmptied(text: string): boolean {
+  return text.trim() === '' || /^\s*(?:\{\}\s*)+$/.test(text.replaceAll(/^(?:---|[ \t]*#.*)/gm, ''));
 }
 
 function addOnce(manifests: Map<string, Manifest>, manifest: Manifest): void {

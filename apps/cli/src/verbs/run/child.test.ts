@@ -28,10 +28,11 @@ afterEach(() => {
 async function start(
   script: string,
   graceMs: number,
+  isRestartable = true,
 ): Promise<{ child: Child; isRunning: () => boolean; heard: Promise<string> }> {
   const env = { PATH: process.env['PATH'], PORT: String((server.address() as AddressInfo).port), N: process.execPath, W: worker };
   const connected = once(server, 'connection');
-  const child = await Child.start(['sh', '-c', script.replace('worker', '"$N" -e "$W"')], env, { graceMs, isRestartable: true });
+  const child = await Child.start(['sh', '-c', script.replace('worker', '"$N" -e "$W"')], env, { graceMs, isRestartable });
   [socket] = (await connected) as [Socket];
   const pid = Number(String((await once(socket, 'data'))[0]));
   let text = '';
@@ -70,6 +71,12 @@ async function start(
     child.signal(signal);
     await child.exited;
     expect(isRunning()).toBe(false);
+  });
+
+  test('without --watch, a forwarded signal reaches only the command', async () => {
+    const { child, isRunning } = await start('worker; :', 200, false);
+    child.signal('SIGTERM');
+    expect([await child.exited, isRunning()]).toEqual([143, true]);
   });
 
   test('a command that ends by itself may leave a process', async () => {

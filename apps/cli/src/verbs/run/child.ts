@@ -35,14 +35,17 @@ export class Child {
   readonly #process: ChildProcess;
   readonly #tree: ProcessTree;
   readonly #graceMs: number;
+  /** Only such a command is followed by another one, which needs its ports and files. */
+  readonly #isRestartable: boolean;
   readonly #sentSignals = new Set<NodeJS.Signals>();
   #treeEnded: Promise<void> | null = null;
-  /** The exit code, as a shell reports it. If a signal of this program ended the command, the processes that it left have ended too. */
+  /** The exit code, as a shell reports it. If a signal of this program ended a restartable command, the processes that it left have ended too. */
   readonly exited: Promise<number>;
 
   private constructor(command: ChildProcess, mark: string | null, graceMs: number) {
     this.#process = command;
     this.#graceMs = graceMs;
+    this.#isRestartable = mark !== null;
     this.#tree = new ProcessTree(() => ((command.exitCode ?? command.signalCode) === null ? (command.pid ?? null) : null), mark);
     this.exited = new Promise((resolve) => {
       command.once('exit', (code, signal) => resolve(this.#afterExit(code, signal ?? 'SIGKILL')));
@@ -66,7 +69,7 @@ export class Child {
   /** Signals only the command. */
   signal(signal: NodeJS.Signals): void {
     // The signal can end a wrapper such as npm or sh, whose children would then be unknown.
-    this.#tree.scan();
+    if (this.#isRestartable) this.#tree.scan();
     this.#sentSignals.add(signal);
     this.#process.kill(signal);
   }
@@ -84,7 +87,8 @@ export class Child {
 
   async #afterExit(code: number | null, signal: NodeJS.Signals): Promise<number> {
     const sent = this.#sentSignals;
-    if (sent.has('SIGTERM') || sent.has('SIGINT') || (code === null && sent.has(signal))) await this.#endTree();
+    const wasEnded = sent.has('SIGTERM') || sent.has('SIGINT') || (code === null && sent.has(signal));
+    if (wasEnded && this.#isRestartable) await this.#endTree();
     // If a signal ended the command, a shell reports 128 plus the signal number.
     return code ?? 128 + constants.signals[signal];
   }
