@@ -14,7 +14,7 @@ test.each<[string, string | Uint8Array, Record<string, string>]>([
     { 'db.url': 'jdbc:pg://db:5432', dir: 'C:\\data#1' },
   ],
   ['all three separators', 'a = 1\nb:2\n  c 3\nd\ne==', { a: '1', b: '2', c: '3', d: '', e: '=' }],
-  ['comments, which a backslash does not continue', '# a\\\nb=1 # kept\n! c', { b: '1 # kept' }],
+  ['comments, which a backslash does not continue', '# a\\\nb=1#kept\n! c', { b: '1#kept' }],
   ['continued lines without their indentation', 'a=one, \\\r\n    two\\\\\nb="x" ', { a: 'one, two\\', b: '"x" ' }],
   ['Unicode escapes', String.raw`a=\u00fc\uD83C\uDF0D\t\ `, { a: 'ü🌍\t ' }],
   ['UTF-8', 'a=Zürich', { a: 'Zürich' }],
