@@ -151,7 +151,7 @@ describeOnRequest('the manual on a real kubelet', () => {
     const connected = '. ~/alice.sh; export ENV_CLI_ENDPOINT=localhost:7372; cd ~/env-cli-certs';
     const forwarding = node.start('kubectl port-forward service/main-api 7372:7371');
     await until('the open port', () => forwarding.log().includes('Forwarding from'));
-    await node.run(`${connected}; ln -s /src/deploy .\n${block('docs/identities.md', 'A Kubernetes workload')}`);
+    await node.run(`${connected}; ln -s /src/deploy .\n${block('docs/identities.md', 'A Kubernetes workload', 2)}`);
     const following = node.start(`${connected}\n${block('docs/agent.md', 'A sidecar on Kubernetes')}`);
     const logged = async (line: string): Promise<void> => {
       await until(line, () => following.log().includes(line) || !following.isRunning, waitMsMax);
