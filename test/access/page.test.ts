@@ -60,6 +60,15 @@ function output(command: string, user?: string): string {
   return stdout.trim();
 }
 
+function clientOf(token: string): Promise<Client> {
+  const tls = {
+    caFile: join(certs, 'ca.pem'),
+    certFile: join(certs, 'user-alice.pem'),
+    keyFile: join(certs, 'user-alice-key.pem'),
+  };
+  return connect(cluster.addresses, { tls, credentials: () => Promise.resolve(token) });
+}
+
 test('all commands of docs/access.md work in their order', () => {
   expect(commands.length).toBeGreaterThan(10);
   const failed = commands.flatMap((command) => {
@@ -81,14 +90,6 @@ test('a removed person keeps no access through tokens, and the audit log names w
     'env-cli certs user gone && env-cli grant alice admin && env-cli access on --force && env-cli grant gone maintainer blog/',
   );
   output('env-cli set blog/prod A=1 --create && env-cli grant service:default/blog/deploy maintainer blog/', 'gone');
-  const clientOf = (token: string): Promise<Client> => {
-    const tls = {
-      caFile: join(certs, 'ca.pem'),
-      certFile: join(certs, 'user-alice.pem'),
-      keyFile: join(certs, 'user-alice-key.pem'),
-    };
-    return connect(cluster.addresses, { tls, credentials: () => Promise.resolve(token) });
-  };
   const first = await clientOf(output('env-cli token create blog/deploy --for 300d', 'gone'));
   const { id, token } = await first.identities.createToken('blog/deploy');
   const second = await clientOf(token);

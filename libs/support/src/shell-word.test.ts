@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { shellWord } from './shell-word.ts';
 

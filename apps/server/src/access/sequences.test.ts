@@ -74,6 +74,8 @@ const folder = (path: string) => ({ provider: { case: 'file', value: { directory
 
 /** Two users who work together. Whatever they do, they have only the rights that the administrator gave them at the start. */
 class Scenario {
+  /** What the users did or saw beyond their rights. */
+  readonly violations: string[] = [];
   readonly #api: GuardedApi;
   readonly #given: readonly Given[];
   readonly #callers: string[] = [...users];
@@ -93,8 +95,8 @@ class Scenario {
     if (step.kind === 'admin-mark' || (step.kind === 'admin-set' && step.secret))
       for (const written of this.#values) written.isSecret ||= written.environment === step.environment;
     if (!('as' in step)) return;
-    if ('environment' in step) expect(this.#may('write', step.environment)).toBe(true);
-    if ('scope' in step) expect(this.#may('grant', step.scope)).toBe(true);
+    if ('environment' in step && !this.#may('write', step.environment)) this.violations.push(`changed ${step.environment}`);
+    if ('scope' in step && !this.#may('grant', step.scope)) this.violations.push(`${step.kind} for ${step.scope}`);
   }
 
   /** Reads everything in every way, with every identity that the users have. */
@@ -115,13 +117,12 @@ class Scenario {
     }
     const seen = textOf(await Promise.all(reads.map((read) => read.catch(refusalOf))));
     const hidden = this.#values.filter(({ environment: name, isSecret }) => !this.#may(isSecret ? 'reveal' : 'read', name));
-    expect(hidden.filter(({ value }) => seen.includes(value))).toEqual([]);
+    for (const { value, environment: name } of hidden) if (seen.includes(value)) this.violations.push(`saw ${value} of ${name}`);
     // This member has no store, so a call that passes the check of the rights fails later.
     for (const caller of this.#may('reveal', 'hr/') ? [] : this.#callers) {
       const place = { place: { case: 'target', value: folder('env/hr') } } as const;
-      expect(await outcomeOf(calls.call(Clouds.method.get, { place, name: 'hr/prod', view: View.FULL }, caller))).not.toBe(
-        'store-unreadable',
-      );
+      const outcome = await outcomeOf(calls.call(Clouds.method.get, { place, name: 'hr/prod', view: View.FULL }, caller));
+      if (outcome === 'store-unreadable') this.violations.push('opened the target of hr/');
     }
   }
 
@@ -210,6 +211,7 @@ test('no sequence of calls shows or changes more than the documented roles of it
         for (const name of environments) await scenario.run({ kind: 'admin-set', environment: name, secret: false });
         for (const step of sequence) await scenario.run(step);
         await scenario.check();
+        expect(scenario.violations).toEqual([]);
       } finally {
         api.close();
       }

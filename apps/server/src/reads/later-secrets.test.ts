@@ -76,12 +76,14 @@ test('a read at an earlier revision returns the variable as a secret, so that a 
   ]);
 });
 
+/** The names that differ between the earlier revision and an environment with a guess. */
+async function differences(guess: string): Promise<string[]> {
+  await api.write('ed', setOperation('shop/guess', { KEY: guess, LEVEL: 'first-level' }, false));
+  const { variables } = await api.calls.call(method.diff, { name, revision, otherName: 'shop/guess' }, 'ed');
+  return variables.map((variable) => variable.name);
+}
+
 test('a diff with an environment of an editor does not confirm a guess of the earlier value', async () => {
-  const differences = async (guess: string): Promise<string[]> => {
-    await api.write('ed', setOperation('shop/guess', { KEY: guess, LEVEL: 'first-level' }, false));
-    const { variables } = await api.calls.call(method.diff, { name, revision, otherName: 'shop/guess' }, 'ed');
-    return variables.map((variable) => variable.name);
-  };
   expect([await differences(value), await differences('wrong')]).toEqual([['KEY'], ['KEY']]);
 });
 

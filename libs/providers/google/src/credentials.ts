@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import type { Agent } from 'node:http';
 
 import { HttpClient } from '@env-cli/http';
 // `google-gax` exports the same classes, but takes four times as long to load.
@@ -32,7 +31,7 @@ class RoutedAuth extends GoogleAuth {
   }
 
   override fromJSON(...[json, options]: Parameters<GoogleAuth['fromJSON']>): ReturnType<GoogleAuth['fromJSON']> {
-    const agent = (url: URL): Agent => this.#http.agentFor(url);
+    const agent = (url: URL): ReturnType<HttpClient['agentFor']> => this.#http.agentFor(url);
     const client = super.fromJSON(json, { ...options, transporterOptions: { agent } });
     // This is not ideal because the members are protected, but no option reaches the exchange of federated tokens. A test checks it.
     if (client instanceof BaseExternalAccountClient) client['stsCredential']['transporter'].defaults.agent ??= agent;
