@@ -233,7 +233,8 @@ describe.each(releasedBuilds())('a rolling upgrade from the released build %s un
       await mixed.change(3, 'earlier');
       await mixed.waitForLog(
         3,
-        `its state is of feature level ${featureLevelMax}, and this program understands up to ${levelBefore}. Start it with the version that the other members run.`,
+        // The released builds word the rest of the message differently.
+        `feature level ${featureLevelMax}, `,
       );
       await waitForWrites();
       expect(await mixed.cluster.isReady(3)).toBe(false);
