@@ -253,7 +253,7 @@ test('the restore command reports its result and exit code', async () => {
   });
   expect(await run(['restore', '--from=/dev/null', `--data-dir=${join(folder, 'x')}`])).toMatchObject({
     code: 4,
-    said: expect.stringContaining('it is not a backup'),
+    said: expect.stringContaining('it is a pipe or a device'),
   });
 });
 

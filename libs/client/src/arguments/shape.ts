@@ -154,7 +154,9 @@ function eitherCheck(checks: readonly Check[]): Check {
 function closestOf(mismatches: readonly Mismatch[]): Mismatch {
   const inner = mismatches.filter(({ path }) => path !== '');
   const selected = inner.filter(({ isTag }) => !isTag);
-  const closest = selected.find(({ actual }) => actual !== undefined) ?? selected[0] ?? inner[0] ?? mismatches[0]!;
+  // A property that is missing deep inside shows that the caller meant the alternative around it.
+  const [deepest] = selected.toSorted((a, b) => b.path.split('.').length - a.path.split('.').length);
+  const closest = selected.find(({ actual }) => actual !== undefined) ?? deepest ?? inner[0] ?? mismatches[0]!;
   const peers = closest.path === '' || closest.isTag ? mismatches.filter(({ path }) => path === closest.path) : [closest];
   return { ...closest, expected: [...new Set(peers.flatMap(({ expected }) => expected))] };
 }

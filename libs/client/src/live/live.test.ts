@@ -727,7 +727,7 @@ describe('a program can start from the cache while the cluster is not available'
       expect(error.reason).toBe('INVALID_FIELD');
       return error.message;
     };
-    expect(await refused(undefined as never)).toBe('cache.key: the cache requires a key');
+    await expect(refused(undefined as never)).rejects.toThrow('options.cache.key must be');
     expect(await refused(new Uint8Array(31))).toBe('cache.key: the key must have 32 bytes, not 31');
     expect(await refused({ file: path })).toBe(`cache.key: ${path} cannot be read (ENOENT)`);
     writeFileSync(path, key, { mode: 0o600 });
