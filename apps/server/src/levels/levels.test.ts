@@ -169,7 +169,7 @@ describe('calls for the feature level', () => {
       facts: { asked: String(featureLevelMax), level: '1', members: '2,3' },
     });
     expect(failure.message).toContain(
-      'member 2 is not connected: start it, or remove it; member 3 supports only feature level 1, not 3: upgrade it',
+      `member 2 is not connected: start it, or remove it; member 3 supports only feature level 1, not ${featureLevelMax}: upgrade it`,
     );
     expect(await failureOf(client.call(Cluster, 'raiseLevel', { level: -1 }))).toMatchObject({ reason: 'INVALID_FIELD' });
     leader.others = [];
