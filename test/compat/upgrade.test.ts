@@ -105,7 +105,10 @@ const reasonOf = (call: Promise<unknown>): Promise<string> =>
     (error: { readonly reason: string; readonly message: string }) => `${error.reason}: ${error.message}`,
   );
 
-describe.each(releasedBuilds())('a rolling upgrade from the released build %s under load', (build) => {
+/** Each rolling upgrade takes minutes, so those from earlier releases run only with `UPGRADES_ALL=1`. */
+const upgradedBuilds = releasedBuilds().slice(process.env['UPGRADES_ALL'] === '1' ? 0 : -1);
+
+describe.each(upgradedBuilds)('a rolling upgrade from the released build %s under load', (build) => {
   const levelBefore = levelOf(build);
   let mixed: MixedCluster;
   let client: Client;
