@@ -30,7 +30,7 @@ test('after repeated kills at any moment, the state opens at the last reported c
     await store.abandon();
   }
   expect(checkpointed).toBeGreaterThan(0);
-}, 20_000);
+});
 
 test('a full disk stops the store within a transaction, and the state opens at its checkpoint', async () => {
   const directory = temporaryDirectory();
@@ -50,4 +50,4 @@ test('a full disk stops the store within a transaction, and the state opens at i
   expect(`checkpointed ${store.opened.appliedIndex}`).toBe(checkpointed);
   expect(store.snapshot((tables) => differenceAfter(tables, store.opened.appliedIndex))).toBeNull();
   await store.abandon();
-}, 20_000);
+});

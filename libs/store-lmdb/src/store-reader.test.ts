@@ -27,7 +27,7 @@ test('a thread reads every write that was reported to it, also within one turn o
   expect(staleWithoutCare).toBeGreaterThan(0);
   await ended;
   await store.abandon();
-}, 10_000);
+});
 
 test('all reads of a snapshot see the same transaction, and a pin keeps it until its release', async () => {
   const store = await openTestState(temporaryDirectory());

@@ -1,7 +1,8 @@
+const credentials = () => Promise.reject(new Error('the source was called'));
+
 /** Makes calls with one form of the SDK, and compares the errors with the class of another form. */
 module.exports = async ({ connect }, { EnvCliError } = require('@env-cli/client')) => {
   const show = (error) => console.log(`${error instanceof EnvCliError} ${error.reason}`);
-  const credentials = () => Promise.reject(new Error('the source was called'));
   await connect(process.env.ADDRESS, { credentials }).catch(({ message }) => console.log(message));
   const client = await connect(process.env.ADDRESS);
   await client.environments.get('none').catch(show);
