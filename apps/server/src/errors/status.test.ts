@@ -88,9 +88,10 @@ test('a long message is shortened to fit into the trailers, and stays well-forme
   expect(() => encodeURI(details)).not.toThrow();
 });
 
-test('each reason of the cluster belongs to a refusal', () => {
+test('each reason of the cluster belongs to exactly one refusal, except UNIDENTIFIED', () => {
   const reasons = Object.values(refusalRows).map(({ reason }) => reason);
-  expect([...new Set(reasons)].toSorted()).toEqual(Object.keys(clusterReasons).toSorted());
+  // An expired certificate has its own message, and keeps the reason that released clients know.
+  expect(reasons.toSorted()).toEqual([...Object.keys(clusterReasons), 'UNIDENTIFIED'].toSorted());
 });
 
 test('a write that may have been proposed never fails with UNAVAILABLE', () => {
