@@ -48,7 +48,14 @@ export {
   type WrappedKey,
   wrappedKeyBytesMax,
 } from './secrets/keyring-row.ts';
-export { commandLevel, featureLevelMax, keptValueLevel, undeclaredLevel, writeBufferLevel } from './commands/feature-levels.ts';
+export {
+  commandLevel,
+  featureLevelMax,
+  keptValueLevel,
+  regionsLevel,
+  undeclaredLevel,
+  writeBufferLevel,
+} from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
 export { list, type ListResult, type ListRequest } from './reads/list-environments.ts';
 export {
@@ -70,4 +77,5 @@ export { clientSessionsMaxOf, isIdentified, unauthenticatedPrincipal } from './s
 export { type AppliedState, MachineTransaction, StateMachine } from './apply/state-machine.ts';
 export { refusalOfCommand } from './validation/command-rules.ts';
 export { typesOfValue } from './validation/variable-type-rules.ts';
-export { commandRows } from './limits/work-meter.ts';
+export { commandRows, rowsOfBytes } from './limits/work-meter.ts';
+export { dismissedConflictsMax, type TakeChangesBody, type TakenChange, takenKinds } from './regions/region-bodies.ts';

@@ -18,6 +18,8 @@ export interface WriteStamp {
   readonly timeMs: number;
   readonly principal: string;
   readonly reason: Uint8Array;
+  /** The version of a copied environment. Defaults to the next one. */
+  readonly version?: number;
 }
 
 /** The net effect of a write on one environment. Its bytes are valid as long as `DraftBuffers` states. */
@@ -161,14 +163,14 @@ export class EnvironmentDraft {
 
   /** The head after the write. `continues` is the existing incarnation, or null for a new one. */
   #headAfter(continues: EnvironmentReader | null): Uint8Array {
-    const { revision, timeMs, principal } = this.#stamp;
+    const { revision, timeMs, principal, version } = this.#stamp;
     return encodeHead(this.#buffers.parts, {
       createRevision: continues?.createRevision ?? revision,
       createTimeMs: continues?.createTimeMs ?? timeMs,
       modifyRevision: revision,
       modifyTimeMs: timeMs,
       modifiedBy: principal,
-      version: (continues?.version ?? 0) + 1,
+      version: version ?? (continues?.version ?? 0) + 1,
     });
   }
 

@@ -14,9 +14,10 @@ import type { ReadTables, Tables } from './tables.ts';
  * - `members`: ids, disks and addresses
  * - `membership`: Raft's configuration, encoded by the caller
  * - `limits`, `integrity`, `keyring`, `master-key`: encoded by the caller; `master-key` from level 3 on
+ * - `regions`, `feeds`: the federation, encoded by the caller; from level 4 on, and missing without one
  *
  * `meta` has no additive hash. Instead, the hash chain includes the values in it that change with each entry (index, term,
- * revision, floor, both clocks, the size, the hash of `changes`), and each of the eight other rows whenever it is written.
+ * revision, floor, both clocks, the size, the hash of `changes`), and each of the other rows whenever it is written.
  */
 export const metaKeys = {
   progress: encodeUtf8('progress'),
@@ -29,6 +30,8 @@ export const metaKeys = {
   keyring: encodeUtf8('keyring'),
   levelHold: encodeUtf8('level-hold'),
   masterKey: encodeUtf8('master-key'),
+  regions: encodeUtf8('regions'),
+  feeds: encodeUtf8('feeds'),
 } as const;
 
 /** Identifies a cluster, and the commands that it supports. */

@@ -10,8 +10,8 @@ interface PropertyRule {
 }
 
 /**
- * The properties that an environment can have besides its labels, description and variables, in the order of their codes. No
- * command writes one yet (docs/decisions/0094-property-section.md).
+ * The properties that an environment can have besides its labels, description and variables, in the order of their codes. Only
+ * `origin` is written so far (docs/decisions/0094-property-section.md).
  *
  * The library that owns a property encodes its value. A value must not contain that of a variable, because `reseal` does not see it.
  */

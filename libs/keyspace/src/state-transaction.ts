@@ -35,6 +35,7 @@ export class StateTransaction {
   readonly outbox: CachedTable;
   readonly deliveries: CachedTable;
   readonly access: CachedTable;
+  readonly conflicts: CachedTable;
   /** True if the transaction changed the rows `members` or `cluster`. */
   clusterChanged = false;
   readonly #accessVersionBefore: number;
@@ -59,6 +60,7 @@ export class StateTransaction {
     this.outbox = new CachedTable(this.#hashed, 'outbox', progress);
     this.deliveries = new CachedTable(this.#hashed, 'deliveries', progress);
     this.access = new CachedTable(this.#hashed, 'access', progress);
+    this.conflicts = new CachedTable(this.#hashed, 'conflicts', progress);
     this.sessions = new Sessions(this.#hashed, this.progress, sessionCache);
   }
 
@@ -169,6 +171,7 @@ export class StateTransaction {
     this.outbox.flush();
     this.deliveries.flush();
     this.access.flush();
+    this.conflicts.flush();
     this.sessions.flush();
   }
 

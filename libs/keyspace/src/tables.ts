@@ -2,7 +2,17 @@
  * The tables of the state machine: ordered maps from byte strings to byte strings. The modules that write a table describe its
  * rows; docs/ARCHITECTURE.md lists the formats. Append new tables: snapshots name a table by its position.
  */
-export const tableNames = ['environments', 'changes', 'mirrors', 'outbox', 'deliveries', 'sessions', 'meta', 'access'] as const;
+export const tableNames = [
+  'environments',
+  'changes',
+  'mirrors',
+  'outbox',
+  'deliveries',
+  'sessions',
+  'meta',
+  'access',
+  'conflicts',
+] as const;
 
 export type TableName = (typeof tableNames)[number];
 

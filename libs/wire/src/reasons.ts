@@ -90,6 +90,18 @@ export const clusterReasons = {
     meaning: 'A variable with `keep_value` changed while the write was in progress.',
     next: 'Send the write again with a new sequence number.',
   },
+  NOT_HOME: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'The home of the environment is another region, and this one cannot forward the call. The metadata names the home.',
+    next: 'Send the call to a member of the home region.',
+  },
+  REGIONS_CHANGED: {
+    code: 'ABORTED',
+    remedy: 'never',
+    meaning: 'The regions or placements changed during the call. The call changed nothing.',
+    next: 'Check `env-cli region status`, and run the command again.',
+  },
   COMPACTED: {
     code: 'OUT_OF_RANGE',
     remedy: 'never',

@@ -47,6 +47,9 @@ export const isCausedByCalls = {
   'add-member': true,
   'replace-member': true,
   'remove-member': true,
+  'change-regions': true,
+  'take-changes': false,
+  'dismiss-conflicts': true,
   bootstrap: false,
   restore: false,
 } as const satisfies Readonly<Record<CommandBody['kind'], boolean>>;

@@ -22,6 +22,8 @@ import { refusalOfCommand } from '../validation/command-rules.ts';
 import { commandRows, type WorkMeter } from '../limits/work-meter.ts';
 import { WriteApplier } from '../writes/write-applier.ts';
 import { fingerprintOf } from '../sessions/write-fingerprint.ts';
+import { RegionCommands } from '../regions/region-commands.ts';
+import { refusalOfHomes } from '../regions/region-rules.ts';
 
 /** Applies commands. A command of a session is applied at most once. */
 export class CommandApplier {
@@ -35,6 +37,7 @@ export class CommandApplier {
   readonly #memberCommands: MemberCommands;
   readonly #keyringCommands: KeyringCommands;
   readonly #accessCommands: AccessCommands;
+  readonly #regionCommands: RegionCommands;
 
   constructor(transaction: StateTransaction, mirrors: MirrorState, caches: StateCaches, access: AccessCommands) {
     this.#transaction = transaction;
@@ -47,6 +50,7 @@ export class CommandApplier {
     this.#memberCommands = new MemberCommands(transaction);
     this.#keyringCommands = new KeyringCommands(transaction, caches);
     this.#accessCommands = access;
+    this.#regionCommands = new RegionCommands(transaction, caches, this.#writer);
   }
 
   /** `bytes` is the length of the encoded command, `term` the term of its log entry. */
@@ -73,8 +77,9 @@ export class CommandApplier {
         return refused({ code: 'session-full', max: this.#caches.limits.sessionResultsMax });
       case 'fresh': {
         const result = this.#execute(command, term, work);
-        // The session stores nothing for a command that did not fit, because the proposer sends it again with the same sequence.
-        if (result.kind === 'refused' && result.refusal.code === 'entry-full') return result;
+        // The session stores nothing for these refusals, because the proposer sends the command again with the same sequence.
+        if (result.kind === 'refused' && (result.refusal.code === 'entry-full' || result.refusal.code === 'not-home'))
+          return result;
         verdict.record(storedResultOf(result, this.#transaction.progress.revision));
         return result;
       }
@@ -100,7 +105,9 @@ export class CommandApplier {
 
   #execute(command: Command, term: number, work: WorkMeter): CommandResult {
     const { body } = command;
-    const { identity, limits, seals } = this.#caches;
+    const { identity, limits, seals, federation } = this.#caches;
+    const elsewhere = federation !== null && body.kind === 'write' ? refusalOfHomes(federation, command.namespace, body) : null;
+    if (elsewhere !== null) return refused(elsewhere);
     const full = refusalOfQuota(body, this.#transaction.progress.stateBytes, limits);
     if (full !== null) return refused(full);
     if (body.kind === 'write') {
@@ -161,8 +168,16 @@ export class CommandApplier {
       case 'set-limits':
       case 'set-quota':
       case 'bootstrap':
-      case 'restore':
         return this.#clusterCommands.apply(body);
+      case 'restore': {
+        const result = this.#clusterCommands.apply(body);
+        if (result.kind === 'applied') this.#regionCommands.markRestored();
+        return result;
+      }
+      case 'change-regions':
+      case 'take-changes':
+      case 'dismiss-conflicts':
+        return this.#regionCommands.apply(command.namespace, body);
       default:
         return unreachable(body);
     }

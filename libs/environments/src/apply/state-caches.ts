@@ -1,6 +1,7 @@
 import { readAccessHead } from '@env-cli/access';
 import { type ClusterIdentity, metaKeys, readClusterIdentity, type ReadTables, type SessionCache } from '@env-cli/keyspace';
 import type { MirrorCache } from '@env-cli/mirroring';
+import { type Federation, FederationReader } from '@env-cli/regions';
 
 import type { Limits } from '../limits/cluster-limits.ts';
 import { isSpaceLow, readIntegrity } from '../integrity/integrity.ts';
@@ -18,6 +19,8 @@ export interface StateCaches {
   spaceLow: boolean;
   /** When the next grant of access ends, in milliseconds since 1970. 0 if all are permanent. */
   grantEndsNextMs: number;
+  /** Null unless the cluster is a region. */
+  federation: Federation | null;
 }
 
 /** Reads the caches from the tables. */
@@ -30,5 +33,6 @@ export function readCaches(tables: ReadTables): StateCaches {
     seals: tables.get('meta', metaKeys.keyring) !== undefined,
     spaceLow: isSpaceLow(readIntegrity(tables)),
     grantEndsNextMs: readAccessHead(tables).endsNextMs,
+    federation: new FederationReader().read(tables),
   };
 }

@@ -20,6 +20,7 @@ import { readHolders, writeHolders } from '../secrets/key-holders.ts';
 import { readWrappedKey, type WrappedKey, writeWrappedKey } from '../secrets/keyring-row.ts';
 import { readLimits, writeLimits } from '../limits/limits-codec.ts';
 import { readOperation, readValue, writeOperation, writeValue } from './operation-codec.ts';
+import { readRegionBody, writeRegionBody } from '../regions/region-codec.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, and add them to a feature level in `feature-levels.ts`. */
 export const bodyKinds = [
@@ -60,6 +61,9 @@ export const bodyKinds = [
   'hold-master-key',
   'anchor-audit',
   'record-token-uses',
+  'change-regions',
+  'take-changes',
+  'dismiss-conflicts',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -159,6 +163,11 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       return;
     case 'anchor-audit':
       writer.u32(body.memberId).varint(body.sequence).raw(body.hash);
+      return;
+    case 'change-regions':
+    case 'take-changes':
+    case 'dismiss-conflicts':
+      writeRegionBody(writer, body);
       return;
     case 'record-token-uses':
       writer.varint(body.ids.length);
@@ -283,6 +292,10 @@ export function readBody(reader: ByteReader): CommandBody {
       return { kind, held: reader.u8() === 1 };
     case 'anchor-audit':
       return { kind, memberId: reader.u32(), sequence: reader.varint(), hash: reader.raw(digestBytes) };
+    case 'change-regions':
+    case 'take-changes':
+    case 'dismiss-conflicts':
+      return readRegionBody(reader, kind);
     case 'record-token-uses':
       return { kind, ids: Array.from({ length: reader.varint() }, () => reader.text()) };
     case 'change-access': {

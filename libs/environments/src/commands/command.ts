@@ -7,6 +7,7 @@ import type { WrappedKey } from '../secrets/keyring-row.ts';
 import type { KeyHolder } from '../secrets/key-holders.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { Condition, Operation } from './operation.ts';
+import type { RegionBody } from '../regions/region-bodies.ts';
 
 /** Identifies the request that waits for a result: the member that received it, the process, and the number of the request. */
 export interface RequestId {
@@ -178,6 +179,7 @@ export type CommandBody =
       readonly dataKeys: readonly WrappedKey[];
     }
   | ResealBody
+  | RegionBody
   /** A scan of all environments found no secret under a data key older than `id`. */
   | { readonly kind: 'mark-resealed'; readonly id: number }
   /** Enables the commands of a feature level. The leader proposes it when every member supports the level. */

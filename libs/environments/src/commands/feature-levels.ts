@@ -17,7 +17,7 @@ type Kind = CommandBody['kind'];
 const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
-  4: [],
+  4: ['change-regions', 'take-changes', 'dismiss-conflicts'],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -50,6 +50,9 @@ export const writeBufferLevel = 3;
 
 /** From this level on, a write can change the properties of a variable without its value. */
 export const keptValueLevel = 4;
+
+/** From this level on, a cluster can be a region of a federation. */
+export const regionsLevel = 4;
 
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);

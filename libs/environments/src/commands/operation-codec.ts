@@ -173,23 +173,23 @@ export function readValue(reader: ByteReader, sealed: boolean): VariableValue {
   return { kind: 'sealed', keyId, nonce, plainLengthBytes, bytes: reader.bytes() };
 }
 
-function writeLabels(writer: ByteWriter, labels: readonly Label[]): void {
+export function writeLabels(writer: ByteWriter, labels: readonly Label[]): void {
   writer.varint(labels.length);
   for (const { key, value } of labels) writer.text(key).text(value);
 }
 
-function readLabels(reader: ByteReader): Label[] {
+export function readLabels(reader: ByteReader): Label[] {
   const labels: Label[] = [];
   for (let left = reader.varint(); left > 0; left--) labels.push({ key: reader.text(), value: reader.text() });
   return labels;
 }
 
-function writeStrings(writer: ByteWriter, strings: readonly string[]): void {
+export function writeStrings(writer: ByteWriter, strings: readonly string[]): void {
   writer.varint(strings.length);
   for (const text of strings) writer.text(text);
 }
 
-function readStrings(reader: ByteReader): string[] {
+export function readStrings(reader: ByteReader): string[] {
   const strings: string[] = [];
   for (let left = reader.varint(); left > 0; left--) strings.push(reader.text());
   return strings;

@@ -21,6 +21,7 @@ export function refusalOfQuota(body: CommandBody, stateBytes: number, { quotaByt
 function grows(body: CommandBody): boolean {
   // A deletion adds a change to the history. The next compaction removes it together with the deleted data.
   if (body.kind === 'write') return body.operations.some(({ kind }) => kind !== 'delete' && kind !== 'unset');
+  if (body.kind === 'take-changes') return body.changes.some(({ kind }) => kind !== 'deleted');
   return body.kind === 'create-mirror';
 }
 

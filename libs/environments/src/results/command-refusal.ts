@@ -100,6 +100,10 @@ export type Refusal =
   | { readonly code: 'rights-changed' }
   /** The access rules no longer have the version that the command requires. */
   | { readonly code: 'access-changed'; readonly version: number; readonly asked: number }
+  /** This region does not accept writes to the environment. The command was not executed. */
+  | { readonly code: 'not-home'; readonly environment: string; readonly home: string }
+  /** The regions or placements are no longer as the proposer read them. */
+  | { readonly code: 'regions-changed' }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }

@@ -48,6 +48,8 @@ const fieldsByCode = {
   'too-many-proofs': { what: 'text', max: 'integer' },
   'admin-blocked': { subject: 'text' },
   'kept-value-changed': { environment: 'text', variable: 'text' },
+  'not-home': { environment: 'text', home: 'text' },
+  'regions-changed': {},
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

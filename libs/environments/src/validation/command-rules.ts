@@ -28,6 +28,7 @@ import {
 import type { Refusal } from '../results/command-refusal.ts';
 import { validateText } from './text-rules.ts';
 import { refusalOfWrite, sealBytesMax } from './write-rules.ts';
+import { refusalOfRegionBody } from '../regions/region-rules.ts';
 
 /**
  * Checks a command without the state. Null if it is valid.
@@ -96,6 +97,10 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
       );
     case 'anchor-audit':
       return at('hash', body.hash.length === anchorHashBytes ? null : violation(`must have ${anchorHashBytes} bytes`));
+    case 'change-regions':
+    case 'take-changes':
+    case 'dismiss-conflicts':
+      return refusalOfRegionBody(body);
     case 'record-token-uses':
       return at('ids', validateTokenIds(body.ids));
     case 'change-access':

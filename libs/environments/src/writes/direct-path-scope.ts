@@ -42,7 +42,7 @@ knows<keyof VariableInput, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comm
 knows<keyof ValueFacts, 'types' | 'unchangedSince' | 'isKept'>();
 
 // The rows that a write changes. A new entry of `propertyRules` needs nothing here, because rows with properties are declined.
-knows<keyof WriteStamp, 'revision' | 'timeMs' | 'principal' | 'reason'>();
+knows<keyof WriteStamp, 'revision' | 'timeMs' | 'principal' | 'reason' | 'version'>();
 knows<
   keyof NetChange,
   'kind' | 'namespace' | 'name' | 'reason' | 'before' | 'after' | 'propertiesAfter' | 'row' | 'stamp' | 'contentBytes'
@@ -53,14 +53,31 @@ knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' 
 
 // The state of the cluster. A new level or kind of command can bring a rule or rows without a new name.
 knows<FeatureLevel, 1 | 2 | 3 | 4>();
-knows<(typeof bodyKinds)['length'], 37>();
+knows<(typeof bodyKinds)['length'], 40>();
 knows<keyof WriteRules, 'limits' | 'seals' | 'hashKey' | 'featureLevel'>();
-knows<keyof StateCaches, 'sessions' | 'mirrors' | 'identity' | 'limits' | 'seals' | 'spaceLow' | 'grantEndsNextMs'>();
+knows<
+  keyof StateCaches,
+  'sessions' | 'mirrors' | 'identity' | 'limits' | 'seals' | 'spaceLow' | 'grantEndsNextMs' | 'federation'
+>();
 knows<keyof ClusterIdentity, 'clusterId' | 'epoch' | 'featureLevel' | 'hashKey'>();
-knows<TableName, 'environments' | 'changes' | 'mirrors' | 'outbox' | 'deliveries' | 'sessions' | 'meta' | 'access'>();
+knows<
+  TableName,
+  'environments' | 'changes' | 'mirrors' | 'outbox' | 'deliveries' | 'sessions' | 'meta' | 'access' | 'conflicts'
+>();
 knows<
   keyof typeof metaKeys,
-  'progress' | 'hashes' | 'cluster' | 'members' | 'membership' | 'limits' | 'integrity' | 'keyring' | 'levelHold' | 'masterKey'
+  | 'progress'
+  | 'hashes'
+  | 'cluster'
+  | 'members'
+  | 'membership'
+  | 'limits'
+  | 'integrity'
+  | 'keyring'
+  | 'levelHold'
+  | 'masterKey'
+  | 'regions'
+  | 'feeds'
 >();
 knows<
   keyof StateProgress,

@@ -12,6 +12,7 @@ import { fingerprintOfSingleSet } from '../sessions/write-fingerprint.ts';
 import { isValidSingleSet } from '../validation/single-set-rules.ts';
 import { directLevelMax } from './direct-path-scope.ts';
 import { problemOfInput, variableAfter } from './variable-rules.ts';
+import { refusalOfHome } from '../regions/region-rules.ts';
 
 const noOutboxRows: readonly OutboxChange[] = [];
 
@@ -57,11 +58,15 @@ export class SingleSetApplier {
   }
 
   #isAdmitted(set: SingleSet): boolean {
-    const { identity, limits } = this.#caches;
+    const { identity, limits, federation } = this.#caches;
     const { accessFloor, stateBytes } = this.#transaction.progress;
     if (identity === null || set.level > identity.featureLevel) return false;
     if (set.level > directLevelMax || set.level < levelOfInput(set.input)) return false;
-    return set.authorisationRevision >= accessFloor && stateBytes < limits.quotaBytes && isValidSingleSet(set, limits);
+    if (set.authorisationRevision < accessFloor || stateBytes >= limits.quotaBytes || !isValidSingleSet(set, limits))
+      return false;
+    return (
+      federation === null || refusalOfHome(federation, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)) === null
+    );
   }
 
   /** Null unless the environment exists, has no properties, changes, and stays within its limits. */

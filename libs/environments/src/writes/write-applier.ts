@@ -41,7 +41,7 @@ export class WriteApplier {
     if (earlyRefusal !== null) return { kind: 'refused', refusal: earlyRefusal };
     const changed: NetChange[] = [];
     for (const draft of drafts) {
-      const net = draft.net();
+      const net = ownChangeOf(draft);
       if (net !== null) changed.push(net);
     }
     if (changed.length === 0) return { kind: 'unchanged', revision: progress.revision };
@@ -51,6 +51,13 @@ export class WriteApplier {
     this.#transaction.commit(changed);
     this.#mirrors.enqueueAll(outboxRows, progress.revision);
     return { kind: 'applied', revision: progress.revision };
+  }
+
+  /** Gives the next revision to changes from another region. */
+  commit(changed: readonly NetChange[]): void {
+    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
+    this.#transaction.commit(changed);
+    this.#mirrors.enqueueAll(outboxRows, this.#transaction.progress.revision);
   }
 
   /** Adds a draft for each environment to `drafts`, in the order of the operations. */
@@ -98,6 +105,14 @@ export class WriteApplier {
 }
 
 const noOutboxRows: readonly OutboxChange[] = [];
+
+/** A changed environment no longer has the origin of the state that was copied from another region. */
+function ownChangeOf(draft: EnvironmentDraft): NetChange | null {
+  const net = draft.net();
+  if (net === null || draft.properties.isEmpty) return net;
+  draft.properties = draft.properties.with('origin', null);
+  return draft.net();
+}
 
 /** The cost of the changes of a write in rows: the record and the change row of each environment. Reads are counted separately. */
 function rowsOf(changed: readonly NetChange[]): number {

@@ -70,6 +70,16 @@ export const refusalRows: Rows = {
       description: describeCondition(environment, variable, current),
     }),
   },
+  'not-home': {
+    reason: 'NOT_HOME',
+    problem: ({ environment, home }) =>
+      `this region does not serve the call for ${environment}, whose home is the region ${home}`,
+    metadata: ({ environment, home }) => ({ environment, home }),
+  },
+  'regions-changed': {
+    reason: 'REGIONS_CHANGED',
+    problem: () => 'the regions or placements changed during the call',
+  },
   'secret-mark-changed': {
     reason: 'SECRET_MARK_CHANGED',
     problem: ({ environment, variable, secret }) =>

@@ -1,0 +1,55 @@
+import { isLabelKey, isLabelValue } from '@env-cli/keyspace';
+import { type Federation, isHome, placedAt } from '@env-cli/regions';
+
+import type { WriteBody } from '../commands/command.ts';
+import { defaultLimits } from '../limits/cluster-limits.ts';
+import type { Refusal } from '../results/command-refusal.ts';
+import { validateEnvironmentName, validateVariableName } from '../validation/name-rules.ts';
+import { dismissedConflictsMax, type RegionBody, type TakenChange } from './region-bodies.ts';
+
+/** Checks a command without the state. The size limits of this cluster do not apply, because one large value would block a feed. */
+export function refusalOfRegionBody(body: RegionBody): Refusal | null {
+  if (body.kind === 'dismiss-conflicts') {
+    const isValid = body.conflicts.length <= dismissedConflictsMax && body.conflicts.every(({ name }) => isName(name));
+    return isValid
+      ? null
+      : { code: 'invalid', field: 'conflicts', problem: `must be at most ${dismissedConflictsMax} valid names` };
+  }
+  if (body.kind === 'change-regions') return null;
+  const { changes, placements, reaches, rows } = body;
+  const isValid = changes.length <= rows && changes.every(hasValidNames) && ('position' in reaches || placements.length === 1);
+  return isValid ? null : { code: 'invalid', field: 'changes', problem: 'another region sent an invalid batch' };
+}
+
+function hasValidNames({ name, labels, variables, removed }: TakenChange): boolean {
+  return (
+    isName(name) &&
+    labels.every(({ key, value }) => isLabelKey(key) && isLabelValue(value)) &&
+    variables.every((variable) => isVariableName(variable.name)) &&
+    removed.every(isVariableName)
+  );
+}
+
+function isName(name: string): boolean {
+  return validateEnvironmentName(name, defaultLimits) === null;
+}
+
+function isVariableName(name: string): boolean {
+  return validateVariableName(name, defaultLimits) === null;
+}
+
+/** Refuses a name whose home is not this region. Apply decides this, because a move can be in the log before the write. */
+export function refusalOfHome(federation: Federation, namespace: string, environment: string): Refusal | null {
+  const placed = placedAt(federation, namespace, environment);
+  if (placed === null || isHome(federation, placed)) return null;
+  return { code: 'not-home', environment, home: placed.placement.tenure.homeName };
+}
+
+/** {@link refusalOfHome} for all names of a write. A copy can be outdated, so it cannot decide a condition either. */
+export function refusalOfHomes(federation: Federation, namespace: string, { operations, conditions }: WriteBody): Refusal | null {
+  for (const { environment } of [...operations, ...conditions]) {
+    const refusal = refusalOfHome(federation, namespace, environment);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}

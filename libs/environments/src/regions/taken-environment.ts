@@ -1,0 +1,77 @@
+import type { EnvironmentDraft, EnvironmentRow, NetChange, Revision, StateTransaction } from '@env-cli/keyspace';
+import {
+  conflictKey,
+  encodeConflict,
+  type Federation,
+  includesWrite,
+  isSameMark,
+  type KnownPlacement,
+  type Lineage,
+  type Origin,
+  originOf,
+  withOrigin,
+} from '@env-cli/regions';
+
+import type { WriteApplier } from '../writes/write-applier.ts';
+import type { TakenChange } from './region-bodies.ts';
+
+export interface TakeContext {
+  readonly transaction: StateTransaction;
+  readonly writer: WriteApplier;
+  readonly federation: Federation;
+}
+
+/** The change gets the time of this region, because the times of a log never decrease. Its origin has the time of the write. */
+export function draftOf({ transaction }: TakeContext, { namespace }: KnownPlacement, change: TakenChange): EnvironmentDraft {
+  const { revision, peopleTimeMs: timeMs } = transaction.progress;
+  const { name, principal, reason, version } = change;
+  return transaction.draft(namespace, name, { revision: (revision + 1) as Revision, timeMs, principal, reason, version });
+}
+
+/** The origin of an environment or of its deletion. Null if the name is unknown, or was deleted before the copy began. */
+export function originOfRow({ federation }: TakeContext, placement: KnownPlacement, row: EnvironmentRow | null): Origin | null {
+  if (row === null) return null;
+  if (row.live !== null) return originOf(federation, placement, row.live);
+  const { deleteRevision: modifyRevision, deleteTimeMs: modifyTimeMs } = row.tombstone!;
+  if (modifyRevision <= placement.held!.fromRevision) return null;
+  return originOf(federation, placement, { properties: row.properties, modifyRevision, modifyTimeMs });
+}
+
+export function editDraft(draft: EnvironmentDraft, { kind, variables, removed, labels, description }: TakenChange): void {
+  if (kind === 'deleted' || kind === 'recreated') draft.delete();
+  if (kind === 'deleted') return;
+  if (!draft.exists) draft.create();
+  if (kind === 'whole') draft.clearVariables();
+  for (const variable of variables) draft.setVariable(variable);
+  for (const name of removed) draft.removeVariable(name);
+  draft.clearLabels();
+  for (const label of labels) draft.setLabel(label);
+  draft.describe(description);
+}
+
+export function netOf(draft: EnvironmentDraft, origin: Origin): NetChange | null {
+  draft.properties = withOrigin(draft.properties, origin);
+  return draft.net();
+}
+
+/** Replaces the state of an environment. A different state that is not among the writes `kept` becomes a conflict. */
+export function takeState(context: TakeContext, placement: KnownPlacement, change: TakenChange, kept: Lineage): void {
+  const { transaction, writer } = context;
+  transaction.beginWrite();
+  const draft = draftOf(context, placement, change);
+  const { row, namespace, name } = draft;
+  const origin = originOfRow(context, placement, row);
+  editDraft(draft, change);
+  if (row !== null && origin !== null) {
+    const differs = draft.net() !== null;
+    if (isSameMark(origin, change.origin)) {
+      if (!differs) return;
+    } else if (differs && !includesWrite(kept, origin)) {
+      const principal = row.live?.modifiedBy ?? row.tombstone!.deletedBy;
+      const conflict = { namespace, name, revision: row.newestChange.revision, origin, principal, environment: row.live };
+      transaction.conflicts.put(conflictKey(namespace, conflict), encodeConflict(conflict));
+    }
+  }
+  const net = netOf(draft, change.origin);
+  if (net !== null) writer.commit([net]);
+}

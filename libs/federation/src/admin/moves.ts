@@ -1,0 +1,181 @@
+import { readProgress } from '@env-cli/keyspace';
+import {
+  containedIn,
+  delayMsOf,
+  type Federation,
+  isInside,
+  mayHold,
+  nextStamp,
+  ownRegion,
+  type Placed,
+  placedById,
+  type Scope,
+} from '@env-cli/regions';
+
+import type { HoldingReport } from '../messages.ts';
+import { beginFill, newestRelay } from '../receiver/fills.ts';
+import { RegionError } from '../region-error.ts';
+import { type Survey, surveyRegions } from '../survey.ts';
+import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement } from './operation.ts';
+import { configure, settingsAfter } from './settings.ts';
+
+/** The time that a move waits for a step of another region. */
+const stepMsMax = 15_000;
+/** Writes pause until the target has all of them, so it must not be further behind than this number of revisions. */
+const targetLagRevisionsMax = 20_000;
+/** A forced move outranks this many planned ones that the other side of a cut has made. */
+const forcedSteps = 1_024;
+
+/** A planned move, at the home. It loses no write, and resolves when the target is the home. */
+export async function moveHome(operation: Operation, scope: Scope, to: string): Promise<void> {
+  const { local, propose, signal } = operation;
+  const federation = await activeFederation(operation);
+  const target = regionNamed(federation, to);
+  const { placement } = requirePlacement(federation, scope);
+  const { id, settings, tenure } = placement;
+  if (tenure.home !== target.number) {
+    requireHome(federation, scope);
+    if (!isInside(settings, target)) throw outsideError(to, scope, settings.stay);
+    if (!mayHold(settings, target))
+      throw new RegionError(
+        'not-ready',
+        `the region ${to} has no copy of ${scope.prefix}. Add it with \`env-cli placement set --copies\``,
+      );
+    if (delayMsOf(settings, to) > 0)
+      throw new RegionError(
+        'not-ready',
+        `the region ${to} follows with a delay. End it with \`env-cli placement set --follow-after ${to}=0s\``,
+      );
+    const revision = await local.read('any', (_, tables) => readProgress(tables).revision);
+    const { reached, unreached } = await surveyRegions(local, federation, signal, [target]);
+    if (unreached[0] !== undefined) throw unreached[0].error;
+    const problem = problemOfTarget(
+      reached[0]!.state.reports.find((report) => report.id === id),
+      tenure.epoch,
+      revision,
+    );
+    if (problem !== null)
+      throw new RegionError(
+        'not-ready',
+        `the copy of ${scope.prefix} in the region ${to} ${problem}. Check \`env-cli region status\`, and try again`,
+      );
+    await local.change(
+      { kind: 'hand-home', id, to: target.number, epoch: nextStamp(tenure.epoch, local.ports.random()) },
+      propose,
+    );
+  }
+  if (await waitFor(operation, id, (placed) => placed.placement.tenure.start !== null)) return;
+  throw new RegionError(
+    'unreached',
+    `the region ${to} has not confirmed the move, so ${scope.prefix} may have no home. Wait for it, or move the home back with --force`,
+  );
+}
+
+function problemOfTarget(report: HoldingReport | undefined, epoch: number, revision: number): string | null {
+  if (report?.state === 'names-exist' || report?.state === 'overlap') return 'is blocked by names that the region has already';
+  if (report?.state !== 'copy') return 'is not complete';
+  if (report.problem !== null) return `takes no changes (${report.problem})`;
+  return report.point?.epoch !== epoch || revision - report.point.position > targetLagRevisionsMax ? 'is too far behind' : null;
+}
+
+export interface ForcedMove extends Scope {
+  /** Takes the home even if no reachable region has all environments. */
+  readonly acceptsIncomplete: boolean;
+}
+
+/** A forced move to this region. It first takes the newest copy that it can reach. */
+export async function takeHome(operation: Operation, request: ForcedMove): Promise<void> {
+  const federation = await activeFederation(operation);
+  const { placement } = requirePlacement(federation, request);
+  await takeHomeAfter(
+    operation,
+    await surveyRegions(operation.local, federation, operation.signal),
+    placement.id,
+    request.acceptsIncomplete,
+  );
+}
+
+/** {@link takeHome} with the states of the other regions. */
+export async function takeHomeAfter(operation: Operation, survey: Survey, id: number, acceptsIncomplete: boolean): Promise<void> {
+  const { local, propose } = operation;
+  await waitFor(operation, id, ({ holding }) => holding.kind !== 'checking' && holding.kind !== 'dropping');
+  const { federation, placement, holding } = await current(operation, id);
+  const { prefix, settings, tenure } = placement;
+  if (holding.kind !== 'home') {
+    if (!isInside(settings, ownRegion(federation))) throw outsideError(federation.name, placement, settings.stay);
+    if (tenure.start !== null && survey.reached.some(({ region }) => region.number === tenure.home))
+      throw new RegionError(
+        'not-ready',
+        `the home of ${prefix}, the region ${tenure.homeName}, responds. Move it without --force, which loses no write`,
+      );
+    await takeNewestCopy(operation, survey, id);
+    requireTakeable(await current(operation, id), acceptsIncomplete);
+    const epoch = nextStamp(tenure.epoch, local.ports.random(), forcedSteps);
+    await local.change({ kind: 'take-home', id, replaces: tenure.epoch, epoch, acceptsIncomplete }, propose);
+  }
+  // New settings could outrank those that the lost home has narrowed, so they are written only if this region is not among the copies.
+  const after = await current(operation, id);
+  if (!after.placement.settings.copies.includes(federation.name))
+    await configure(operation, after.placement, settingsAfter(after.federation, after.placement.settings, {}));
+}
+
+async function takeNewestCopy(operation: Operation, survey: Survey, id: number): Promise<void> {
+  const { federation, placement, holding: copy } = await current(operation, id);
+  if (copy.kind !== 'copy') return;
+  const source = newestRelay({ placement, copy }, survey, () => true);
+  if (source === null) return;
+  if (copy.fill?.relay?.region !== source.number || copy.problem !== null)
+    await beginFill(operation.local, { federation, source, placement, copy }, null, operation.signal);
+  if (await waitFor(operation, id, ({ holding }) => holding.kind !== 'copy' || holding.fill === null)) return;
+  throw new RegionError(
+    'not-ready',
+    `the newer copy of ${placement.prefix} in the region ${source.name} does not arrive. Run the command again, or move the home to that region`,
+  );
+}
+
+function requireTakeable({ federation: { name }, placement: { prefix }, holding }: Current, acceptsIncomplete: boolean): void {
+  if (holding.kind !== 'copy' && holding.kind !== 'remote')
+    throw new RegionError(
+      'not-ready',
+      `the region ${name} cannot become the home of ${prefix} now. \`env-cli region status\` shows the reason`,
+    );
+  if (acceptsIncomplete || (holding.kind === 'copy' && containedIn(holding) !== null)) return;
+  throw new RegionError(
+    'not-ready',
+    `the region ${name} has no complete copy of ${prefix}. Choose a region that has one, or restore the home from a backup. ` +
+      'With --accept-incomplete, the placement continues without the missing environments',
+  );
+}
+
+type Current = Placed & { readonly federation: Federation };
+
+async function current({ local }: Operation, id: number): Promise<Current> {
+  const federation = (await local.federation('any'))!;
+  const placed = placedById(federation, id);
+  if (placed === null || placed.placement.settings.isRemoved)
+    throw new RegionError('changed', 'the placement was removed meanwhile');
+  return { ...placed, federation };
+}
+
+/** Returns false if the condition does not hold, and the holding has made no progress for {@link stepMsMax}. */
+async function waitFor(operation: Operation, id: number, holds: (placed: Placed) => boolean): Promise<boolean> {
+  const { local, signal } = operation;
+  let last = { token: -1, atMs: 0 };
+  for (;;) {
+    const { appliedCount } = local;
+    const placed = await current(operation, id);
+    if (holds(placed)) return true;
+    const atMs = local.ports.clock.monotonicMs();
+    const token = 'token' in placed.holding ? placed.holding.token : 0;
+    if (token !== last.token) last = { token, atMs };
+    if (atMs >= last.atMs + stepMsMax) return false;
+    await local.advanced(appliedCount, last.atMs + stepMsMax - atMs, signal);
+  }
+}
+
+function outsideError(name: string, { prefix }: Scope, stay: readonly string[]): RegionError {
+  return new RegionError(
+    'residency',
+    `${prefix} must stay in ${stay.join(' or ')}, and the certificate of the region ${name} lacks that jurisdiction. Choose another region`,
+  );
+}

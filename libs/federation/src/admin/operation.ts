@@ -1,0 +1,89 @@
+import { allPlaced, type Federation, type Placed, type Region, type Scope, standingOf } from '@env-cli/regions';
+import { shellWord } from '@env-cli/support';
+
+import type { LocalRegion } from '../local-region.ts';
+import type { ResponseOf } from '../messages.ts';
+import type { Propose } from '../ports.ts';
+import { RegionError } from '../region-error.ts';
+
+/** One request of an administrator. Any member can run it. It throws a `RegionError` if it refuses, and can be repeated. */
+export interface Operation {
+  readonly local: LocalRegion;
+  /** Proposes with the identity and the rights of the caller. */
+  readonly propose: Propose;
+  readonly signal: AbortSignal;
+}
+
+export async function activeFederation({ local }: Operation): Promise<Federation> {
+  const federation = await local.federation('strong');
+  if (federation === null)
+    throw new RegionError(
+      'not-ready',
+      'this region belongs to no federation. Add another one with `env-cli region add NAME HOST:PORT`',
+    );
+  const standing = standingOf(federation);
+  if (standing === 'restored')
+    throw new RegionError('not-ready', 'this region was restored from a backup. Run `env-cli region rejoin` first');
+  if (standing === 'removed')
+    throw new RegionError(
+      'not-ready',
+      'this region was removed from its federation. Run `env-cli region add` in one of the other regions',
+    );
+  return federation;
+}
+
+export function regionNamed({ regions }: Federation, name: string): Region {
+  const live = regions.filter(({ isRemoved }) => !isRemoved);
+  const region = live.find((each) => each.name === name);
+  if (region !== undefined) return region;
+  throw new RegionError(
+    'unknown-region',
+    `the federation has no region ${shellWord(name)}. Use one of ${live.map((each) => each.name).join(', ')}`,
+  );
+}
+
+/** The placement with exactly this scope, or null. Of two that were created during a cut, it is the one that is in effect here. */
+export function findPlacement(federation: Federation, { namespace, prefix }: Scope): Placed | null {
+  const found = allPlaced(federation).filter(
+    ({ placement, holding }) =>
+      placement.namespace === namespace &&
+      placement.prefix === prefix &&
+      !placement.settings.isRemoved &&
+      holding.kind !== 'reserved',
+  );
+  return found.find(({ holding }) => holding.kind !== 'blocked') ?? found[0] ?? null;
+}
+
+export function requirePlacement(federation: Federation, scope: Scope): Placed {
+  const placed = findPlacement(federation, scope);
+  if (placed !== null) return placed;
+  throw new RegionError(
+    'unknown-placement',
+    `there is no placement ${shellWord(scope.prefix)} in the namespace ${scope.namespace}. List them with \`env-cli placement list\``,
+  );
+}
+
+export function requireHome(federation: Federation, scope: Scope): Placed {
+  const placed = requirePlacement(federation, scope);
+  if (placed.holding.kind === 'home') return placed;
+  const { homeName, start } = placed.placement.tenure;
+  if (start !== null && homeName !== federation.name)
+    throw new RegionError('not-home', `the home of ${scope.prefix} is the region ${homeName}. Run the command there`);
+  throw new RegionError(
+    'not-ready',
+    `${scope.prefix} has no home until its move to ${homeName} ends. Check \`env-cli region status\``,
+  );
+}
+
+/** Refuses names that another region has. */
+export function requireFreeNames(regionName: string, { taken: [first] }: ResponseOf<'check'>): void {
+  if (first === undefined) return;
+  const { namespace, prefix, by } = first;
+  if (by === 'placement')
+    throw new RegionError('overlap', `${prefix} overlaps a placement that the region ${regionName} knows. Choose another prefix`);
+  throw new RegionError(
+    'names-exist',
+    `the region ${regionName} has environments of its own under ${prefix}. List them there with \`env-cli list ${shellWord(prefix)} --namespace ${shellWord(namespace)}\`, ` +
+      'and delete or rename them. With --force, they stay local until you run `env-cli placement adopt` there',
+  );
+}

@@ -1,0 +1,138 @@
+import { defaultLimits, positionOf, validateEnvironmentName, validateNamespace } from '@env-cli/environments';
+import {
+  allPlaced,
+  type Federation,
+  isInEffect,
+  mayHold,
+  maySee,
+  nextStamp,
+  otherRegions,
+  overlapping,
+  overlaps,
+  ownRegion,
+  type PlacementSettings,
+  regionLimits,
+  type Scope,
+} from '@env-cli/regions';
+import { shellWord } from '@env-cli/support';
+
+import { askRegion, destinationOf } from '../region-calls.ts';
+import { orError, RegionError } from '../region-error.ts';
+import { activeFederation, findPlacement, type Operation, requireFreeNames, requireHome, requirePlacement } from './operation.ts';
+import { configure, defaultSettings, settingsAfter, type SettingsRequest } from './settings.ts';
+
+export interface PlacementRequest extends Scope, SettingsRequest {
+  /** Creates the placement although a region does not respond, or has environments with its names. */
+  readonly force: boolean;
+}
+
+/** Creates a placement with this region as its home, or changes one at its home. */
+export async function setPlacement(operation: Operation, request: PlacementRequest): Promise<void> {
+  const federation = await activeFederation(operation);
+  if (findPlacement(federation, request) !== null) {
+    const { placement } = requireHome(federation, request);
+    await configure(operation, placement, settingsAfter(federation, placement.settings, request));
+    return;
+  }
+  const { local, propose } = operation;
+  const { namespace, prefix } = request;
+  requireNewScope(federation, request);
+  const settings = settingsAfter(federation, defaultSettings, { ...request, copies: request.copies ?? 'all' });
+  const id = local.randomId();
+  await local.change({ kind: 'reserve', id, namespace, prefix, settings, epoch: nextStamp(0, local.ports.random()) }, propose);
+  try {
+    await askForNames(operation, federation, request, settings);
+    await local.change({ kind: 'confirm', id }, propose);
+  } catch (error) {
+    // If this fails too, the leader ends the reservation later.
+    await orError(local.change({ kind: 'abandon', id }));
+    throw error;
+  }
+}
+
+function requireNewScope(federation: Federation, scope: Scope): void {
+  const { namespace, prefix } = scope;
+  if (validateNamespace(namespace) !== null)
+    throw new RegionError('invalid', `${shellWord(namespace)} is not the name of a namespace`);
+  if (!prefix.endsWith('/') || validateEnvironmentName(`${prefix}a`, defaultLimits) !== null)
+    throw new RegionError(
+      'invalid',
+      `the prefix ${shellWord(prefix)} must be the first segments of environment names and end with /, such as payments/`,
+    );
+  const other = overlapping(federation, scope);
+  if (other !== null)
+    throw new RegionError(
+      'overlap',
+      `${prefix} overlaps the placement ${other.prefix}, whose home is ${other.tenure.homeName}. Choose another prefix, or change that placement`,
+    );
+  if (allPlaced(federation).some(({ placement, holding }) => isInEffect(holding) && overlaps(placement, scope)))
+    throw new RegionError(
+      'not-ready',
+      `this region still deletes its copy of a removed placement under ${prefix}. Try again later`,
+    );
+  if (federation.placements.filter(({ settings }) => !settings.isRemoved).length >= regionLimits.placementsMax)
+    throw new RegionError(
+      'invalid',
+      `a federation has at most ${regionLimits.placementsMax} placements. Remove one, or use shorter prefixes`,
+    );
+}
+
+async function askForNames(
+  { local, signal }: Operation,
+  federation: Federation,
+  { namespace, prefix, force }: PlacementRequest,
+  settings: PlacementSettings,
+): Promise<void> {
+  const request = { federation: federation.id, scopes: [{ namespace, prefix }] };
+  const regions = otherRegions(federation).filter((region) => maySee(settings, region));
+  const hidden = settings.outside === 'hide' ? { settings } : undefined;
+  const responses = await Promise.all(
+    regions.map((region) => orError(askRegion(local, destinationOf(region, hidden), 'check', request, signal))),
+  );
+  for (const [at, response] of responses.entries()) {
+    const { name } = regions[at]!;
+    if (!(response instanceof RegionError))
+      requireFreeNames(name, { taken: response.body.taken.filter(({ by }) => !force || by === 'placement') });
+    else if (!force)
+      throw new RegionError(
+        'unreached',
+        `cannot check whether the region ${name} has names under ${prefix}: ${response.message}. Try again, or skip the check with --force`,
+      );
+  }
+}
+
+/** Removes a placement at its home. The home keeps the environments, and the other regions delete their copies. */
+export async function removePlacement(operation: Operation, scope: Scope): Promise<void> {
+  await configure(operation, requireHome(await activeFederation(operation), scope).placement, { isRemoved: true });
+}
+
+/** Lets the delayed copies take all changes up to now. Later changes are delayed again. It runs at the home. */
+export async function catchUp(operation: Operation, scope: Scope): Promise<void> {
+  const { placement } = requireHome(await activeFederation(operation), scope);
+  if (placement.settings.delays.length === 0) return;
+  await configure(operation, placement, {
+    releasedMs: await operation.local.read('any', (_, tables) => positionOf(tables).peopleTimeMs),
+  });
+}
+
+/** Replaces the own environments of this region that block a placement. Those that differ from the home's become conflicts. */
+export async function adoptPlacement(operation: Operation, scope: Scope): Promise<void> {
+  const federation = await activeFederation(operation);
+  const { placement, holding } = requirePlacement(federation, scope);
+  if (holding.kind !== 'blocked')
+    throw new RegionError(
+      'not-ready',
+      `no environments of the region ${federation.name} block ${scope.prefix}. \`env-cli region status\` names the regions to run this in`,
+    );
+  if (holding.by === 'placement')
+    throw new RegionError(
+      'overlap',
+      `${scope.prefix} overlaps another placement. Remove one of them with \`env-cli placement remove\``,
+    );
+  if (!mayHold(placement.settings, ownRegion(federation)))
+    throw new RegionError(
+      'not-ready',
+      `the region ${federation.name} gets no copy of ${scope.prefix}. Delete or rename its own environments with this prefix`,
+    );
+  await operation.local.change({ kind: 'adopt', id: placement.id }, operation.propose);
+}

@@ -1,0 +1,27 @@
+export { addRegion, rejoin, removeRegion } from './admin/membership.ts';
+export { moveHome, takeHome } from './admin/moves.ts';
+export { findPlacement, type Operation } from './admin/operation.ts';
+export { adoptPlacement, catchUp, type PlacementRequest, removePlacement, setPlacement } from './admin/placements.ts';
+export { LocalRegion } from './local-region.ts';
+export type { HoldingReport } from './messages.ts';
+export type {
+  Destination,
+  Freshness,
+  Propose,
+  Received,
+  RegionClock,
+  RegionEvent,
+  RegionHandler,
+  RegionKeys,
+  RegionMember,
+  RegionNetwork,
+  RegionPorts,
+} from './ports.ts';
+export { type Heartbeats, silentAfterMs } from './receiver/heartbeats.ts';
+export { ReplicationManager } from './receiver/replication-manager.ts';
+export { destinationOf, envelopeOf } from './region-calls.ts';
+export { RegionError, type RegionErrorCode, regionErrorCodes } from './region-error.ts';
+export { admitRegion } from './source/admission.ts';
+export { regionHandlers } from './source/handlers.ts';
+export { type RegionState, regionStateOf } from './source/region-state.ts';
+export { type Survey, surveyRegions } from './survey.ts';

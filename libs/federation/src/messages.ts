@@ -1,0 +1,139 @@
+import { defaultLimits, takenKinds } from '@env-cli/environments';
+import { labelLengthMax, variableTypes } from '@env-cli/keyspace';
+import {
+  boundShape,
+  directoryShape,
+  idShape,
+  markShape,
+  originShape,
+  pointShape,
+  problemShape,
+  rangeShape,
+  regionLimits,
+  regionShape,
+  scopeFields,
+  shape,
+} from '@env-cli/regions';
+
+// Regions are upgraded one by one, and a receiver ignores unknown fields. A field that must not be ignored needs a feature level.
+
+const { flag, list, natural, nullable, object, oneOf, text, variants } = shape;
+const { knownPlacementsMax } = regionLimits;
+
+/** Changes or states in one message. */
+const changesMax = 4096;
+
+const variableName = text(defaultLimits.variableNameBytesMax);
+
+const variableShape = object({
+  name: variableName,
+  /** In plain text. The connection is encrypted. */
+  value: text(defaultLimits.valueBytesMax),
+  secret: flag,
+  /** The receiver must encrypt the value, also if it is no secret. */
+  isEncrypted: flag,
+  type: nullable(oneOf(...variableTypes)),
+  comment: text(defaultLimits.commentBytesMax),
+});
+
+const changeShape = object({
+  placement: natural,
+  name: boundShape,
+  kind: oneOf(...takenKinds),
+  origin: originShape,
+  replaces: nullable(markShape),
+  version: natural,
+  principal: text(defaultLimits.principalBytesMax),
+  reason: text(defaultLimits.reasonBytesMax),
+  labels: list(object({ key: text(labelLengthMax), value: text(labelLengthMax) }), defaultLimits.labelsMax),
+  description: text(defaultLimits.descriptionBytesMax),
+  variables: list(variableShape, defaultLimits.variablesMax),
+  removed: list(variableName, defaultLimits.variablesMax),
+  /** Approximate sizes: of this change, and of the whole environment. */
+  bytes: natural,
+  environmentBytes: natural,
+});
+
+/** A `TakenChange` on its way between two regions. */
+export type SentChange = shape.Of<typeof changeShape>;
+
+const reportShape = object({
+  id: natural,
+  /** The stamp of the settings and the epoch that the region knows. */
+  stamp: natural,
+  epoch: natural,
+  state: oneOf('checking', 'names-exist', 'overlap', 'home', 'copy', 'filling', 'dropping', 'none'),
+  point: nullable(pointShape),
+  problem: nullable(problemShape),
+  fill: nullable(object({ takenCount: natural, totalCount: nullable(natural) })),
+  hasConflicts: flag,
+  /** A former copy. Backups between these times contain it. `isErased`: no environment, history or conflict of it is left. */
+  former: nullable(object({ fromMs: natural, untilMs: natural, isErased: flag })),
+});
+
+/** What one region has of one placement. */
+export type HoldingReport = shape.Of<typeof reportShape>;
+
+/** Names the federation, and the number that the caller expects the receiver to have. */
+const envelope = { federation: idShape, to: natural };
+const delay = { delayMs: natural, releasedMs: natural };
+
+/** The calls between regions. `news` and `feed` have a stream of responses, and the others have one. */
+export const methods = {
+  /** Asks which of these names the region has already. A region outside of any federation responds too. */
+  check: {
+    request: object({ federation: idShape, scopes: list(object(scopeFields), knownPlacementsMax) }),
+    response: object({ taken: list(object({ ...scopeFields, by: oneOf('environments', 'placement') }), knownPlacementsMax) }),
+  },
+  join: { request: object({ federation: idShape, directory: directoryShape }), response: object({ region: regionShape }) },
+  /** The records that have changed, and the newest revision. Each response is also a heartbeat. */
+  news: {
+    request: object({ federation: idShape, region: regionShape }),
+    response: object({ number: natural, revision: natural, directory: directoryShape }),
+  },
+  state: {
+    request: object({ federation: idShape }),
+    response: object({
+      number: natural,
+      revision: natural,
+      featureLevel: natural,
+      directory: directoryShape,
+      reports: list(reportShape, knownPlacementsMax),
+    }),
+  },
+  /** Asks for the point at which a fill can begin. Without an epoch, the region is a relay, and returns the point of its own copy. */
+  start: {
+    request: object({ ...envelope, ...delay, id: natural, epoch: nullable(natural), atLeast: natural }),
+    response: object({ point: pointShape, relay: nullable(markShape) }),
+  },
+  count: {
+    request: object({ ...envelope, id: natural, after: boundShape }),
+    response: object({ count: natural, next: nullable(boundShape) }),
+  },
+  feed: {
+    request: object({
+      ...envelope,
+      ...delay,
+      featureLevel: natural,
+      keys: oneOf('encrypted', 'plain', 'locked'),
+      placements: list(object({ id: natural, epoch: natural, position: natural }), knownPlacementsMax),
+      /** The missing names of the only placement. A relay reads them at its own revision, and sends no changes. */
+      fill: nullable(object({ range: rangeShape, relayRevision: nullable(natural) })),
+    }),
+    response: variants({
+      changes: { position: natural, changes: list(changeShape, changesMax) },
+      /** All environments from the previous message up to a name, as they are at the last position. Null ends the fill. */
+      states: { upTo: nullable(boundShape), states: list(changeShape, changesMax) },
+      stop: { id: natural, problem: problemShape },
+    }),
+  },
+  /** Asks for the digest of the first names of a range at a revision. `next` is the last of them, or null at the end of the range. */
+  compare: {
+    request: object({ ...envelope, id: natural, epoch: natural, position: natural, range: rangeShape, sample: boundShape }),
+    response: object({ next: nullable(boundShape), digest: text(64) }),
+  },
+} as const;
+
+export type Method = keyof typeof methods;
+export type RequestOf<M extends Method> = shape.Of<(typeof methods)[M]['request']>;
+export type ResponseOf<M extends Method> = shape.Of<(typeof methods)[M]['response']>;

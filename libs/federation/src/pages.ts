@@ -1,0 +1,100 @@
+import { createHash } from 'node:crypto';
+
+import { list } from '@env-cli/environments';
+import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
+import {
+  allNames,
+  type Federation,
+  isInRange,
+  type KnownPlacement,
+  type NameRange,
+  originOf,
+  type Scope,
+} from '@env-cli/regions';
+
+import type { LocalRegion } from './local-region.ts';
+import type { RegionKeys } from './ports.ts';
+import { RegionError } from './region-error.ts';
+
+/** One read takes a few milliseconds of the API thread, with the decryption of its values. */
+export const pageLimits = { rowsMax: 768, bytesMax: 256 * 1024, scanMax: 4_000 } as const;
+
+export interface Page {
+  readonly environments: readonly EnvironmentReader[];
+  /** The page covers the range up to this name. Null if it covers all of it. */
+  readonly next: string | null;
+}
+
+/** The first environments of a range, at a revision of this region or at the newest one. */
+export function readPage(tables: ReadTables, { namespace, prefix }: Scope, range: NameRange, revision: number | null): Page {
+  const page = list(tables, {
+    namespace,
+    ranges: [{ names: prefix, isPrefix: true }],
+    labels: [],
+    after: range.after,
+    revision: revision === null ? null : toRevision(revision),
+    ...pageLimits,
+  });
+  if (page.kind === 'refused')
+    throw new RegionError('unavailable', `the revision ${revision} cannot be read: ${page.refusal.code}`);
+  const isLast = page.next === null || (range.upTo !== null && page.next >= range.upTo);
+  return { environments: page.environments.filter(({ name }) => isInRange(range, name)), next: isLast ? null : page.next };
+}
+
+/** All pages of a range, each from its own read. */
+export async function* pagesOf(
+  local: LocalRegion,
+  scope: Scope,
+  range: NameRange,
+  revision: number | null = null,
+): AsyncGenerator<Page> {
+  for (let after: string | null = range.after; after !== null;) {
+    const rest: NameRange = { after, upTo: range.upTo };
+    const page = await local.ports.member.read('any', (tables) => readPage(tables, scope, rest, revision));
+    yield page;
+    after = page.next;
+  }
+}
+
+export async function hasEnvironments(local: LocalRegion, scope: Scope): Promise<boolean> {
+  for await (const { environments } of pagesOf(local, scope, allNames)) if (environments.length > 0) return true;
+  return false;
+}
+
+/** A digest of names and marks. Marks find missing changes but not wrong content, so it includes the content of one environment. */
+export class RangeDigest {
+  readonly #hash = createHash('sha256');
+  readonly #keys: RegionKeys;
+  readonly #sample: string;
+
+  constructor(keys: RegionKeys, sample: string) {
+    this.#keys = keys;
+    this.#sample = sample;
+  }
+
+  add(federation: Federation, placement: KnownPlacement, { environments }: Page): this {
+    let marks = '';
+    for (const environment of environments) {
+      const { region, revision } = originOf(federation, placement, environment);
+      marks += `${environment.name} ${region} ${revision} ${environment.name === this.#sample ? this.#contentOf(environment) : ''}\n`;
+    }
+    this.#hash.update(marks);
+    return this;
+  }
+
+  end(): string {
+    return this.#hash.digest('hex');
+  }
+
+  #contentOf(environment: EnvironmentReader): string {
+    const hash = createHash('sha256').update(environment.labelBytes).update(environment.description);
+    for (const cursor = environment.variables(); cursor.next();) {
+      const value = this.#keys.open(
+        { namespace: environment.namespace, environment: environment.name, variable: cursor.name },
+        cursor,
+      );
+      hash.update(`${cursor.name} ${cursor.secret} ${cursor.type} ${value.length}\n`).update(value).update(cursor.comment);
+    }
+    return hash.digest('hex');
+  }
+}

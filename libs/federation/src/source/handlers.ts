@@ -1,0 +1,56 @@
+import { MalformedBytes } from '@env-cli/support';
+
+import type { LocalRegion } from '../local-region.ts';
+import { type Method, methods, type RequestOf, type ResponseOf } from '../messages.ts';
+import type { Received, RegionHandler } from '../ports.ts';
+import { RegionError } from '../region-error.ts';
+import { admitRegion } from './admission.ts';
+import { regionStateOf } from './region-state.ts';
+import { serveCompare, serveCount, serveStart } from './serve-copy.ts';
+import { serveFeed } from './serve-feed.ts';
+import { serveCheck, serveJoin } from './serve-join.ts';
+import { serveNews } from './serve-news.ts';
+
+type Serve<M extends Method> = (
+  local: LocalRegion,
+  request: Received<RequestOf<M>>,
+  signal: AbortSignal,
+) => Promise<ResponseOf<M>> | AsyncIterable<ResponseOf<M>>;
+
+const servers: { readonly [M in Method]: Serve<M> } = {
+  check: serveCheck,
+  join: serveJoin,
+  news: serveNews,
+  state: (local, { peer, body }) =>
+    local.read('strong', (state, tables) => regionStateOf(admitRegion(state, body, peer), tables, peer)),
+  start: serveStart,
+  count: serveCount,
+  feed: serveFeed,
+  compare: serveCompare,
+};
+
+/** The calls that each member serves for other regions, by the names of their methods. */
+export function regionHandlers(local: LocalRegion): ReadonlyMap<string, RegionHandler> {
+  return new Map(
+    (Object.keys(servers) as Method[]).map((method) => [method, (request, signal) => serve(local, method, request, signal)]),
+  );
+}
+
+async function* serve<M extends Method>(
+  local: LocalRegion,
+  method: M,
+  { peer, body }: Received,
+  signal: AbortSignal,
+): AsyncGenerator<ResponseOf<M>> {
+  const result = servers[method](local, { peer, body: requestOf(method, body) }, signal);
+  if (Symbol.asyncIterator in result) yield* result;
+  else yield await result;
+}
+
+function requestOf<M extends Method>(method: M, body: unknown): RequestOf<M> {
+  try {
+    return methods[method].request(body) as RequestOf<M>;
+  } catch (error) {
+    throw error instanceof MalformedBytes ? new RegionError('rejected', `the request has ${error.message}`) : error;
+  }
+}

@@ -1,0 +1,131 @@
+import type { PropertySection } from '@env-cli/keyspace';
+
+import { type Holding, isInEffect } from './holding.ts';
+import { type Lineage, type Origin, storedOrigin } from './mark.ts';
+import { overlaps, type Placement, type Scope } from './placement.ts';
+import type { Region } from './region.ts';
+
+/** A placement with the facts that only this region has. */
+export interface KnownPlacement extends Placement {
+  /** The version of the federation at which this region learned the present epoch. */
+  readonly movedVersion: number;
+  /** When this region stored the environments: the revisions of the last period, and the times around all periods. Null if never. */
+  readonly held: {
+    readonly fromRevision: number;
+    readonly fromMs: number;
+    readonly until: { readonly revision: number; readonly timeMs: number } | null;
+  } | null;
+}
+
+/** Everything that a region knows about its federation. The value is immutable. */
+export interface Federation {
+  /** Rises with each change, except for the progress of a feed or fill. It belongs to this region. */
+  readonly version: number;
+  /** 16 random bytes in hexadecimal digits. */
+  readonly id: string;
+  /** The name and the number of this region. */
+  readonly name: string;
+  readonly number: number;
+  /** Earlier numbers of this region with their last revisions, oldest first. */
+  readonly formerNumbers: Lineage;
+  /** The last revision of the backup from which this region was restored. Null if it has rejoined, or was never restored. */
+  readonly restoredRevision: number | null;
+  /** One record for each name, with this region and removed ones. */
+  readonly regions: readonly Region[];
+  readonly placements: readonly KnownPlacement[];
+  /** By the id of the placement. */
+  readonly holdings: ReadonlyMap<number, Holding>;
+}
+
+export interface Placed {
+  readonly placement: KnownPlacement;
+  readonly holding: Holding;
+}
+
+export function ownRegion({ regions, name }: Federation): Region {
+  return regions.find((region) => region.name === name)!;
+}
+
+/** A region counts as `removed` also if a cluster that was restored from its backup has taken its name. */
+export function standingOf(federation: Federation): 'active' | 'restored' | 'removed' {
+  if (federation.restoredRevision !== null) return 'restored';
+  const { isRemoved, number } = ownRegion(federation);
+  return isRemoved || number !== federation.number ? 'removed' : 'active';
+}
+
+/** The other regions that are not removed. */
+export function otherRegions({ regions, name }: Federation): Region[] {
+  return regions.filter((region) => !region.isRemoved && region.name !== name);
+}
+
+/** Null if the region was removed, or has a new number. */
+export function regionNumbered({ regions }: Federation, number: number): Region | null {
+  return regions.find((region) => region.number === number && !region.isRemoved) ?? null;
+}
+
+export function allPlaced({ placements, holdings }: Federation): Placed[] {
+  return placements.map((placement) => ({ placement, holding: holdings.get(placement.id)! }));
+}
+
+interface PlacementIndex {
+  readonly byId: ReadonlyMap<number, KnownPlacement>;
+  /** Only placements that are in effect. They do not overlap. */
+  readonly byScope: ReadonlyMap<string, KnownPlacement>;
+}
+
+/** Each version has its own array of placements, and only a new version changes which of them are in effect. */
+const indexes = new WeakMap<Federation['placements'], PlacementIndex>();
+
+function indexOf({ placements, holdings }: Federation): PlacementIndex {
+  let index = indexes.get(placements);
+  if (index === undefined) {
+    const inEffect = placements.filter(({ id }) => isInEffect(holdings.get(id)!));
+    index = {
+      byId: new Map(placements.map((placement) => [placement.id, placement])),
+      byScope: new Map(inEffect.map((placement) => [`${placement.namespace} ${placement.prefix}`, placement])),
+    };
+    indexes.set(placements, index);
+  }
+  return index;
+}
+
+export function placedById(federation: Federation, id: number): Placed | null {
+  const placement = indexOf(federation).byId.get(id);
+  return placement === undefined ? null : { placement, holding: federation.holdings.get(id)! };
+}
+
+/** The placement that decides about an environment. Null if the name is local to this region. */
+export function placedAt(federation: Federation, namespace: string, name: string): Placed | null {
+  const { byScope } = indexOf(federation);
+  for (let at = name.indexOf('/'); at !== -1; at = name.indexOf('/', at + 1)) {
+    const placement = byScope.get(`${namespace} ${name.slice(0, at + 1)}`);
+    if (placement !== undefined) return { placement, holding: federation.holdings.get(placement.id)! };
+  }
+  return null;
+}
+
+/** A placement that prevents a new one with this scope, or null. */
+export function overlapping(federation: Federation, scope: Scope): KnownPlacement | null {
+  return federation.placements.find((placement) => !placement.settings.isRemoved && overlaps(placement, scope)) ?? null;
+}
+
+/** Whether this region accepts writes for a placement. */
+export function isHome(federation: Federation, { holding }: Placed): boolean {
+  return holding.kind === 'home' && federation.restoredRevision === null;
+}
+
+/** The last change of an environment in this region. */
+export interface LastChange {
+  readonly properties: PropertySection;
+  readonly modifyRevision: number;
+  readonly modifyTimeMs: number;
+}
+
+/** The origin of a state of a placed environment. A state that is older than the placement counts as a write of this region. */
+export function originOf(federation: Federation, { held }: KnownPlacement, state: LastChange): Origin {
+  const { modifyRevision: revision, modifyTimeMs: timeMs } = state;
+  const stored = revision > (held?.fromRevision ?? 0) ? storedOrigin(state.properties) : null;
+  if (stored !== null) return stored;
+  const region = federation.formerNumbers.find((former) => revision <= former.revision)?.region ?? federation.number;
+  return { region, revision, regionName: federation.name, timeMs };
+}

@@ -1,0 +1,62 @@
+import type { PropertySection } from '@env-cli/keyspace';
+import { ByteReader, ByteWriter } from '@env-cli/support';
+
+import { regionLimits } from './limits.ts';
+import { regionNameShape } from './region.ts';
+import { list, natural, object, type Of } from './shape.ts';
+
+const markFields = { region: natural, revision: natural };
+
+export const markShape = object(markFields);
+
+/** Names one write in all regions: the number of the region that accepted it, and its revision there. */
+export type Mark = Of<typeof markShape>;
+
+export const originShape = object({ ...markFields, regionName: regionNameShape, timeMs: natural });
+
+/** Where and when the state of an environment was written. Only copied states store it. */
+export type Origin = Of<typeof originShape>;
+
+export const lineageShape = list(markShape, regionLimits.knownRegionsMax);
+
+/** The writes that led to a state of a placement: the last revision of each region that was its home. */
+export type Lineage = Of<typeof lineageShape>;
+
+export function isSameMark(a: Mark | null, b: Mark | null): boolean {
+  return a?.region === b?.region && a?.revision === b?.revision;
+}
+
+export function includesWrite(lineage: Lineage, mark: Mark): boolean {
+  return lineage.some(({ region, revision }) => region === mark.region && revision >= mark.revision);
+}
+
+/** At the limit, the oldest home is forgotten. This can add conflicts, but hides none. */
+export function extendLineage(lineage: Lineage, last: Mark): Lineage {
+  return [...lineage.filter(({ region }) => region !== last.region), last].slice(-regionLimits.knownRegionsMax);
+}
+
+/** The writes that both lineages include. */
+export function commonLineage(a: Lineage, b: Lineage): Lineage {
+  return a.flatMap(({ region, revision }) => {
+    const other = b.find((mark) => mark.region === region);
+    return other === undefined ? [] : [{ region, revision: Math.min(revision, other.revision) }];
+  });
+}
+
+export function writeOrigin(writer: ByteWriter, { region, revision, regionName, timeMs }: Origin): ByteWriter {
+  return writer.varint(region).varint(revision).text(regionName).varint(timeMs);
+}
+
+export function readOrigin(reader: ByteReader): Origin {
+  return { region: reader.varint(), revision: reader.varint(), regionName: reader.text(), timeMs: reader.varint() };
+}
+
+/** The origin of a copied state. Null if this region wrote the state. */
+export function storedOrigin(properties: PropertySection): Origin | null {
+  const bytes = properties.get('origin');
+  return bytes === null ? null : readOrigin(new ByteReader(bytes));
+}
+
+export function withOrigin(properties: PropertySection, origin: Origin): PropertySection {
+  return properties.with('origin', writeOrigin(new ByteWriter(64), origin).take());
+}

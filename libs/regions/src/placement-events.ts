@@ -1,0 +1,117 @@
+import { unreachable } from '@env-cli/support';
+
+import type { FederationEvent } from './event.ts';
+import { allPlaced, type Federation, ownRegion, type Placed, regionNumbered } from './federation.ts';
+import { allNames, containedIn, type Copy, isExact, isInEffect, lineageAt, withRepair } from './holding.ts';
+import { commonLineage, extendLineage } from './mark.ts';
+import { isInside, mayHold, overlaps } from './placement.ts';
+import { heldFrom, type Moment } from './settle.ts';
+
+type PlacementEvent = Exclude<FederationEvent, { kind: 'join' | 'rejoin' | 'learn' | 'reserve' | 'abandon' }>;
+type EventOf<Kind> = Extract<FederationEvent, { kind: Kind }>;
+
+/** Returns the parts of a placement that an event changes, or null if the event does not fit. */
+export function placementAfter(
+  federation: Federation,
+  placed: Placed,
+  event: PlacementEvent,
+  now: Moment,
+): Partial<Placed> | null {
+  const { placement, holding } = placed;
+  const { settings, tenure } = placement;
+  const version = federation.version + 1;
+  const copy = holding.kind === 'copy' ? holding : null;
+  const isOverlapped = (): boolean =>
+    allPlaced(federation).some((other) => isInEffect(other.holding) && overlaps(other.placement, placement));
+  switch (event.kind) {
+    case 'confirm':
+      if (holding.kind !== 'reserved' || isOverlapped()) return null;
+      return {
+        placement: { ...heldFrom(placement, now), tenure: { ...tenure, start: now } },
+        holding: { kind: 'home', epoch: tenure.epoch, lineage: tenure.lineage },
+      };
+    case 'configure':
+      return holding.kind === 'home' && settings.stamp === event.replaces
+        ? { placement: { ...placement, settings: event.settings } }
+        : null;
+    case 'hand-home':
+      return handedOver(federation, placed, event, now);
+    case 'take-home':
+      return taken(federation, placed, event, now);
+    case 'checked':
+      return holding.kind === 'checking'
+        ? { holding: event.isFree ? { kind: 'remote' } : { kind: 'blocked', by: 'environments' } }
+        : null;
+    case 'unblock':
+      return holding.kind === 'blocked' ? { holding: { kind: 'blocked', by: 'placement' } } : null;
+    case 'adopt':
+      return holding.kind === 'blocked' && !isOverlapped() && mayHold(settings, ownRegion(federation))
+        ? { holding: { kind: 'remote' } }
+        : null;
+    case 'fill':
+      return copy?.token === event.token ? filling(copy, event, version) : null;
+    case 'repair':
+      return copy?.fill === null ? { holding: withRepair(copy, event.range, version) } : null;
+    case 'counted':
+      return copy?.fill ? { holding: { ...copy, fill: { ...copy.fill, totalCount: event.totalCount } } } : null;
+    case 'stopped':
+      return copy?.token === event.token ? { holding: { ...copy, problem: event.problem } } : null;
+    default:
+      return unreachable(event);
+  }
+}
+
+function handedOver(
+  federation: Federation,
+  { placement, holding }: Placed,
+  { to, epoch }: EventOf<'hand-home'>,
+  { revision }: Moment,
+): Partial<Placed> | null {
+  const target = regionNumbered(federation, to);
+  if (holding.kind !== 'home' || epoch <= holding.epoch || target === null || !mayHold(placement.settings, target)) return null;
+  const tenure = {
+    epoch,
+    home: to,
+    homeName: target.name,
+    start: null,
+    lineage: extendLineage(holding.lineage, { region: federation.number, revision }),
+    previous: { epoch: holding.epoch, home: federation.number, from: revision, to: revision, lineage: holding.lineage },
+  };
+  return { placement: { ...placement, tenure, movedVersion: federation.version + 1 } };
+}
+
+/** The new tenure begins with the writes that this region has. Every region that has others lists them as conflicts. */
+function taken(
+  federation: Federation,
+  { placement, holding }: Placed,
+  event: EventOf<'take-home'>,
+  now: Moment,
+): Partial<Placed> | null {
+  const { epoch, replaces, acceptsIncomplete } = event;
+  if (holding.kind !== 'copy' && holding.kind !== 'remote') return null;
+  if (placement.tenure.epoch !== replaces || epoch <= replaces || !isInside(placement.settings, ownRegion(federation)))
+    return null;
+  const copy = holding.kind === 'copy' ? holding : null;
+  const contained = copy && containedIn(copy);
+  if (contained === null && !acceptsIncomplete) return null;
+  const lineage = contained ?? [];
+  const previous =
+    copy !== null && isExact(copy)
+      ? { epoch: copy.epoch, home: copy.source, from: copy.changed, to: copy.position, lineage: copy.lineage }
+      : null;
+  const tenure = { epoch, home: federation.number, homeName: federation.name, start: now, lineage, previous };
+  return {
+    placement: { ...(copy === null ? heldFrom(placement, now) : placement), tenure, movedVersion: federation.version + 1 },
+    holding: { kind: 'home', epoch, lineage },
+  };
+}
+
+function filling(copy: Copy, { point, relay }: EventOf<'fill'>, version: number): Partial<Placed> | null {
+  // A copy never returns to an earlier state of a tenure.
+  if (point.epoch < copy.epoch || (point.epoch === copy.epoch && point.position < Math.max(copy.position, copy.changed)))
+    return null;
+  const before = containedIn(copy);
+  const contained = before && commonLineage(before, lineageAt(point));
+  const fill = { range: allNames, version, relay, contained, takenCount: 0, totalCount: null };
+  return { holding: { ...copy, ...point, token: version, fill, problem: null } };
+}
