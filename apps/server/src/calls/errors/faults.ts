@@ -1,9 +1,11 @@
+import { RegionError } from '@env-cli/federation';
 import { BrokenInvariant } from '@env-cli/support';
 import type { Status as RpcStatus } from '@env-cli/wire';
 
 import { token } from '../../base/providers.ts';
 import { MemberUnavailable } from '../../member/member.ts';
 import { type ApiRefusal, Refused } from './refusal.ts';
+import { refusedOf } from './region-refusal.ts';
 import { rpcStatusOf } from './status.ts';
 
 /** The status that the leader returned for a forwarded call. The client receives it unchanged. */
@@ -35,6 +37,7 @@ export function statusOf(error: unknown, where: string, faults: FaultSink): RpcS
 /** Converts an error into a refusal. Unexpected errors are reported to `faults` and become internal errors. */
 function refusalOf(error: unknown, where: string, faults: FaultSink): ApiRefusal {
   if (error instanceof Refused) return error.refusal;
+  if (error instanceof RegionError) return refusedOf(error).refusal;
   if (error instanceof MemberUnavailable) return { code: error.code, problem: error.message };
   if (error instanceof BrokenInvariant) faults.broken(error);
   else faults.unexpected(where, error instanceof Error ? error.name : typeof error, framesOf(error));

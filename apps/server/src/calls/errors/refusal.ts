@@ -109,6 +109,8 @@ export type ApiOnlyRefusal =
   /** The member has the wrong role for the request. */
   | { readonly code: 'member-role'; readonly problem: string }
   | { readonly code: 'lead-kept' }
+  /** `revision` is 0 if the request names none. */
+  | { readonly code: 'conflict-not-found'; readonly environment: string; readonly revision: number }
   /**
    * `members` do not support the requested feature level or are disconnected. `problem` states the cause and the next step for
    * each of them.
@@ -153,6 +155,25 @@ export type ApiOnlyRefusal =
   /** A place in a store contains data of a mirror whose secrets the caller cannot reveal. */
   | { readonly code: 'place-mirrored'; readonly principal: string; readonly target: string }
   | { readonly code: 'internal' };
+
+export type RegionRefusalCode =
+  | 'region-unreached'
+  | 'region-certificate'
+  | 'region-unavailable'
+  | 'region-rejected'
+  | 'region-invalid'
+  | 'region-not-found'
+  | 'placement-not-found'
+  | 'placement-overlap'
+  | 'placement-names-exist'
+  | 'residency'
+  | 'placement-elsewhere'
+  | 'region-not-ready';
+
+/** Refusals of the federation. */
+type RegionRefusal = {
+  readonly [Code in RegionRefusalCode]: { readonly code: Code; readonly problem: string };
+}[RegionRefusalCode];
 
 /** Refusals of the consensus layer. */
 type Unavailable = { readonly [Code in UnavailableCode]: { readonly code: Code; readonly problem: string } }[UnavailableCode];
@@ -205,6 +226,7 @@ export type ApiRefusal =
   | RequestedOverlap
   | ApiOnlyRefusal
   | Unavailable
+  | RegionRefusal
   | ReplayedRefusal;
 
 export type ApiRefusalCode = ApiRefusal['code'];

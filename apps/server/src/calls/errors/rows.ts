@@ -1,5 +1,5 @@
 import { hexOf } from '@env-cli/support';
-import type { ClusterReason } from '@env-cli/wire';
+import { type ClusterReason, clusterReasons } from '@env-cli/wire';
 
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
 import type { ApiRefusal, ApiRefusalCode, ShownEnvironment } from './refusal.ts';
@@ -75,6 +75,24 @@ export const refusalRows: Rows = {
     problem: ({ environment, home }) =>
       `this region does not serve the call for ${environment}, whose home is the region ${home}`,
     metadata: ({ environment, home }) => ({ environment, home }),
+  },
+  'region-unreached': regionRow('REGION_UNREACHED'),
+  'region-certificate': regionRow('REGION_CERTIFICATE'),
+  'region-unavailable': regionRow('REGION_UNAVAILABLE'),
+  'region-rejected': regionRow('REGION_REJECTED'),
+  'region-invalid': regionRow('REGION_REQUEST_INVALID'),
+  'region-not-found': regionRow('REGION_NOT_FOUND'),
+  'placement-not-found': regionRow('PLACEMENT_NOT_FOUND'),
+  'placement-overlap': regionRow('PLACEMENT_OVERLAP'),
+  'placement-names-exist': regionRow('PLACEMENT_NAMES_EXIST'),
+  residency: regionRow('RESIDENCY'),
+  'placement-elsewhere': regionRow('PLACEMENT_ELSEWHERE'),
+  'region-not-ready': regionRow('REGION_NOT_READY'),
+  'conflict-not-found': {
+    reason: 'CONFLICT_NOT_FOUND',
+    problem: ({ environment, revision }) =>
+      `this region has no conflict of ${environment}${revision === 0 ? '' : ` at revision ${revision}`}`,
+    metadata: ({ environment }) => ({ environment }),
   },
   'regions-changed': {
     reason: 'REGIONS_CHANGED',
@@ -657,5 +675,14 @@ function metadataOf({
           ...(variable.valueBytes === null ? {} : { variable_bytes: variable.valueBytes }),
           ...(variable.hash === null ? {} : { variable_hash: hexOf(variable.hash) }),
         }),
+  };
+}
+
+/** A message of the federation that has a second sentence names its own next step. */
+function regionRow(reason: ClusterReason): RefusalRow<{ readonly problem: string }> {
+  return {
+    reason,
+    problem: ({ problem }) => (problem.includes('. ') ? problem : `${problem}. ${clusterReasons[reason].next}`),
+    namesNextStep: true,
   };
 }
