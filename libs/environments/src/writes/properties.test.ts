@@ -111,7 +111,8 @@ describe('operations on an environment with properties', () => {
     expect(new Set(cases.flatMap(([, writes]) => writes.flat().map(({ kind }) => kind)))).toEqual(new Set(operationKinds));
   });
 
-  test.each(cases)('%s, and the history has the earlier ones', (_what, writes, expected) => {
+  test.each(cases)('%s; the origin is removed, and the history has the earlier properties', (_what, writes, kept) => {
+    const expected = kept.with(Object.keys(propertyRules).indexOf('origin'), null);
     const member = memberWithProperties();
     for (const operations of writes) expect(member.apply(writeOf(operations)).kind).toBe('applied');
     expect(propertiesIn(member.tables)).toEqual(expected);

@@ -1,0 +1,218 @@
+import assert from 'node:assert/strict';
+import { describe, expect, test } from '@jest/globals';
+import { metaKeys, tableNames } from '@env-cli/keyspace';
+import {
+  conflictsIn,
+  type Copy,
+  type FederationEvent,
+  FederationReader,
+  type PlacementSettings,
+  type Region,
+} from '@env-cli/regions';
+import { decodeUtf8, encodeUtf8, hexOf } from '@env-cli/support';
+
+import type { CommandBody } from '../commands/command.ts';
+import { regionsLevel } from '../commands/feature-levels.ts';
+import { getEnvironment } from '../reads/get-environment.ts';
+import { input, setOf, writeOf } from '../testing/commands.ts';
+import { TestMember } from '../testing/test-member.ts';
+import type { TakeChangesBody, TakenChange } from './region-bodies.ts';
+
+const id = 7;
+const scope = { namespace: 'default', prefix: 'shop/' };
+const none = new Uint8Array(0);
+const settings: PlacementSettings = {
+  stamp: 1,
+  copies: ['eu', 'us'],
+  copiesToAll: false,
+  stay: [],
+  outside: 'refuse',
+  delays: [],
+  releasedMs: 0,
+  isRemoved: false,
+};
+const tenure = { epoch: 10, home: 1, homeName: 'eu', start: { revision: 0, timeMs: 0 }, lineage: [], previous: null };
+
+function regionOf(name: string, number: number): Region {
+  return {
+    name,
+    jurisdictions: [name],
+    number,
+    version: 0,
+    isRemoved: false,
+    addresses: [`${name}:7361`],
+    clusterId: '0'.repeat(32),
+    clusterEpoch: 1,
+  };
+}
+
+const [eu, us, ap] = [regionOf('eu', 1), regionOf('us', 2), regionOf('ap', 3)];
+
+/** A write of `eu` that sets A to its revision. */
+function changeOf(name: string, revision: number, replaced: number | null = null): TakenChange {
+  const value = { kind: 'plain', bytes: encodeUtf8(String(revision)) } as const;
+  return {
+    placement: id,
+    name,
+    kind: replaced === null ? 'whole' : 'updated',
+    origin: { region: eu.number, revision, regionName: 'eu', timeMs: 5 },
+    replaces: replaced === null ? null : { region: eu.number, revision: replaced },
+    version: revision,
+    principal: 'bob',
+    reason: none,
+    labels: [],
+    description: none,
+    variables: [{ name: 'A', value, secret: false, hash: null, type: null, comment: none }],
+    removed: [],
+  };
+}
+
+/** The region `us`, with a copy of `shop/` at position 100 of `eu`. The copy has `shop/prod`. */
+class CopyRegion {
+  readonly member = TestMember.bootstrapped();
+
+  constructor() {
+    this.accept({ kind: 'raise-level', featureLevel: regionsLevel });
+    const directory = { regions: [eu, ap], placements: [{ id, ...scope, settings, tenure }] };
+    this.event({ kind: 'join', federation: 'f'.repeat(32), region: us, directory });
+    this.event({ kind: 'checked', id, isFree: true });
+    this.fill(tenure.epoch, [changeOf('shop/prod', 90)]);
+  }
+
+  get copy(): Copy {
+    const holding = new FederationReader().read(this.member.tables)?.holdings.get(id);
+    assert(holding?.kind === 'copy');
+    return holding;
+  }
+
+  accept(body: CommandBody): void {
+    assert.notEqual(this.member.apply(body).kind, 'refused');
+  }
+
+  event(event: FederationEvent): void {
+    this.accept({ kind: 'change-regions', event });
+  }
+
+  learn(sender: Region, changed: Partial<PlacementSettings>, epoch = tenure.epoch): void {
+    const placement = { id, ...scope, settings: { ...settings, ...changed }, tenure: { ...tenure, epoch } };
+    this.event({ kind: 'learn', sender, directory: { regions: [], placements: [placement] } });
+  }
+
+  fill(epoch: number, states: readonly TakenChange[]): void {
+    const point = { epoch, source: eu.number, lineage: [], position: 100, changed: 100 };
+    this.event({ kind: 'fill', id, token: this.copy.token, point, relay: null });
+    this.accept({ ...this.batch(...states), reaches: { name: null } });
+  }
+
+  batch(...changes: readonly TakenChange[]): TakeChangesBody {
+    const { token } = this.copy;
+    return {
+      kind: 'take-changes',
+      placements: [{ id, token }],
+      token: token + 1_000,
+      reaches: { position: 110 },
+      rows: 10,
+      changes,
+    };
+  }
+
+  environment(name: string) {
+    const result = getEnvironment(this.member.tables, { namespace: 'default', name, revision: null });
+    assert(result.kind === 'found');
+    const { modifyRevision: revision, version } = result.environment;
+    return { revision, version, value: decodeUtf8(result.environment.cursorAt('A')!.valueBytes) };
+  }
+
+  rows(): unknown {
+    const { tables } = this.member;
+    return [
+      tables.get('meta', metaKeys.feeds),
+      ...tableNames.filter((name) => name !== 'meta').map((name) => tables.range(name, { limit: 99 })),
+    ];
+  }
+}
+
+const write = (name: string, value: string): CommandBody => writeOf([setOf(name, input('A', value, { secret: false }))]);
+const forcedMove: FederationEvent = { kind: 'take-home', id, replaces: tenure.epoch, epoch: 20, acceptsIncomplete: false };
+
+describe('batches of another region', () => {
+  test('one revision of the source is one revision of the copy, with the versions of the source', () => {
+    const region = new CopyRegion();
+    region.accept(region.batch(changeOf('shop/prod', 105, 90), changeOf('shop/a', 105), changeOf('shop/b', 106)));
+    expect(['shop/prod', 'shop/a', 'shop/b'].map((name) => region.environment(name))).toEqual([
+      { revision: 2, version: 105, value: '105' },
+      { revision: 2, version: 105, value: '105' },
+      { revision: 3, version: 106, value: '106' },
+    ]);
+    expect(region.copy).toMatchObject({ position: 110, changed: 106, fill: null });
+  });
+
+  const valid = changeOf('shop/a', 105);
+  test.each<[string, Partial<TakeChangesBody>, string]>([
+    ['an outdated token', { placements: [{ id, token: 1 }] }, 'regions-changed'],
+    ['a name outside of its placement', { changes: [valid, changeOf('local/a', 106)] }, 'regions-changed'],
+    ['a change of another placement', { changes: [{ ...valid, placement: 8 }] }, 'regions-changed'],
+    ['states for a copy that is complete', { reaches: { name: null } }, 'regions-changed'],
+    ['an invalid name', { changes: [changeOf('shop//a', 105)] }, 'invalid'],
+    ['an invalid variable name', { changes: [{ ...valid, removed: ['ä'] }] }, 'invalid'],
+    ['more work than an entry allows', { rows: 800 }, 'too-large'],
+  ])('a batch with %s changes nothing', (_what, parts, code) => {
+    const region = new CopyRegion();
+    const before = region.rows();
+    expect(region.member.apply({ ...region.batch(valid), ...parts })).toMatchObject({ refusal: { code } });
+    expect(region.rows()).toEqual(before);
+  });
+
+  test('the receiver refuses a batch that was sent before residency excluded it', () => {
+    const region = new CopyRegion();
+    const batch = region.batch(valid);
+    region.learn(eu, { stamp: 2, stay: ['eu'] });
+    expect(region.member.apply(batch)).toMatchObject({ refusal: { code: 'regions-changed' } });
+  });
+
+  test('a change of a state that the copy lacks is not applied, and a fill takes the name again', () => {
+    const region = new CopyRegion();
+    region.accept(region.batch(changeOf('shop/prod', 105, 95)));
+    expect(region.environment('shop/prod').value).toBe('90');
+    expect(region.copy.fill?.range.upTo).toBe('shop/prod');
+  });
+});
+
+test('a region without a copy cannot report settings that give it one', () => {
+  const region = new CopyRegion();
+  const copies = (): unknown => new FederationReader().read(region.member.tables)?.placements[0]?.settings.copies;
+  const wider = { stamp: 2, copies: ['ap', 'eu', 'us'] };
+  region.learn(ap, wider);
+  expect(copies()).toEqual(['eu', 'us']);
+  region.learn(eu, wider);
+  expect(copies()).toEqual(wider.copies);
+});
+
+test('a home takes writes on the direct path, and refuses them after the entry that moves it', () => {
+  const region = new CopyRegion();
+  region.event(forcedMove);
+  for (const value of ['1', '2']) region.accept(write('shop/prod', value));
+  expect(region.member.directWrites).toBe(1);
+  region.event({ kind: 'hand-home', id, to: eu.number, epoch: 30 });
+  expect(region.member.apply(write('shop/prod', '3'))).toMatchObject({ refusal: { code: 'not-home', home: 'eu' } });
+  expect(region.member.apply(write('shopping/prod', '3')).kind).toBe('applied');
+});
+
+// Members hash these rows. After a release, other bytes need a new feature level.
+test('the rows of a federation and of a conflict keep their format', () => {
+  const region = new CopyRegion();
+  region.event(forcedMove);
+  region.accept(write('shop/prod', 'lost'));
+  region.learn(eu, {}, 30);
+  region.fill(30, [changeOf('shop/prod', 90)]);
+  const { tables } = region.member;
+  expect([...conflictsIn(tables, scope)].map(({ environment }) => decodeUtf8(environment!.cursorAt('A')!.valueBytes))).toEqual([
+    'lost',
+  ]);
+  expect([
+    ...[metaKeys.regions, metaKeys.feeds].map((key) => decodeUtf8(tables.get('meta', key)!)),
+    ...(['conflicts', 'environments'] as const).flatMap((table) =>
+      tables.range(table, { limit: 9 }).map(({ key, value }) => `${hexOf(key)} ${hexOf(value)}`),
+    ),
+  ]).toMatchSnapshot();
+});
