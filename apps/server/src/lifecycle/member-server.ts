@@ -19,6 +19,7 @@ import { clientAuthorityPathsOf, tlsPathsOf } from '../base/tls/tls-options.ts';
 import { FAULTS, type FaultSink, framesOf } from '../calls/errors/faults.ts';
 import { Metrics } from '../calls/metrics.ts';
 import { refuseMemberWithAlarm } from '../features/cluster/integrity/alarm-check.ts';
+import { regionNameCheck } from '../features/regions/region-name-check.ts';
 import { MEMBER, type Member, MemberUnavailable } from '../member/member.ts';
 import { MemberRefused } from '../member/member-refused.ts';
 import { Readiness } from '../member/readiness.ts';
@@ -109,6 +110,7 @@ export class MemberServer {
     recommendClusterId(member, options, log);
     await refuseMemberWithAlarm(member, readRepaired(dataDir));
     await checkMapSize(member, options, log);
+    await services.start(regionNameCheck(member, options['distributed.region'], this.#failed.reject));
 
     const root = ServerModule.on([
       constant(OPTIONS, options),

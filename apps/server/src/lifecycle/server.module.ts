@@ -6,6 +6,7 @@ import { AuditModule } from '../features/audit/audit.module.ts';
 import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
+import { RegionsModule } from '../features/regions/regions.module.ts';
 import { GrpcModule } from '../transport/grpc/grpc.module.ts';
 
 /**
@@ -13,7 +14,9 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
  *
  * Only this app uses decorators. Node cannot run them without a build, so that the server always runs from `dist`.
  */
-@Module({ imports: [CallsModule, GrpcModule, EnvironmentsModule, MirrorsModule, ClusterModule, AccessModule, AuditModule] })
+@Module({
+  imports: [CallsModule, GrpcModule, EnvironmentsModule, MirrorsModule, ClusterModule, AccessModule, AuditModule, RegionsModule],
+})
 export class ServerModule {
   /** `providers` are the parts that start before Nest, such as the log and the member. All modules can inject them. */
   static on(providers: Provider[]): DynamicModule {

@@ -29,7 +29,7 @@ class FakeLog {
   readonly entries: Uint8Array[] = [];
 }
 
-const clusterId = new Uint8Array(16).fill(0xc1);
+const defaultClusterId = new Uint8Array(16).fill(0xc1);
 const startNonce = 1;
 
 interface Waiter {
@@ -79,15 +79,19 @@ export class FakeMember implements Member {
   #pending: { readonly proposal: Proposal; readonly resolve: (applied: Applied) => void }[] = [];
   #isBusy = false;
 
-  private constructor(memberId: number, log: FakeLog, leader: FakeMember | null, epoch: number) {
-    this.identity = { clusterId, epoch, memberId };
+  private constructor(memberId: number, log: FakeLog, leader: FakeMember | null, clusterId: Uint8Array) {
+    this.identity = { clusterId, epoch: 1, memberId };
     this.#log = log;
     this.#leader = leader;
   }
 
   /** Creates a cluster of one member. */
-  static alone(limits: Partial<Limits> = {}, featureLevel = featureLevelMax): FakeMember {
-    const member = new FakeMember(1, new FakeLog(), null, 1);
+  static alone(
+    limits: Partial<Limits> = {},
+    featureLevel = featureLevelMax,
+    clusterId: Uint8Array = defaultClusterId,
+  ): FakeMember {
+    const member = new FakeMember(1, new FakeLog(), null, clusterId);
     member.#append([
       {
         level: 1,
@@ -113,7 +117,7 @@ export class FakeMember implements Member {
 
   /** Creates a follower that has applied all entries. */
   follower(memberId: number): FakeMember {
-    const member = new FakeMember(memberId, this.#log, this, this.identity.epoch);
+    const member = new FakeMember(memberId, this.#log, this, this.identity.clusterId);
     member.catchUp();
     return member;
   }
@@ -264,7 +268,7 @@ export class FakeMember implements Member {
   async backUp(path: string): Promise<BackupResult> {
     const position = storePositionOf(this.tables);
     const backup = { takenAtMs: this.#nowMs, memberId: this.identity.memberId, version: '0' };
-    const { bytes } = await spool(path, this.tables.clone(), { clusterId, position, backup });
+    const { bytes } = await spool(path, this.tables.clone(), { clusterId: this.identity.clusterId, position, backup });
     return { epoch: this.identity.epoch, revision: position.revision, appliedIndex: position.appliedIndex, bytes };
   }
 

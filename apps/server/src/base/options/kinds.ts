@@ -1,3 +1,4 @@
+import { regionLimits, regionNamePattern } from '@env-cli/regions';
 import { durationUnitsMs, parseDurationMs, parseSizeBytes, sizeUnitsBytes } from '@env-cli/support';
 
 // A named import would put the messages of all languages into the package.
@@ -163,6 +164,51 @@ export const optionalAddress: OptionKind<Address | null> = kind(
 function splitAtCommas(value: unknown): unknown {
   return typeof value === 'string' ? value.split(',').filter((part) => part !== '') : value;
 }
+
+export const regionName: OptionKind<string> = optionalString(regionNamePattern, '1 to 32 characters of a-z, 0-9 and -');
+
+/** The addresses of one region. */
+export const addressList: OptionKind<readonly Address[]> = kind(
+  `a list of at most ${regionLimits.addressesMax} host:port, or nothing`,
+  z.preprocess(splitAtCommas, z.array(addressSchema).max(regionLimits.addressesMax)),
+  (value) => JSON.stringify(value.map(showAddress)),
+);
+
+const regionEntriesMax = 256;
+
+/** A list of `region=value`, in which a region can occur several times. */
+function byRegion(allowed: string, valueSchema: z.ZodType<string, string>): OptionKind<ReadonlyMap<string, readonly string[]>> {
+  const entrySchema = z
+    .string()
+    .includes('=')
+    .transform((text) => ({ region: text.slice(0, text.indexOf('=')), value: text.slice(text.indexOf('=') + 1) }))
+    .pipe(z.object({ region: z.string().regex(regionNamePattern), value: valueSchema }));
+  const schema = z
+    .array(entrySchema)
+    .max(regionEntriesMax)
+    .transform((entries): ReadonlyMap<string, readonly string[]> => {
+      const values = new Map<string, string[]>();
+      for (const { region, value } of entries) values.set(region, [...(values.get(region) ?? []), value]);
+      return values;
+    });
+  return kind(`${allowed}, or nothing`, z.preprocess(splitAtCommas, schema), (all) =>
+    JSON.stringify([...all].flatMap(([region, values]) => values.map((value) => `${region}=${value}`))),
+  );
+}
+
+export const addressesByRegion = byRegion(
+  'a list of region=host:port, such as us=10.1.0.1:7361,us=10.1.0.2:7361',
+  addressSchema.transform(showAddress),
+);
+
+export const patternsByRegion = byRegion(
+  'a list of region=pattern, such as us=alice,us=service:shop-*',
+  z
+    .string()
+    .min(1)
+    .max(512)
+    .regex(/^[^*]*\*?$/),
+);
 
 /** A member that takes part in the bootstrap. */
 export interface InitialMember {

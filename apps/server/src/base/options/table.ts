@@ -7,6 +7,8 @@ import {
   trustDomains,
   address,
   type Address,
+  addressesByRegion,
+  addressList,
   duration,
   flag,
   initialMembers,
@@ -17,6 +19,8 @@ import {
   optionalBaseUrl,
   type OptionKind,
   path,
+  patternsByRegion,
+  regionName,
 } from './kinds.ts';
 
 /** An option of a member. */
@@ -152,6 +156,54 @@ export const optionTable = {
     size(64 * 2 ** 10, 2 ** 40),
     64 * 2 ** 20,
     'Maximum rate at which this member sends snapshots, for all receivers together. The limit reserves network and disk bandwidth for the log.',
+  ),
+  'distributed.region': option(
+    'region',
+    regionName,
+    '',
+    'Name of this cluster in a federation of regions. It is the same on all members, and cannot change after the cluster has joined. Without a name, the member does not connect to other regions.',
+  ),
+  'distributed.region_listen': option(
+    'region-listen',
+    address,
+    loopback(7361),
+    'Address for other regions. It always requires mutual TLS.',
+  ),
+  'distributed.region_advertise': option(
+    'region-advertise',
+    addressList,
+    [],
+    'Addresses at which other regions reach this one. Set the same list on all members. The default is the host of the peer address of each member, with the port of `region_listen`.',
+  ),
+  'distributed.regions': option(
+    'regions',
+    addressesByRegion,
+    new Map(),
+    'Addresses at which this member reaches other regions, for example through a gateway. They replace the addresses that these regions advertise.',
+  ),
+  'distributed.region_ca_file': option(
+    'region-ca',
+    optionalPath,
+    '',
+    'PEM file with the CAs that sign the certificates of regions. Do not use the CA of members or clients.',
+  ),
+  'distributed.region_cert_file': option(
+    'region-cert',
+    optionalPath,
+    '',
+    'PEM file with the certificate of this region, which contains its name and jurisdictions. `env-cli certs region` creates it. The member loads a renewed one within a second.',
+  ),
+  'distributed.region_key_file': option(
+    'region-key',
+    optionalPath,
+    '',
+    'PEM file with the private key of `region_cert_file`. Other users must not be able to read it.',
+  ),
+  'distributed.region_principals': option(
+    'region-principals',
+    patternsByRegion,
+    new Map(),
+    'Principals and groups that this region accepts in the calls that another region forwards. A pattern is a name, or the start of names followed by `*`.',
   ),
   'storage.map_size': option(
     'map-size',

@@ -1,0 +1,40 @@
+import { FederationReader } from '@env-cli/regions';
+import { StartRefused } from '../../base/options/exit-codes.ts';
+import { every, type Service } from '../../base/services.ts';
+import { type Member, MemberUnavailable } from '../../member/member.ts';
+
+const checkIntervalMs = 1_000;
+const readMsMax = 5_000;
+
+/**
+ * Refuses to run a member of a federation without the name of its region. It would serve copies as if they were current.
+ * The check repeats, because a member can also receive the federation from its leader.
+ */
+export function regionNameCheck(member: Member, configured: string, onRefused: (error: unknown) => void): Service<() => void> {
+  const reader = new FederationReader();
+  let checkedIndex = -1;
+  const check = async (): Promise<void> => {
+    const { appliedIndex } = member.view();
+    if (appliedIndex === checkedIndex) return;
+    const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readMsMax } as const;
+    const name = await member.read(need, (tables) => reader.read(tables)?.name ?? configured);
+    checkedIndex = appliedIndex;
+    if (name === configured) return;
+    throw new StartRefused(
+      'options',
+      `this cluster is the region ${name} of a federation, but distributed.region is ${configured || 'not set'}. ` +
+        `Set --region ${name} with --region-ca, --region-cert and --region-key (docs/regions.md)`,
+    );
+  };
+  return {
+    start: async () => {
+      await check();
+      return every(checkIntervalMs, () =>
+        check().catch((error: unknown) => {
+          if (!(error instanceof MemberUnavailable)) onRefused(error);
+        }),
+      );
+    },
+    stop: (stop) => stop(),
+  };
+}
