@@ -174,6 +174,31 @@ export const clusterReasons = {
     meaning: 'This region has no such conflict. A conflict is in the region that had the lost write.',
     next: 'List the conflicts with `env-cli conflicts list`.',
   },
+  SEVERAL_HOMES: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'The environments of one write belong to different regions. Nothing was written.',
+    next: 'Send one write for each region.',
+  },
+  HOME_UNREACHED: {
+    code: 'UNAVAILABLE',
+    remedy: 'again',
+    meaning:
+      'The call needs the home region, which does not respond, or whose changes have not arrived. The request was not executed.',
+    next: 'Check `env-cli region status`. Eventual reads without a maximum lag need no other region.',
+  },
+  COPY_INCOMPLETE: {
+    code: 'UNAVAILABLE',
+    remedy: 'again',
+    meaning: 'This region is filling or deleting its copy, so a name that it lacks can exist at the home.',
+    next: 'Try again later, or send the call to the home. `env-cli region status` shows the progress.',
+  },
+  PRINCIPAL_NOT_ACCEPTED: {
+    code: 'PERMISSION_DENIED',
+    remedy: 'never',
+    meaning: 'The home region does not accept this caller from the region that forwarded the call.',
+    next: 'Add the entry to that option on all members of the home, or send the call to the home.',
+  },
   REGIONS_CHANGED: {
     code: 'ABORTED',
     remedy: 'never',

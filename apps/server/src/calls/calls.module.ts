@@ -15,6 +15,8 @@ import { CallPath } from './call-path.ts';
 import { FAULTS } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
+import { RegionCalls } from './regions/region-calls.ts';
+import { REGION } from './regions/region.ts';
 import { AccessControl } from './rights/access-control.ts';
 import { RevocationLag } from './rights/revocation-lag.ts';
 import { TokenProofs } from './rights/token-proofs.ts';
@@ -64,13 +66,20 @@ const providers = [
     Gate,
     [OPTIONS, ForwardProofs, AccessControl, TokenProofs],
     (options, proofs, access, tokens) =>
-      new Gate({ defaultDeadlineMs: options['server.default_deadline'], proofs, access, tokens }),
+      new Gate({
+        defaultDeadlineMs: options['server.default_deadline'],
+        proofs,
+        access,
+        tokens,
+        regionPrincipals: options['distributed.region_principals'],
+      }),
   ),
   factory(
     CallPath,
     [Gate, AUDIT, FAULTS, CallCounts, TRACER],
     (gate, audit, faults, counts, tracer) => new CallPath({ gate, audit, faults, counts, tracer }),
   ),
+  factory(RegionCalls, [REGION, CallPath], (region, path) => new RegionCalls(region, path)),
   factory(
     Reads,
     [MEMBER, LeaderCalls, OPTIONS, SECRETS, AccessControl, AUDIT, RevocationLag],

@@ -65,6 +65,7 @@ function forward(to: string, isChange: boolean): Promise<Uint8Array> {
   const context = {
     principal: 'alice',
     forwardedBy: null,
+    viaRegion: null,
     trace: null,
     deadline: performance.now() + 20_000,
     onCancelled: () => () => undefined,

@@ -14,6 +14,7 @@ import {
   forwardProofKey,
 } from './admission/call-context.ts';
 import type { ForwardProofs } from './admission/forward-proof.ts';
+import { principalVia } from './admission/via-region.ts';
 import { ForwardedStatus } from './errors/faults.ts';
 import { Refused } from './errors/refusal.ts';
 import type { Encoded } from './requests/service-definition.ts';
@@ -164,7 +165,8 @@ export class LeaderCalls {
    * The metadata of a forwarded call. Null if this member has not applied the first log entry and cannot create a proof. The
    * client can reach the leader through another member.
    */
-  #metadataOf({ path }: ForwardedCall, { principal, identity, trace }: CallContext): Metadata | null {
+  #metadataOf({ path }: ForwardedCall, { identity, viaRegion, trace }: CallContext): Metadata | null {
+    const principal = viaRegion === null ? identity.principal : principalVia(identity.principal, viaRegion);
     const { memberId } = this.#member.identity;
     const groups = this.#groupsOf(identity);
     const proof = this.#proofs.prove({ memberId, principal, groups, path });

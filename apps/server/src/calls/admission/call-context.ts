@@ -5,6 +5,7 @@ import type { Applied, MonotonicMs } from '../../member/member.ts';
 import type { Refused } from '../errors/refusal.ts';
 import type { Demands } from '../rights/demand.ts';
 import type { CallTrace } from '../tracing/tracer.ts';
+import type { RegionClaim } from './via-region.ts';
 
 /** Metadata key: the id of the member that forwarded the call. Such a call is not forwarded again. */
 export const forwardedByKey = 'env-cli-forwarded-by';
@@ -24,6 +25,8 @@ export interface CallMetadata {
 export interface IncomingCall {
   readonly metadata: CallMetadata;
   readonly cancelled: boolean;
+  /** Present if another region has forwarded the call. */
+  readonly via?: RegionClaim;
   getDeadline(): Date | number;
   /** `/envcli.v1.Environments/Get`. */
   getPath(): string;
@@ -60,6 +63,8 @@ export interface CallContext {
   readonly identityEndMs: number | null;
   /** The member that forwarded the call. Null if the call came from a client. */
   readonly forwardedBy: number | null;
+  /** The region that forwarded the call, or null. `principal` then names it too, and the call goes to no further region. */
+  readonly viaRegion: string | null;
   /** Whether the client set a deadline. */
   readonly hasDeadline: boolean;
   /** On the clock of `performance.now()`. */

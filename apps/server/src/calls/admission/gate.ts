@@ -16,6 +16,7 @@ import {
 import { hostOf } from './client-address.ts';
 import type { ForwardProofs } from './forward-proof.ts';
 import { clientPrincipal } from './identity.ts';
+import { acceptedIdentity, recordedVia, type RegionClaim, splitVia } from './via-region.ts';
 
 /**
  * Difference between the client's deadline and the deadline in this member, in milliseconds, so that the response still arrives in time. The consensus
@@ -31,16 +32,22 @@ export interface GateOptions {
   readonly proofs: ForwardProofs;
   readonly access: AccessControl;
   readonly tokens: Pick<TokenProofs, 'known' | 'prove'>;
+  /** By region: the principals and groups that it can forward. Defaults to none. */
+  readonly regionPrincipals?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A caller that has proved its identity. */
-export type Caller = Pick<CallContext, 'principal' | 'proof' | 'identity' | 'forwardedBy' | 'certificateEndMs' | 'identityEndMs'>;
+export type Caller = Pick<
+  CallContext,
+  'principal' | 'proof' | 'identity' | 'forwardedBy' | 'viaRegion' | 'certificateEndMs' | 'identityEndMs'
+>;
 
 const anonymous: Caller = {
   principal: unauthenticatedPrincipal,
   proof: '',
   identity: { principal: unauthenticatedPrincipal, groups: [] },
   forwardedBy: null,
+  viaRegion: null,
   certificateEndMs: null,
   identityEndMs: null,
 };
@@ -135,6 +142,7 @@ export class Gate {
    * to this cluster. Throws {@link Refused}.
    */
   callerOf(call: IncomingCall): Caller {
+    if (call.via !== undefined) return this.#callerVia(call.via);
     const { access, proofs } = this.#options;
     const token = tokenOf(call);
     if (token !== null) return this.#callerWith(token);
@@ -161,10 +169,26 @@ export class Gate {
     const isValid = proof instanceof Uint8Array ? proofs.verify(claim, proof) : false;
     if (isValid === null) throw new Refused({ code: 'not-bootstrapped' });
     if (!isValid) throw new Refused({ code: 'forward-unproven' });
+    const via = splitVia(claim.principal);
+    if (via.region !== null) {
+      const caller = this.#callerVia({ region: via.region, identity: { principal: via.principal, groups: claim.groups } });
+      return { ...caller, forwardedBy: claim.memberId };
+    }
     // This member can know of a block that the other member does not know yet.
     if (!access.rules.acceptsProof(claim.principal, Infinity)) throw blockOf(access, claim.principal);
     const identityOfClient = { principal: claim.principal, groups: claim.groups };
     return { ...anonymous, principal: claim.principal, identity: identityOfClient, forwardedBy: claim.memberId };
+  }
+
+  #callerVia({ region, identity: claimed }: RegionClaim): Caller {
+    const { access, regionPrincipals } = this.#options;
+    const { principal } = claimed;
+    if (principal === unauthenticatedPrincipal && access.rules.mode !== 'off')
+      throw new Refused({ code: 'unidentified', principal });
+    const identity = acceptedIdentity(claimed, regionPrincipals?.get(region) ?? []);
+    if (identity === null) throw new Refused({ code: 'principal-not-accepted', principal, region });
+    if (!access.rules.acceptsProof(principal, Infinity)) throw blockOf(access, principal);
+    return { ...anonymous, principal: recordedVia(principal, region), proof: 'region', identity, viaRegion: region };
   }
 
   #callerWith(token: string): Caller {

@@ -2,6 +2,8 @@ import type { AuditRecord } from '@env-cli/audit';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import type { AccessAuditRequest } from '@env-cli/wire';
 
+import { splitVia } from '../admission/via-region.ts';
+
 /** Selects audit records. All conditions must hold. */
 export class RecordFilter {
   /** Milliseconds since 1970. */
@@ -18,7 +20,8 @@ export class RecordFilter {
     this.untilMs = until === undefined ? Infinity : timestampMs(until);
     this.#parts = Object.entries({ principal, verb, namespace })
       .filter(([, value]) => value !== '')
-      .map(([name, value]) => `"${name}":${JSON.stringify(value)}`);
+      // Without the last quote, because `alice` also selects `alice via us`.
+      .map(([name, value]) => `"${name}":${JSON.stringify(value).slice(0, -1)}`);
   }
 
   /** False if the line of an audit file cannot contain a matching record. */
@@ -29,7 +32,8 @@ export class RecordFilter {
   matches(record: Pick<AuditRecord, 'timeMs' | 'untilMs' | 'principal' | 'verb' | 'namespace' | 'environments'>): boolean {
     const { principal, verb, namespace, environment } = this.#request;
     if (record.untilMs < this.sinceMs || record.timeMs >= this.untilMs) return false;
-    if ((principal !== '' && record.principal !== principal) || (verb !== '' && record.verb !== verb)) return false;
+    if (principal !== '' && record.principal !== principal && splitVia(record.principal).principal !== principal) return false;
+    if (verb !== '' && record.verb !== verb) return false;
     if (namespace !== '' && record.namespace !== namespace) return false;
     if (environment === '') return true;
     const isPrefix = environment.endsWith('/');

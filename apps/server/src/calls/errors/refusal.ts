@@ -24,6 +24,19 @@ export type ApiOnlyRefusal =
   | { readonly code: 'forwarded-twice'; readonly memberId: number }
   /** The request has the header of a forwarded call, but no member sent it. */
   | { readonly code: 'forward-unproven' }
+  /** `distributed.region_principals` does not list the caller for the region that forwarded the call. */
+  | { readonly code: 'principal-not-accepted'; readonly principal: string; readonly region: string }
+  /** Only the home can serve the call. `forwards`: this region forwards it if the request names the home. */
+  | {
+      readonly code: 'only-at-home';
+      readonly prefix: string;
+      readonly home: string;
+      readonly copy: 'none' | 'delayed' | 'stopped';
+      readonly forwards: boolean;
+    }
+  | { readonly code: 'several-homes'; readonly homes: readonly { readonly environment: string; readonly home: string }[] }
+  | { readonly code: 'home-unreached'; readonly home: string; readonly problem: string; readonly isWrite: boolean }
+  | { readonly code: 'copy-incomplete'; readonly prefix: string; readonly home: string }
   | { readonly code: 'leader-unreached'; readonly leader: string }
   /** The leader runs an earlier version, which does not have this call. */
   | { readonly code: 'leader-earlier'; readonly leader: string }

@@ -94,6 +94,37 @@ export const refusalRows: Rows = {
       `this region has no conflict of ${environment}${revision === 0 ? '' : ` at revision ${revision}`}`,
     metadata: ({ environment }) => ({ environment }),
   },
+  'only-at-home': {
+    reason: 'NOT_HOME',
+    problem: ({ prefix, home, copy }) =>
+      copy === 'none'
+        ? `this region has no copy of ${prefix}, whose home is the region ${home}`
+        : `the copy of ${prefix} in this region is ${copy}, and serves only eventual reads; its home is the region ${home}`,
+    metadata: ({ prefix, home, copy, forwards }) => ({ prefix, home, copy, forwards }),
+  },
+  'several-homes': {
+    reason: 'SEVERAL_HOMES',
+    problem: ({ homes }) => homes.map(({ environment, home }) => `${environment} belongs to the region ${home}`).join(', and '),
+  },
+  'home-unreached': {
+    reason: 'HOME_UNREACHED',
+    problem: ({ home, problem, isWrite }) =>
+      `the call needs the home region ${home}: ${problem}. ${isWrite ? 'Check `env-cli region status`, and try again' : 'To read the copy of this region as it is, use the consistency eventual (--consistency eventual)'}`,
+    metadata: ({ home }) => ({ home }),
+    namesNextStep: true,
+    retryAfterMs: 200,
+  },
+  'copy-incomplete': {
+    reason: 'COPY_INCOMPLETE',
+    problem: ({ prefix, home }) => `this region is filling or deleting its copy of ${prefix}, whose home is the region ${home}`,
+    metadata: ({ prefix, home }) => ({ prefix, home }),
+    retryAfterMs: 200,
+  },
+  'principal-not-accepted': {
+    reason: 'PRINCIPAL_NOT_ACCEPTED',
+    problem: ({ principal, region }) => `distributed.region_principals has no entry that selects ${region}=${principal}`,
+    metadata: ({ principal, region }) => ({ principal, region }),
+  },
   'regions-changed': {
     reason: 'REGIONS_CHANGED',
     problem: () => 'the regions or placements changed during the call',

@@ -1,4 +1,4 @@
-import type { DescService } from '@bufbuild/protobuf';
+import type { DescMessage, DescService, Message } from '@bufbuild/protobuf';
 import { grpcService } from '@env-cli/wire';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 
@@ -31,15 +31,7 @@ export function serviceDefinition(service: DescService): ServiceDefinition {
       const { input } = methods.get(name)!;
       const checked: MethodDefinition<unknown, unknown> = {
         ...rest,
-        requestDeserialize: (bytes) => {
-          try {
-            return decodeRequest(input, bytes, rest.requestStream);
-          } catch (error) {
-            return new MalformedMessage(
-              error instanceof Refused ? error : new Refused({ code: 'malformed-message', message: input.typeName }),
-            );
-          }
-        },
+        requestDeserialize: (bytes) => requestOrRefusal(input, bytes, rest.requestStream),
         responseSerialize: (response) =>
           response instanceof Uint8Array
             ? Buffer.from(response.buffer, response.byteOffset, response.length)
@@ -48,4 +40,15 @@ export function serviceDefinition(service: DescService): ServiceDefinition {
       return [name, checked];
     }),
   );
+}
+
+/** Decodes a request, and never throws. */
+export function requestOrRefusal(input: DescMessage, bytes: Buffer, isStreamed: boolean): Message | MalformedMessage {
+  try {
+    return decodeRequest(input, bytes, isStreamed);
+  } catch (error) {
+    return new MalformedMessage(
+      error instanceof Refused ? error : new Refused({ code: 'malformed-message', message: input.typeName }),
+    );
+  }
 }

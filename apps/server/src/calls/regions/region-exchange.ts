@@ -1,0 +1,42 @@
+import { type Destination, type LocalRegion, RegionError } from '@env-cli/federation';
+import type { shape } from '@env-cli/regions';
+import { MalformedBytes } from '@env-cli/support';
+
+/** One request to another region, with one response. */
+export interface Exchange<Response> {
+  readonly to: Destination;
+  readonly method: string;
+  readonly request: unknown;
+  readonly response: shape.Shape<Response>;
+  readonly timeoutMs: number;
+}
+
+/** Rejects with a `RegionError`, also after the timeout and when `call` aborts. */
+export async function exchange<Response>(
+  { ports }: LocalRegion,
+  { to, method, request, response, timeoutMs }: Exchange<Response>,
+  call = new AbortController(),
+): Promise<Response> {
+  const cancelTimer = ports.clock.after(timeoutMs, () => call.abort());
+  let received: { readonly body: Response } | null = null;
+  try {
+    // Read to the end. Leaving the loop would reset the stream, and HTTP/2 servers limit the rate of resets.
+    for await (const { body } of ports.network.call(to, method, request, call.signal)) received ??= { body: response(body) };
+  } catch (error) {
+    if (error instanceof MalformedBytes) throw new RegionError('unreached', `the region ${to.name} sent ${error.message}`);
+    if (received === null && !call.signal.aborted) throw error;
+  } finally {
+    cancelTimer();
+  }
+  if (received === null) throw new RegionError('unreached', `the region ${to.name} did not respond in time`);
+  return received.body;
+}
+
+/** Checks the request of another region. Throws a `RegionError`. */
+export function requestOf<Request>(check: shape.Shape<Request>, body: unknown): Request {
+  try {
+    return check(body);
+  } catch (error) {
+    throw error instanceof MalformedBytes ? new RegionError('rejected', `the request has ${error.message}`) : error;
+  }
+}
