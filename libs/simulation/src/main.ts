@@ -21,6 +21,10 @@ const usage = `Runs simulated clusters with faults, one per seed, and checks all
                                                        plants each known bug and finds the first seed that breaks a rule; --write
                                                        updates the table in docs/simulator.md
   npm run simulate -- --standard [--from S]            runs the seeds of CI and prints the counts and the uncovered branches as JSON
+  npm run simulate -- --regions --seeds N | --minutes M [--from S]
+                      --regions --seed X [--trace]
+                      --regions --mutants [--name TEXT] [--within N] [--from S]
+                                                       does the same for a federation of regions
 
 docs/simulator.md describes the checks, the trace and the page.
 `;
@@ -59,6 +63,8 @@ const { values } = parseArgs({
     write: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
     standard: { type: 'boolean', default: false },
+    regions: { type: 'boolean', default: false },
+    minutes: { type: 'string' },
     part: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -76,7 +82,7 @@ function number(name: string, text: string): number {
   return value;
 }
 
-function numberOrNull(name: 'members' | 'clients' | 'faults-ms'): number | null {
+function numberOrNull(name: 'members' | 'clients' | 'faults-ms' | 'seed' | 'seeds' | 'minutes'): number | null {
   const text = values[name];
   return text === undefined ? null : number(name, text);
 }
@@ -264,10 +270,24 @@ async function plant(): Promise<void> {
   process.exitCode = found.every(({ seed }) => seed !== null) ? 0 : 1;
 }
 
+async function regions(): Promise<void> {
+  const [seed, seeds, minutes] = [numberOrNull('seed'), numberOrNull('seeds'), numberOrNull('minutes')];
+  if (values.standard || selectedModes + Number(minutes !== null) !== 1)
+    refuse('use --regions with exactly one of --seeds, --minutes, --seed and --mutants');
+  const { plantBugs, showSeeds } = await import('./regions/program.ts');
+  const firstSeed = seed ?? number('from', values.from);
+  const hasPassed = values.mutants
+    ? await plantBugs(values.name ?? '', firstSeed, number('within', values.within))
+    : await showSeeds({ firstSeed, runsMax: seed === null ? seeds : 1, minutes, traces: values.trace });
+  process.exitCode = hasPassed ? 0 : 1;
+}
+
 const part = partOf(values.part);
 const selectedModes =
   [values.seed, values.seeds].filter((value) => value !== undefined).length + Number(values.mutants) + Number(values.standard);
 if (values.help) process.stdout.write(usage);
+else if (values.regions) await regions();
+else if (values.minutes !== undefined) refuse('--minutes needs --regions');
 else if (selectedModes !== 1) refuse('use exactly one of --seeds, --seed, --mutants and --standard');
 else if (values.seed !== undefined) await one(number('seed', values.seed));
 else if (values.seeds !== undefined) await many(number('seeds', values.seeds), number('from', values.from));

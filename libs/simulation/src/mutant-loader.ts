@@ -18,15 +18,15 @@ export type Runner = typeof import('./seeds.ts') & typeof import('./shrink.ts');
  * changes, and the product contains no switch for it.
  */
 export async function importMutant(mutant: Mutant): Promise<Runner> {
-  hook();
-  planted.set(mutant.name, mutant.edits.map(locateEdit));
-  const [seeds, shrinking] = await Promise.all(
-    ['./seeds.ts', './shrink.ts'].map(async (file) => {
-      const url = new URL(file, import.meta.url).href + mark + encodeURIComponent(mutant.name);
-      return (await import(url)) as object;
-    }),
-  );
+  const [seeds, shrinking] = await Promise.all(['./seeds.ts', './shrink.ts'].map((file) => importPlanted(mutant, file)));
   return { ...seeds, ...shrinking } as Runner;
+}
+
+/** {@link importMutant} for one module. `file` is relative to this one. */
+export async function importPlanted({ name, edits }: Pick<Mutant, 'name' | 'edits'>, file: string): Promise<object> {
+  hook();
+  planted.set(name, edits.map(locateEdit));
+  return (await import(new URL(file, import.meta.url).href + mark + encodeURIComponent(name))) as object;
 }
 
 function hook(): void {

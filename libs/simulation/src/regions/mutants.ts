@@ -1,0 +1,56 @@
+import type { Mutant } from '../mutants.ts';
+
+type RegionMutant = Pick<Mutant, 'name' | 'edits'>;
+
+/** `place` is a library and one of its functions. */
+function bug(name: string, place: string, find: string, replace: string): RegionMutant {
+  const [library, within] = place.split(' ') as [string, string];
+  return { name, edits: [{ library, function: within, find, replace }] };
+}
+
+/** The tests fail if the simulation of regions does not find a bug of this list. */
+export const regionMutants: readonly RegionMutant[] = [
+  bug(
+    'the position moves before the last part of a revision',
+    'federation positionBefore',
+    'next[0]!.origin.revision - 1',
+    'last',
+  ),
+  bug('the token of a batch is not compared', 'environments takeChanges', 'placed.holding.token !== token', 'false'),
+  bug(
+    'a fill reads the newest state, not that of its position',
+    'federation FeedCursor.#states',
+    'readPage(sending.tables, placement, range, revision)',
+    'readPage(sending.tables, placement, range, null)',
+  ),
+  bug('a fill keeps deleted environments', 'federation replaceRange', '!names.has(name)', 'replacement.states.length === 0'),
+  bug('a feed skips compacted changes', 'federation FeedCursor.step', 'readProgress(tables).floor', '0'),
+  bug('a feed omits removed variables', 'federation sentChange', 'removed.push(variable)', 'null'),
+  bug(
+    'a comparison reads the home after the position',
+    'federation serveCompare',
+    'readPage(tables, own.placement, body.range, body.position)',
+    'readPage(tables, own.placement, body.range, null)',
+  ),
+  bug('a comparison ignores a difference', 'federation comparePage', 'digest.end() === body.digest', 'true'),
+  bug('the target of a move begins before it has all writes', 'regions isStartOf', 'point.position >= previous.from', 'true'),
+  bug(
+    'the old home writes until the target has begun',
+    'regions isHome',
+    "holding.kind === 'home'",
+    "holding.kind === 'home' || holding.source === federation.number",
+  ),
+  bug('a lower epoch replaces a known one', 'regions isLater', 'a.epoch - b.epoch', 'Math.abs(a.epoch - b.epoch)'),
+  bug('a copy keeps its writes after the fork', 'regions isStartOf', 'point.changed <= previous.to', 'true'),
+  bug(
+    'a lost write is not listed',
+    'environments takeState',
+    'transaction.conflicts.put(conflictKey(namespace, conflict), encodeConflict(conflict))',
+    'null',
+  ),
+  bug('only the receiver checks the residency', 'federation sendable', 'mayHold(placed.placement.settings, peer)', 'true'),
+  bug('a hidden prefix is sent', 'regions directoryFor', 'maySee(settings, receiver)', 'true'),
+  bug('a recall leaves the history', 'federation taskOf', 'held.until.revision <= floor', 'true'),
+  bug('a feed ignores the delay', 'federation dueTimeMs', 'wallMs - delayMs', 'wallMs'),
+  bug('a restored region keeps its number', 'regions rejoined', 'region.number', 'federation.number'),
+];

@@ -1,0 +1,78 @@
+import {
+  addRegion,
+  adoptPlacement,
+  catchUp,
+  type Operation,
+  RegionError,
+  rejoin,
+  removePlacement,
+  takeHome,
+} from '@env-cli/federation';
+import { allPlaced, regionNumbered, standingOf } from '@env-cli/regions';
+
+import type { Cluster } from './cluster.ts';
+import { addressOf } from './links.ts';
+import { isAllowed, isWithin } from './residency-checks.ts';
+import type { World } from './world.ts';
+
+/** Runs a request of an administrator, and counts its outcome. Returns the code of a refusal, or `done`. */
+export async function request(
+  world: World,
+  { name }: Cluster,
+  what: string,
+  run: (operation: Operation) => Promise<void>,
+): Promise<string> {
+  let outcome = { code: 'done', message: '' };
+  try {
+    await run(world.admin(name));
+  } catch (error) {
+    if (!(error instanceof RegionError)) throw error;
+    outcome = error;
+  }
+  world.scheduler.count(`${what}: ${outcome.code}`);
+  world.scheduler.trace?.(`${name} ${what}: ${outcome.code} ${outcome.message}`);
+  return outcome.code;
+}
+
+export function add(world: World, cluster: Cluster, name: string): Promise<string> {
+  return request(world, cluster, 'add region', (operation) =>
+    addRegion(operation, { name, addresses: [addressOf(name)], force: true }),
+  );
+}
+
+/** Does what only an administrator can do after the faults. It forces no move while the home exists, which would hide a stuck one. */
+export async function recover(world: World): Promise<void> {
+  const first = world.clusters[0]!;
+  for (const cluster of world.clusters)
+    if (standingOf(cluster.federation!) === 'restored')
+      await request(world, cluster, 'rejoin', (operation) => rejoin(operation, { alone: true }));
+  for (const cluster of world.clusters.slice(1)) {
+    if (regionNumbered(first.federation!, cluster.federation!.number) === null) await add(world, first, cluster.name);
+  }
+  for (const cluster of world.clusters) await recoverPlacements(world, cluster);
+}
+
+async function recoverPlacements(world: World, cluster: Cluster): Promise<void> {
+  const all = allPlaced(cluster.federation!).filter(({ placement }) => !placement.settings.isRemoved);
+  const exists = (number: number): boolean => world.clusters.some(({ federation }) => federation!.number === number);
+  for (const { placement, holding } of all) {
+    const { settings, tenure } = placement;
+    const hasNoHome = !exists(tenure.home) || (tenure.start === null && !exists(tenure.previous!.home));
+    if (holding.kind === 'blocked') {
+      if (holding.by === 'placement') continue;
+      if (isAllowed(settings, cluster.identity))
+        await request(world, cluster, 'adopt', (operation) => adoptPlacement(operation, placement));
+    } else if (hasNoHome && isWithin(settings, cluster.identity))
+      await request(world, cluster, 'force', (operation) => takeHome(operation, { ...placement, acceptsIncomplete: true }));
+    else if (holding.kind === 'home') {
+      const isInTheWay = all.some(
+        ({ placement: { prefix }, holding: other }) =>
+          other.kind === 'blocked' && prefix.startsWith(placement.prefix.slice(0, 3)),
+      );
+      if (isInTheWay) await request(world, cluster, 'remove placement', (operation) => removePlacement(operation, placement));
+      // The changes have times that a wrong clock gave them.
+      else if (cluster.progress.peopleTimeMs > cluster.wallMs)
+        await request(world, cluster, 'catch up', (operation) => catchUp(operation, placement));
+    }
+  }
+}

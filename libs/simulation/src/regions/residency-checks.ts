@@ -1,0 +1,32 @@
+import { allPlaced, type PlacementSettings, type RegionIdentity } from '@env-cli/regions';
+
+import { Violation } from '../checks.ts';
+import type { Sent } from './links.ts';
+
+// These rules repeat those of the product on purpose, so that a bug there does not change the checks.
+
+export function isWithin({ stay }: PlacementSettings, { jurisdictions }: RegionIdentity): boolean {
+  return stay.length === 0 || jurisdictions.some((name) => stay.includes(name));
+}
+
+export function isAllowed(settings: PlacementSettings, region: RegionIdentity): boolean {
+  return !settings.isRemoved && settings.copies.includes(region.name) && isWithin(settings, region);
+}
+
+/** Searches a message for what the directory of its sender forbids. Each value of a run begins with the name of its environment. */
+export function leakIn({ from, to, method, isResponse, json }: Sent, hasHeld: (id: number) => boolean): Violation | null {
+  if (from.federation === null || !json.includes('/')) return null;
+  for (const { placement, holding } of allPlaced(from.federation)) {
+    const { id, prefix, settings } = placement;
+    if (isAllowed(settings, to.identity)) continue;
+    const what = `${method} from ${from.cluster.name} to ${to.name} about ${prefix}`;
+    const isHidden = settings.outside === 'hide' && !isWithin(settings, to.identity);
+    if (isResponse && isHidden && json.includes(`"id":${id},"namespace":"default"`))
+      return new Violation('a hidden prefix is not sent', what);
+    // A request can return a name to the source from which it came.
+    const isChecked = (holding.kind === 'home' || holding.kind === 'copy') && (isResponse || !hasHeld(id));
+    if (isChecked && new RegExp(`"${prefix}[^"]*[^"/]"`).test(json))
+      return new Violation('no data is sent to an excluded region', what);
+  }
+  return null;
+}

@@ -1,0 +1,97 @@
+import { regionStateOf } from '@env-cli/federation';
+import { readChangesAfter, toRevision } from '@env-cli/keyspace';
+import { allPlaced, isInEffect, overlaps, type Placed, type Placement, placedById, standingOf } from '@env-cli/regions';
+
+import { Violation } from '../checks.ts';
+import type { Cluster } from './cluster.ts';
+import { isAllowed, isWithin } from './residency-checks.ts';
+import { conflictsOf, contentOf, liveIn, type WriteRecord } from './write-record.ts';
+
+/** What the running regions of the federation still have to do. Null if they are at rest. */
+export function unrestOf(all: readonly Cluster[], record: WriteRecord): string | null {
+  const clusters = all.filter(
+    ({ federation, isRunning }) => isRunning && federation !== null && standingOf(federation) !== 'removed',
+  );
+  for (const cluster of clusters) {
+    if (standingOf(cluster.federation!) === 'restored') return `${cluster.name} has not rejoined`;
+    if (regionsOf(cluster) !== regionsOf(clusters[0]!)) return `${cluster.name} knows other regions than ${clusters[0]!.name}`;
+    for (const placed of allPlaced(cluster.federation!)) {
+      const problem = disagreementOf(placed.placement, clusters) ?? problemOf(cluster, placed, clusters, record);
+      if (problem !== null) return `${placed.placement.prefix} in ${cluster.name} ${problem}`;
+    }
+  }
+  return null;
+}
+
+/** Throws if an acknowledged write is neither a value nor a conflict, and no later write has seen it. */
+export function checkNoLoss(clusters: readonly Cluster[], record: WriteRecord): void {
+  const kept = new Set(clusters.flatMap((cluster) => record.keptIn(cluster)));
+  for (const write of record.writes.values()) {
+    const isDestroyed = write.destroyed === 'all' || (write.destroyed === 'some' && write.isDropped);
+    if (!write.isSeen && !kept.has(write) && !isDestroyed)
+      throw new Violation('no write is lost silently', `${write.name} by ${write.principal}`);
+  }
+}
+
+function regionsOf({ federation }: Cluster): string {
+  return federation!.regions
+    .map(({ name, number, isRemoved }) => `${name} ${number} ${isRemoved}`)
+    .toSorted()
+    .join();
+}
+
+function disagreementOf({ id, settings, tenure }: Placement, clusters: readonly Cluster[]): string | null {
+  for (const { name, identity, federation } of clusters) {
+    const other = placedById(federation!, id)?.placement;
+    if (other === undefined && (settings.isRemoved || (settings.outside === 'hide' && !isWithin(settings, identity)))) continue;
+    if (JSON.stringify([other?.settings, other?.tenure]) !== JSON.stringify([settings, tenure]))
+      return `has another record in ${name}`;
+  }
+  return null;
+}
+
+function problemOf(cluster: Cluster, placed: Placed, clusters: readonly Cluster[], record: WriteRecord): string | null {
+  const { placement, holding } = placed;
+  const { id, prefix, settings, tenure } = placement;
+  if (settings.isRemoved) return holding.kind === 'ended' ? null : 'has not ended';
+  const home = clusters.find(({ federation }) => federation!.number === tenure.home);
+  const own = record.of(cluster);
+  if (holding.kind === 'blocked') {
+    const isOverlapped = allPlaced(cluster.federation!).some(
+      (other) => isInEffect(other.holding) && overlaps(other.placement, placement),
+    );
+    return isOverlapped || own.live(prefix).length > 0 ? null : 'is blocked without a cause';
+  }
+  if (home?.federation!.holdings.get(id)?.kind !== 'home') return 'has no home';
+  if (home === cluster) return null;
+  if (!isAllowed(settings, cluster.identity)) {
+    if (holding.kind !== 'remote' || own.live(prefix).length > 0) return 'is not deleted';
+    return isWithin(settings, cluster.identity) || isErased(cluster, placed) ? null : 'is not erased';
+  }
+  if (holding.kind !== 'copy' || holding.fill !== null || holding.problem !== null || holding.epoch !== tenure.epoch)
+    return `does not follow: ${JSON.stringify(holding)}`;
+  const differs = (name: string): boolean => {
+    const write = record.of(home).at(name);
+    return (
+      own.at(name) !== write ||
+      (write !== null && record.damaged.has(cluster) && contentOf(cluster, liveIn(cluster, name)!) !== write.content)
+    );
+  };
+  const name = [...own.names(prefix), ...record.of(home).names(prefix)].find(differs);
+  return name === undefined ? null : `differs in ${name}`;
+}
+
+/** No row of the history has a name of the former copy, and the region reports this unless it has conflicts. */
+function isErased(cluster: Cluster, { placement: { id, prefix, held } }: Placed): boolean {
+  if (held === null) return true;
+  const { tables } = cluster.first;
+  const { changes } = readChangesAfter(tables, toRevision(0), cluster.progress.revision, {
+    rowsMax: Infinity,
+    bytesMax: Infinity,
+  });
+  const report = regionStateOf(cluster.federation!, tables, cluster.identity).reports.find((each) => each.id === id)!;
+  return (
+    !changes.some(({ name }) => name.startsWith(prefix)) &&
+    report.former?.isErased === (conflictsOf(cluster, prefix).length === 0)
+  );
+}

@@ -1,0 +1,126 @@
+import { setImmediate } from 'node:timers/promises';
+
+import { setPlacement } from '@env-cli/federation';
+import { allPlaced } from '@env-cli/regions';
+
+import { Violation } from '../checks.ts';
+import { idleMirrors, namespace } from './commands.ts';
+import { damage } from './damage.ts';
+import { faults } from './faults.ts';
+import { recover } from './operators.ts';
+import { World } from './world.ts';
+import { isHomeOf, prefixes, Writers } from './writers.ts';
+
+/** The time in which faults begin. */
+const faultsMs = 20_000;
+
+export interface RegionSeeds {
+  runs: number;
+  events: number;
+  virtualMs: number;
+  /** How often the runs reached each situation. */
+  readonly counts: Record<string, number>;
+  failed: { readonly seed: number; readonly message: string } | null;
+}
+
+/** Runs one federation for each seed, until a rule breaks. */
+export async function runRegionSeeds(
+  firstSeed: number,
+  goesOn: (runs: number) => boolean,
+  trace?: (line: string) => void,
+): Promise<RegionSeeds> {
+  const seeds: RegionSeeds = { runs: 0, events: 0, virtualMs: 0, counts: {}, failed: null };
+  while (seeds.failed === null && goesOn(seeds.runs)) {
+    const seed = firstSeed + seeds.runs++;
+    const world = new World(seed, trace);
+    const { scheduler } = world;
+    try {
+      await scheduler.run(play(world));
+    } catch (error) {
+      seeds.failed = {
+        seed,
+        message: error instanceof Violation ? error.message : `no unexpected error: ${(error as Error).stack}`,
+      };
+    }
+    seeds.events += scheduler.events;
+    seeds.virtualMs += scheduler.nowMs;
+    for (const [name, count] of scheduler.counts) seeds.counts[name] = (seeds.counts[name] ?? 0) + count;
+    // A run never returns to the event loop.
+    await setImmediate();
+  }
+  return seeds;
+}
+
+async function play(world: World): Promise<void> {
+  const { scheduler } = world;
+  const writers = new Writers(world);
+  await prepare(world, writers);
+  const state = { hasFaults: true };
+  scheduler.spawn(injectFaults(world).then(() => (state.hasFaults = false)));
+  for (
+    const pauseMsMax = scheduler.random.pick([200, 600, 2_000]);
+    state.hasFaults;
+    await scheduler.sleep(scheduler.random.below(pauseMsMax))
+  )
+    writers.writeAny();
+  await world.rest(() => recover(world));
+  // The copies must also follow afterwards.
+  const hasDamage = scheduler.random.chance(0.1);
+  if (hasDamage) damageCopies(world);
+  for (let left = 20; left > 0; left--) writers.writeAny();
+  await world.rest(() => recover(world));
+}
+
+async function prepare(world: World, writers: Writers): Promise<void> {
+  const { random } = world.scheduler;
+  world.links.delayMsMax = random.pick([5, 100, 300]);
+  await world.federate(['eu', 'us', 'eu-2', 'ap'].slice(0, random.pick([2, 3, 3, 3, 4])));
+  for (const cluster of world.clusters) {
+    cluster.commitMsMax = random.pick([2, 8, 60]);
+    if (random.chance(0.25)) for (const mirror of idleMirrors) cluster.commit(mirror);
+  }
+  for (const prefix of prefixes.slice(0, 2)) {
+    const home = random.pick(world.clusters);
+    writers.writeAll(home, prefix);
+    if (random.chance(0.08)) writers.writeLarge(home, prefix);
+    await setPlacement(world.admin(home.name), { namespace, prefix, force: false });
+  }
+}
+
+/** Each run has only some kinds of faults, so that these meet each other often. */
+async function injectFaults(world: World): Promise<void> {
+  const { scheduler } = world;
+  const { random } = scheduler;
+  const kinds = Array.from({ length: random.between(2, 12) }, () => random.pick(Object.keys(faults)));
+  const pauseMsMax = random.pick([1_000, 3_000, 5_000]);
+  const running: Promise<unknown>[] = [];
+  for (const endMs = scheduler.nowMs + faultsMs; scheduler.nowMs < endMs;) {
+    await scheduler.sleep(random.below(pauseMsMax));
+    const { clusters } = world;
+    const prefix = random.chance(0.6) ? prefixes[0] : random.pick(prefixes);
+    const homes = clusters.filter((cluster) => isHomeOf(cluster, prefix));
+    const home = random.pick(homes.length > 0 ? homes : clusters);
+    const other = random.pick(clusters.filter((cluster) => cluster !== home));
+    const any = random.pick(clusters);
+    const kind = random.pick(kinds);
+    scheduler.count(`fault ${kind}`);
+    scheduler.trace?.(`fault ${kind}: ${prefix} home ${home.name}, other ${other.name}, any ${any.name}`);
+    running.push(Promise.resolve(faults[kind]!({ world, random, scope: { namespace, prefix }, home, other, any })));
+    scheduler.spawn(running.at(-1)!);
+  }
+  await Promise.all(running);
+}
+
+/** Only at rest, because a move would make the damage the truth. */
+function damageCopies(world: World): void {
+  const { random } = world.scheduler;
+  const cluster = random.pick(world.clusters);
+  for (const { placement, holding } of allPlaced(cluster.federation!)) {
+    if (holding.kind !== 'copy') continue;
+    const names = world.record
+      .of(cluster)
+      .live(placement.prefix)
+      .map(({ name }) => name);
+    for (const name of names.filter(() => random.chance(0.2)).slice(0, 2)) damage(world, cluster.name, name, 'deleted');
+  }
+}

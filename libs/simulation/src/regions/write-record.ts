@@ -1,0 +1,135 @@
+import { hash } from 'node:crypto';
+
+import { environmentKeyBytes, type EnvironmentReader, readChangesAfter, readLive, toRevision } from '@env-cli/keyspace';
+import { type Conflict, conflictsIn } from '@env-cli/regions';
+import { decodeUtf8 } from '@env-cli/support';
+
+import { Violation } from '../checks.ts';
+import type { Applied, Cluster } from './cluster.ts';
+import { namespace } from './commands.ts';
+
+/** An acknowledged state of one environment. Each write has a principal of its own, so the record needs no marks. */
+export interface Write {
+  readonly name: string;
+  readonly principal: string;
+  /** With the version and the decrypted values. */
+  readonly content: string;
+  readonly replaced: Write | null;
+  /** A later write or deletion has replaced it at a home. */
+  isSeen: boolean;
+  /** `some` or `all` regions that had it lost their disks. */
+  destroyed: 'none' | 'some' | 'all';
+  /** A region deleted it with its copy, and relied on the home. */
+  isDropped: boolean;
+}
+
+/** One change of an environment in one region. `write` is null for a deletion. */
+export interface Step {
+  readonly name: string;
+  readonly revision: number;
+  readonly write: Write | null;
+  readonly before: Write | null;
+  readonly wallMs: number;
+}
+
+/** All states that the environments of one cluster had. It is never compacted. */
+export class ClusterHistory {
+  readonly steps = new Map<string, readonly Step[]>();
+  revision = 0;
+
+  at(name: string, revision = Infinity): Write | null {
+    return this.steps.get(name)?.findLast((step) => step.revision <= revision)?.write ?? null;
+  }
+
+  /** With the deleted ones. */
+  names(prefix: string): string[] {
+    return [...this.steps.keys()].filter((name) => name.startsWith(prefix));
+  }
+
+  live(prefix: string): Write[] {
+    return this.names(prefix).flatMap((name) => this.at(name) ?? []);
+  }
+
+  clone(): ClusterHistory {
+    const clone = new ClusterHistory();
+    for (const [name, steps] of this.steps) clone.steps.set(name, steps);
+    clone.revision = this.revision;
+    return clone;
+  }
+}
+
+/** All writes, and where they went. It uses none of the code that copies them. */
+export class WriteRecord {
+  readonly writes = new Map<string, Write>();
+  readonly histories = new Map<Cluster, ClusterHistory>();
+  /** The clusters whose copies the run has damaged on purpose. */
+  readonly damaged = new Set<Cluster>();
+
+  of(cluster: Cluster): ClusterHistory {
+    return this.histories.get(cluster)!;
+  }
+
+  /** Records and returns the changes of a command. */
+  add({ cluster, body }: Applied): Step[] {
+    const history = this.of(cluster);
+    const { tables } = cluster.first;
+    const newest = cluster.progress.revision;
+    const { changes } = readChangesAfter(tables, toRevision(history.revision), newest, { rowsMax: Infinity, bytesMax: Infinity });
+    history.revision = newest;
+    return changes.map(({ name, revision, kind, head: { modifiedBy: principal } }) => {
+      const before = history.at(name);
+      const live = liveIn(cluster, name);
+      if (body.kind === 'write' && before !== null) before.isSeen = true;
+      if (body.kind === 'write' && live !== null) {
+        const fate = { isSeen: false, destroyed: 'none', isDropped: false } as const;
+        this.writes.set(`${name} ${principal}`, {
+          name,
+          principal,
+          content: contentOf(cluster, live),
+          replaced: before,
+          ...fate,
+        });
+      } else if (live?.modifyRevision === revision && !this.damaged.has(cluster)) this.writeOf(cluster, live);
+      const write = kind === 'deleted' ? null : (this.writes.get(`${name} ${principal}`) ?? null);
+      const step = { name, revision, write, before, wallMs: cluster.progress.peopleTimeMs };
+      history.steps.set(name, [...(history.steps.get(name) ?? []), step]);
+      return step;
+    });
+  }
+
+  /** Throws unless a write had exactly this result. */
+  writeOf(cluster: Cluster, environment: EnvironmentReader): Write {
+    const write = this.writes.get(`${environment.name} ${environment.modifiedBy}`);
+    const content = contentOf(cluster, environment);
+    if (write?.content === content) return write;
+    throw new Violation(
+      'a copied state is the result of a write',
+      `${environment.name} in ${cluster.name}: ${content}, not ${write?.content}`,
+    );
+  }
+
+  /** The writes that a cluster has as values or as conflicts. */
+  keptIn(cluster: Cluster): Write[] {
+    const listed = conflictsOf(cluster).flatMap(({ environment }) => (environment ? [this.writeOf(cluster, environment)] : []));
+    return [...this.of(cluster).live(''), ...listed];
+  }
+}
+
+export function conflictsOf(cluster: Cluster, prefix = ''): Conflict[] {
+  return [...conflictsIn(cluster.first.tables, { namespace, prefix })];
+}
+
+export function liveIn(cluster: Cluster, name: string): EnvironmentReader | null {
+  const row = cluster.first.tables.get('environments', environmentKeyBytes(namespace, name));
+  return row === undefined ? null : readLive(namespace, name, row);
+}
+
+export function contentOf({ keys }: Cluster, environment: EnvironmentReader): string {
+  const parts: unknown[] = [environment.version, environment.labels(), decodeUtf8(environment.description)];
+  for (const cursor = environment.variables(); cursor.next();) {
+    const { name, secret, sealed, type, comment } = cursor;
+    const value = keys.open({ namespace, environment: environment.name, variable: name }, cursor);
+    parts.push([name, value.length > 64 ? hash('sha1', value) : decodeUtf8(value), secret, sealed, type, decodeUtf8(comment)]);
+  }
+  return JSON.stringify(parts);
+}
