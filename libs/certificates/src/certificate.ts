@@ -5,7 +5,10 @@ import type { JsonGeneralName } from '@peculiar/x509';
 
 import { algorithm, type Credential, credentialOf, loadX509, newKeys, serial, signerOf, validity } from './x509.ts';
 
-export type Holder = { readonly memberId: number; readonly hosts: readonly string[] } | { readonly user: string };
+export type Holder =
+  | { readonly memberId: number; readonly hosts: readonly string[] }
+  | { readonly user: string }
+  | { readonly region: string; readonly jurisdictions: readonly string[] };
 
 /** The rest of the lifetime is the time in which an administrator can notice a failed renewal. */
 const renewalShare = 2 / 3;
@@ -17,7 +20,7 @@ export async function issue(authority: Credential, holder: Holder, days: number,
   const { privateKey, publicKey } = await newKeys();
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serial(),
-    subject: 'user' in holder ? `CN=${holder.user}` : `CN=env-cli member ${holder.memberId}`,
+    subject: `CN=${commonNameOf(holder)}`,
     issuer: signer.name,
     ...validity(days, start),
     signingAlgorithm: algorithm,
@@ -57,7 +60,22 @@ export function usualFormOf(host: string): string {
   return isIP(host) === 6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host.toLowerCase();
 }
 
+/** The jurisdictions in the certificate of a region. Throws for a string that is no certificate. */
+export function jurisdictionsOf(certificate: string): readonly string[] {
+  const names = (new X509Certificate(certificate).subjectAltName ?? '').split(', ');
+  return names.flatMap((name) => /^URI:env-cli:\/\/jurisdiction\/(.+)$/.exec(name)?.[1] ?? []);
+}
+
+function commonNameOf(holder: Holder): string {
+  if ('user' in holder) return holder.user;
+  return 'region' in holder ? `env-cli region ${holder.region}` : `env-cli member ${holder.memberId}`;
+}
+
 function namesOf(holder: Holder): JsonGeneralName[] {
+  if ('region' in holder) {
+    const paths = [`region/${holder.region}`, ...holder.jurisdictions.map((name) => `jurisdiction/${name}`)];
+    return paths.map((path) => ({ type: 'url', value: `env-cli://${path}` }));
+  }
   if ('user' in holder) return [{ type: 'url', value: `env-cli://principal/${holder.user}` }];
   const hosts = holder.hosts.map((host): JsonGeneralName => ({ type: isIP(host) === 0 ? 'dns' : 'ip', value: host }));
   return [{ type: 'url', value: `env-cli://member/${holder.memberId}` }, ...hosts];

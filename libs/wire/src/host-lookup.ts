@@ -46,6 +46,11 @@ export async function lookUpAhead(address: string): Promise<void> {
   if (targetOf(address) !== address) await lookupOf(hostNameOf(address)!).addresses;
 }
 
+/** The shared lookup, for connections without gRPC. Empty if it failed. */
+export function addressesOfHost(host: string): Promise<readonly LookupAddress[]> {
+  return lookupOf(host).addresses;
+}
+
 /** The names whose lookup is pending. A lookup cannot be cancelled, and the thread cannot exit before it has finished. */
 export function pendingLookups(): ReadonlyMap<string, Promise<unknown>> {
   return new Map([...lookups].filter(([, { isPending }]) => isPending).map(([host, { addresses }]) => [host, addresses]));

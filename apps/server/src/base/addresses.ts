@@ -16,7 +16,7 @@ function isUnspecified(host: string): boolean {
 
 /** An address and the option that sets it. */
 interface ListenAddress {
-  /** Whether the address gives access to data of the cluster. Metrics and health checks contain no values. */
+  /** Whether the address needs the certificate of the member. Metrics contain no values, and regions have their own TLS. */
   readonly needsTls: boolean;
   readonly key: string;
   readonly flag: string;
@@ -28,6 +28,16 @@ function listenAddresses(options: OptionValues): ListenAddress[] {
   return [
     { needsTls: true, key: 'server.listen', flag: 'listen', address: options['server.listen'] },
     { needsTls: true, key: 'server.peer_listen', flag: 'peer-listen', address: options['server.peer_listen'] },
+    ...(options['distributed.region'] === ''
+      ? []
+      : [
+          {
+            needsTls: false,
+            key: 'distributed.region_listen',
+            flag: 'region-listen',
+            address: options['distributed.region_listen'],
+          },
+        ]),
     ...(options['observability.enabled']
       ? [{ needsTls: false, key: 'observability.metrics_port', flag: 'metrics-port', address: http }]
       : []),

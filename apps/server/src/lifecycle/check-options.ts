@@ -9,6 +9,7 @@ import { showDuration } from '../base/options/kinds.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import { receiverOptionsOf } from '../base/otlp/receiver-options.ts';
 import { signals } from '../base/otlp/signals.ts';
+import { regionCertificateOf } from '../base/tls/region-certificate.ts';
 import { checkTls } from '../base/tls/tls-options.ts';
 import { masterKeySourcesOf } from '../calls/secrets/master-key-options.ts';
 
@@ -16,6 +17,7 @@ import { masterKeySourcesOf } from '../calls/secrets/master-key-options.ts';
 export async function checkOptions(options: OptionValues): Promise<void> {
   checkAddresses(options);
   checkTls(options);
+  regionCertificateOf(options);
   checkMasterKey(options);
   checkElectionTimeout(options);
   for (const signal of Object.values(signals)) receiverOptionsOf(options, signal);

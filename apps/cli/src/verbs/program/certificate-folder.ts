@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { createAuthority, type Credential, hostsOf } from '@env-cli/certificates';
+import { createAuthority, type Credential, hostsOf, jurisdictionsOf } from '@env-cli/certificates';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
@@ -9,8 +9,10 @@ import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 /** A directory with a CA and its certificates. A name such as `member-1` stands for `member-1.pem` and `member-1-key.pem`. */
 export class CertificateFolder {
   readonly path: string;
+  readonly #ca: string;
 
-  constructor(directory: string) {
+  constructor(directory: string, authorityName = 'ca') {
+    this.#ca = authorityName;
     this.path = resolve(directory);
   }
 
@@ -41,19 +43,31 @@ export class CertificateFolder {
     }
   }
 
+  /** The jurisdictions in the certificate of a region. Null if the certificate is missing or damaged. */
+  jurisdictionsOf(name: string): readonly string[] | null {
+    try {
+      return jurisdictionsOf(this.#read(name, ''));
+    } catch {
+      return null;
+    }
+  }
+
   authority(): Credential {
-    if (!this.has('ca')) {
+    if (!this.has(this.#ca)) {
       throw refusedError(
         `${this.path} contains no CA. Name the directory of 'env-cli certs create' with --directory, or run that command first`,
       );
     }
     const next = 'Restore the file, or choose another directory';
-    return { key: this.#read('ca-key', `This key signs new certificates. ${next}`), certificate: this.#read('ca', next) };
+    return {
+      key: this.#read(`${this.#ca}-key`, `This key signs new certificates. ${next}`),
+      certificate: this.#read(this.#ca, next),
+    };
   }
 
   async createAuthority(): Promise<Credential> {
     const authority = await createAuthority();
-    this.write('ca', authority);
+    this.write(this.#ca, authority);
     return authority;
   }
 

@@ -83,3 +83,17 @@ test.each([
   expect(await certs(line)).toMatchObject({ exitCode, stderr: expect.stringContaining(message) });
   expect(contents()).toEqual(before);
 });
+
+test('regions share a CA that is not the one of the members, and a renewal keeps their jurisdictions', async () => {
+  for (const words of ['eu --jurisdiction eu,de', 'ca', 'eu --renew'])
+    expect((await certs(`region ${words} --directory DIR`)).exitCode).toBe(0);
+  expect(certificateOf('region-eu').subjectAltName).toBe(
+    'URI:env-cli://region/eu, URI:env-cli://jurisdiction/eu, URI:env-cli://jurisdiction/de',
+  );
+  for (const name of ['region-eu', 'region-ca'])
+    expect(['federation-ca', 'ca'].map((ca) => certificateOf(name).verify(certificateOf(ca).publicKey))).toEqual([true, false]);
+  const before = contents();
+  for (const words of ['eu', 'EU', 'eu-key', 'us --jurisdiction U.S.', 'us --renew'])
+    expect((await certs(`region ${words} --directory DIR`)).exitCode).not.toBe(0);
+  expect(contents()).toEqual(before);
+});

@@ -13,6 +13,7 @@ import { isHidden } from '../completion/candidates.ts';
 import { shells, type Shell } from '../completion/shell-scripts.ts';
 import { addDeployVerbs } from '../deploy/deploy-commands.ts';
 import type { CertsFlags, MemberCertsFlags, UserCertsFlags } from './certs.ts';
+import type { RegionCertsFlags } from './region-certs.ts';
 import type { StartFlags } from './start.ts';
 
 /** Registers the verbs for the program itself: its settings, certificates, trial cluster, version and help. */
@@ -152,6 +153,22 @@ function addCertsVerb(program: Command, state: ProgramState): void {
   ]);
   setAction<UserCertsFlags>(user, state, async (invocation, { many }, flags) =>
     (await import('./certs.ts')).createUsers(invocation, many(0), flags),
+  );
+
+  const region = certs.command('region').description('Create the certificate of a region, with a separate CA for the federation');
+  region
+    .argument('<name>', 'name of the region')
+    .option('--jurisdiction <names...>', 'jurisdictions whose data the region may hold (default: those of the old certificate)')
+    .option('--directory <directory>', 'directory for the CA and the certificates', 'certs')
+    .option('--days <number>', 'validity in days', daysArgument, 365)
+    .option('--renew', 'replace an existing certificate');
+  addExamples(region, [
+    'env-cli certs region us --jurisdiction us',
+    'env-cli certs region frankfurt --jurisdiction eu de',
+    'env-cli certs region us --renew',
+  ]);
+  setAction<RegionCertsFlags>(region, state, async (invocation, { one }, flags) =>
+    (await import('./region-certs.ts')).createRegion(invocation, one(0), flags),
   );
 }
 

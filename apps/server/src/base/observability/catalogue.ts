@@ -184,7 +184,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     {
       details: 'A series exists only if there are such certificates.',
       labels: {
-        use: '`shown to clients` and `shown to members` (own certificates), `authority` (trusted CAs), `client` and `member` (connected clients and peers)',
+        use: '`shown to clients`, `shown to members` and `shown to regions` (own certificates), `authority` (trusted CAs), `client` and `member` (connected clients and peers)',
       },
     },
   ),

@@ -47,10 +47,24 @@ export function fileStampOf(paths: readonly string[]): string {
 
 /** Reads and checks the files. Throws {@link TlsProblem}. */
 export function readTls(paths: TlsPaths, memberId: number, nowMs: number): TlsMaterial {
+  const { certFile } = paths;
+  const material = readTlsFiles(paths, nowMs);
+  const named = memberOf({ subjectaltname: parseCertificate(material.cert, certFile).subjectAltName });
+  if (named !== memberId) {
+    throw new TlsProblem(
+      `the certificate ${certFile} ${named === null ? 'does not belong to a member' : `belongs to member ${named}`}, but this is member ${memberId}. ` +
+        `Its subject alternative names must contain URI:${memberUriOf(memberId)} (env-cli certs create adds it)`,
+    );
+  }
+  return material;
+}
+
+/** {@link readTls} without a check of the names. `hint` says how to create missing files. */
+export function readTlsFiles(paths: TlsPaths, nowMs: number, hint?: string): TlsMaterial {
   const { caFile, certFile, keyFile } = paths;
-  const ca = readPemFile(caFile, 'of the authority');
-  const cert = readPemFile(certFile, 'with the certificate');
-  const key = readPemFile(keyFile, 'with the private key');
+  const ca = readPemFile(caFile, 'of the authority', hint);
+  const cert = readPemFile(certFile, 'with the certificate', hint);
+  const key = readPemFile(keyFile, 'with the private key', hint);
   const keyStat = statSync(keyFile);
   if (!isKeyFilePrivate(keyStat)) {
     const mode = (keyStat.mode & 0o777).toString(8).padStart(4, '0');
@@ -79,13 +93,6 @@ export function readTls(paths: TlsPaths, memberId: number, nowMs: number): TlsMa
   if (nowMs > validToMs) throw new TlsProblem(`the certificate ${certFile} has expired (${own.validTo}). Create a new one`);
   if (nowMs < validFromMs)
     throw new TlsProblem(`the certificate ${certFile} is not valid before ${own.validFrom}. Check the clock of this machine`);
-  const named = memberOf({ subjectaltname: own.subjectAltName });
-  if (named !== memberId) {
-    throw new TlsProblem(
-      `the certificate ${certFile} ${named === null ? 'does not belong to a member' : `belongs to member ${named}`}, but this is member ${memberId}. ` +
-        `Its subject alternative names must contain URI:${memberUriOf(memberId)} (env-cli certs create adds it)`,
-    );
-  }
   try {
     createSecureContext({ ca, cert, key });
   } catch (error) {
@@ -95,7 +102,7 @@ export function readTls(paths: TlsPaths, memberId: number, nowMs: number): TlsMa
 }
 
 /** Reads a PEM file. `what` describes it in messages: `with the certificate`. Throws {@link TlsProblem}. */
-export function readPemFile(path: string, what: string): Buffer {
+export function readPemFile(path: string, what: string, hint = 'env-cli certs create creates certificates for a trial'): Buffer {
   try {
     if (statSync(path).size > fileBytesMax)
       throw new TlsProblem(`the file ${what}, ${path}, is larger than ${fileBytesMax} bytes`);
@@ -105,7 +112,7 @@ export function readPemFile(path: string, what: string): Buffer {
     const { code } = error as NodeJS.ErrnoException;
     throw new TlsProblem(
       code === 'ENOENT'
-        ? `the file ${what}, ${path}, does not exist. Check the path; env-cli certs create creates certificates for a trial`
+        ? `the file ${what}, ${path}, does not exist. Check the path; ${hint}`
         : `the file ${what}, ${path}, cannot be read (${code}). Give the user of this member permission to read it`,
     );
   }

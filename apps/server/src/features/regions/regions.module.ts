@@ -8,13 +8,14 @@ import { FAULTS } from '../../calls/errors/faults.ts';
 import { REGION, REGION_TRANSPORT, type RegionTransport } from '../../calls/regions/region.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { MEMBER } from '../../member/member.ts';
+import { regionTransportService } from '../../transport/regions/region-transport.ts';
 import { RUNNING_REGION, RunningRegion } from './running-region.ts';
 
 /** The federation of regions. The module is global, because the calls of other features can concern another region. */
 @Global()
 @Module({
   providers: [
-    factory(REGION_TRANSPORT, [], () => null),
+    service(REGION_TRANSPORT, [OPTIONS, LOG], regionTransportService),
     service(
       RUNNING_REGION,
       [REGION_TRANSPORT, MEMBER, SECRETS, OPTIONS, LOG, AUDIT, FAULTS],

@@ -1,0 +1,94 @@
+import { setMaxListeners } from 'node:events';
+import { type Destination, type Received, RegionError, type RegionErrorCode, type RegionNetwork } from '@env-cli/federation';
+import { isInside, regionLimits } from '@env-cli/regions';
+import { frameOf } from './frames.ts';
+import { type Dial, RegionConnection } from './region-connection.ts';
+
+/** After these failures, another member of the region can succeed. */
+const memberFailures: ReadonlySet<RegionErrorCode> = new Set(['unreached', 'unavailable', 'certificate', 'rejected']);
+
+export interface DialerParts extends Pick<Dial, 'tls' | 'checkMs'> {
+  /** Replaces the addresses of these regions. */
+  readonly addresses: ReadonlyMap<string, readonly string[]>;
+}
+
+/** Chooses an address and a connection for each call. It never sends a request twice. */
+export class RegionDialer implements RegionNetwork {
+  readonly #parts: DialerParts;
+  readonly #connections = new Map<string, { readonly opening: Promise<RegionConnection>; opened?: RegionConnection }>();
+  /** For each region, a counter that selects the preferred address. */
+  readonly #turns = new Map<string, number>();
+  readonly #closed = new AbortController();
+
+  constructor(parts: DialerParts) {
+    this.#parts = parts;
+    setMaxListeners(0, this.#closed.signal);
+  }
+
+  async *call(to: Destination, method: string, request: unknown, signal: AbortSignal): AsyncGenerator<Received> {
+    const frame = frameOf(request);
+    // Feeds have their own connection, so that no other call waits behind their backlog.
+    const { connection, turn } = await unlessAborted(this.#connect(to, method === 'feed'), to, signal);
+    try {
+      yield* connection.call(method, frame, signal);
+    } catch (error) {
+      if (!signal.aborted && error instanceof RegionError && memberFailures.has(error.code)) this.#failed(to, turn);
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  /** Tries each address once. It continues after the caller has given up, so that the next call finds a connection. */
+  async #connect(to: Destination, isFeed: boolean): Promise<{ readonly connection: RegionConnection; readonly turn: number }> {
+    const { name } = to;
+    const addresses = this.#parts.addresses.get(name) ?? to.addresses;
+    const first = this.#turns.get(name) ?? 0;
+    let failure = new RegionError('invalid', `the address of the region ${name} is unknown. Name it as HOST:PORT`);
+    for (let turn = first; turn < first + addresses.length; turn++) {
+      try {
+        const connection = await this.#connectionTo(name, addresses[turn % addresses.length]!, isFeed);
+        if (isInside(to, connection.peer)) return { connection, turn };
+        throw new RegionError(
+          'certificate',
+          `the certificate of the region ${name} does not have the jurisdiction ${to.stay.join(' or ')}`,
+        );
+      } catch (error) {
+        if (!(error instanceof RegionError)) throw error;
+        if (failure.code !== 'certificate') failure = error;
+        this.#failed(to, turn);
+      }
+    }
+    throw failure;
+  }
+
+  #connectionTo(name: string, address: string, isFeed: boolean): Promise<RegionConnection> {
+    const key = `${name} ${address} ${isFeed}`;
+    const known = this.#connections.get(key);
+    if (known !== undefined && known.opened?.takesCalls !== false) return known.opening;
+    const entry: NonNullable<typeof known> = {
+      opening: RegionConnection.open({ ...this.#parts, name, address, signal: this.#closed.signal }),
+    };
+    const forget = (): boolean => this.#connections.get(key) === entry && this.#connections.delete(key);
+    this.#connections.set(key, entry);
+    entry.opening.then((connection) => (entry.opened = connection).closed).then(forget, forget);
+    return entry.opening;
+  }
+
+  /** Calls that fail together advance the counter once. */
+  #failed({ name }: Destination, turn: number): void {
+    if (this.#turns.size > regionLimits.knownRegionsMax) this.#turns.clear();
+    this.#turns.set(name, Math.max(turn + 1, this.#turns.get(name) ?? 0));
+  }
+}
+
+function unlessAborted<T>(work: Promise<T>, { name }: Destination, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(new RegionError('unreached', `there is no connection to the region ${name} yet`));
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}
