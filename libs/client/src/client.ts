@@ -28,6 +28,8 @@ import { EnvCliError } from './errors/error.ts';
 import { TokenStore } from './calls/token.ts';
 import { UnaryCalls } from './calls/unary.ts';
 import type { Parsed, StandardSchema, Values, VariableParsers } from './live/schema.ts';
+import { Conflicts } from './regions/conflicts.ts';
+import { Regions } from './regions/regions.ts';
 import { WatchStreams } from './watch/watch-streams.ts';
 
 export interface ClientOptions {
@@ -101,6 +103,8 @@ export class Client {
   readonly mirrors: Mirrors;
   /** Reads environments in cloud stores, imports them and compares them with the cluster. */
   readonly clouds: Clouds;
+  /** Manages a federation of clusters: regions, placements and conflicts. */
+  readonly regions: Regions;
   /** Reports the status of the cluster and manages its members. */
   readonly cluster: Cluster;
   /** Shows how the cluster identifies this client, and controls what each identity can do. */
@@ -165,6 +169,7 @@ export class Client {
     this.environments = new Environments(calls, this.#watches);
     this.mirrors = new Mirrors(calls);
     this.clouds = new Clouds(calls);
+    this.regions = new Regions(calls);
     this.cluster = new Cluster(calls, this.#members);
     this.access = new Access(calls, this.#members);
     this.identities = new Identities(calls);
@@ -249,6 +254,8 @@ checkMethods({
   Access: Access.prototype,
   Client: Client.prototype,
   Clouds: Clouds.prototype,
+  Regions: Regions.prototype,
+  Conflicts: Conflicts.prototype,
   Cluster: Cluster.prototype,
   Environments: Environments.prototype,
   Identities: Identities.prototype,

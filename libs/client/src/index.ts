@@ -151,3 +151,22 @@ export type {
 } from './cluster/cluster.ts';
 export type { AccessToken, Credentials, TokenFunction, TokenSource } from './credentials/credentials.ts';
 export type { TlsOptions } from './connection/tls.ts';
+export type {
+  Conflict,
+  ConflictAnswer,
+  ConflictId,
+  ConflictListOptions,
+  ConflictPage,
+  Conflicts,
+  TakeConflictOptions,
+} from './regions/conflicts.ts';
+export type { CopyStatus, FederationStatus, Placement, PlacementStatus, RegionAlarm, RegionStatus } from './regions/placement.ts';
+export type {
+  AddRegionAnswer,
+  MoveOptions,
+  PlacementAnswer,
+  PlacementOptions,
+  Region,
+  Regions,
+  RegionsAnswer,
+} from './regions/regions.ts';

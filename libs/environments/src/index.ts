@@ -12,7 +12,7 @@ export type {
 } from './commands/command.ts';
 export { decodeCommand, encodeCommand, encodeCommandView, requestIdOf } from './commands/command-codec.ts';
 export { keyedHash, keyedHashBytes } from './secrets/keyed-hash.ts';
-export { diff, type DiffResult } from './reads/environment-diff.ts';
+export { diff, differences, type DiffResult } from './reads/environment-diff.ts';
 export { decodeEntryData, encodeEntryData } from './commands/entry-data.ts';
 export type { CommittedEntry, EntryData, EntryOutcome, StateHashes } from './commands/log-entry.ts';
 export {

@@ -1,6 +1,6 @@
 export { addRegion, rejoin, removeRegion } from './admin/membership.ts';
-export { moveHome, takeHome } from './admin/moves.ts';
-export { findPlacement, type Operation } from './admin/operation.ts';
+export { moveHome, outsideError, takeHome } from './admin/moves.ts';
+export { activeFederation, findPlacement, type Operation, regionNamed, requirePlacement, scopeWords } from './admin/operation.ts';
 export { adoptPlacement, catchUp, type PlacementRequest, removePlacement, setPlacement } from './admin/placements.ts';
 export { LocalRegion } from './local-region.ts';
 export type { HoldingReport } from './messages.ts';

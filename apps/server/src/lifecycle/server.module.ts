@@ -6,6 +6,7 @@ import { AuditModule } from '../features/audit/audit.module.ts';
 import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
+import { RegionAdminModule } from '../features/regions/region-admin.module.ts';
 import { RegionsModule } from '../features/regions/regions.module.ts';
 import { GrpcModule } from '../transport/grpc/grpc.module.ts';
 
@@ -15,7 +16,17 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
  * Only this app uses decorators. Node cannot run them without a build, so that the server always runs from `dist`.
  */
 @Module({
-  imports: [CallsModule, GrpcModule, EnvironmentsModule, MirrorsModule, ClusterModule, AccessModule, AuditModule, RegionsModule],
+  imports: [
+    CallsModule,
+    GrpcModule,
+    EnvironmentsModule,
+    MirrorsModule,
+    ClusterModule,
+    AccessModule,
+    AuditModule,
+    RegionsModule,
+    RegionAdminModule,
+  ],
 })
 export class ServerModule {
   /** `providers` are the parts that start before Nest, such as the log and the member. All modules can inject them. */

@@ -149,7 +149,12 @@ export class RandomMessages {
       case 'list':
         return Array.from({ length: this.#random.pick([0, 1, 1, 1, 2, 3]) }, () => this.#item(field, depth));
       case 'map':
-        return Object.fromEntries(Array.from({ length: this.#random.below(3) }, () => [this.#text('key'), this.#text('value')]));
+        return Object.fromEntries(
+          Array.from({ length: this.#random.below(3) }, () => [
+            this.#text('key'),
+            field.mapKind === 'message' ? this.of(field.message, depth + 1) : this.#text('value'),
+          ]),
+        );
       default:
         return unreachable(field);
     }

@@ -148,7 +148,11 @@ test.each(methods)(
     const closed: any = await connect(fake.member.address, { lazy: true });
     await closed.close();
     const call = (args: readonly unknown[]): Promise<unknown> =>
-      errorOf(() => started((owner === 'Client' ? closed : closed[owner.toLowerCase()])[name](...args)));
+      errorOf(() =>
+        started(
+          (owner === 'Client' ? closed : (owner === 'Conflicts' ? closed.regions : closed)[owner.toLowerCase()])[name](...args),
+        ),
+      );
     const ordinary = Object.values(parameters).map((shape) => samplesOf(shape)[0]);
     for (const [place, [parameter, shape]] of Object.entries(parameters).entries()) {
       const wrong = await call(ordinary.with(place, Symbol('wrong')));

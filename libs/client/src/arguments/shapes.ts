@@ -398,6 +398,19 @@ const alarmKindShape: Shape = {
     'unknown',
   ],
 };
+const conflictListOptionsShape: Shape = {
+  properties: { 'prefix?': 'string', 'pageSize?': 'count', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+};
+const conflictIdShape: Shape = { properties: { name: 'string', 'revision?': 'count' } };
+const takeConflictOptionsShape: Shape = {
+  properties: {
+    'variables?': { items: 'string' },
+    'reason?': 'string',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
 const readOptionsShape: Shape = {
   properties: {
     'consistency?': consistencyShape,
@@ -635,6 +648,28 @@ const mirrorWaitOptionsShape: Shape = {
     'signal?': 'signal',
   },
 };
+const placementOptionsShape: Shape = {
+  properties: {
+    'home?': 'string',
+    'copies?': { either: [{ values: ['all'] }, { items: 'string' }] },
+    'stay?': { items: 'string' },
+    'outside?': { values: ['forward', 'hide', 'refuse'] },
+    'followAfterMs?': { entries: 'number' },
+    'force?': 'boolean',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
+const moveOptionsShape: Shape = {
+  properties: {
+    'force?': 'string',
+    'acceptIncomplete?': 'boolean',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
 const credentialsShape: Shape = {
   either: [
     { values: ['auto'] },
@@ -856,6 +891,18 @@ export const methodSignatures = {
       },
     },
   },
+  Conflicts: {
+    list: { rejects: false, parameters: { 'options?': conflictListOptionsShape } },
+    get: {
+      rejects: true,
+      parameters: {
+        id: conflictIdShape,
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'view?': viewShape } },
+      },
+    },
+    take: { rejects: true, parameters: { id: conflictIdShape, 'options?': takeConflictOptionsShape } },
+    dismiss: { rejects: true, parameters: { ids: { items: conflictIdShape }, 'options?': callOptionsShape } },
+  },
   Environments: {
     get: {
       rejects: true,
@@ -963,6 +1010,36 @@ export const methodSignatures = {
     pause: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     resume: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     wait: { rejects: true, parameters: { 'options?': mirrorWaitOptionsShape } },
+  },
+  Regions: {
+    list: { rejects: true, parameters: { 'options?': callOptionsShape } },
+    add: {
+      rejects: true,
+      parameters: {
+        name: 'string',
+        addresses: { items: 'string' },
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'force?': 'boolean' } },
+      },
+    },
+    remove: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
+    rejoin: {
+      rejects: true,
+      parameters: {
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'alone?': 'boolean' } },
+      },
+    },
+    status: {
+      rejects: true,
+      parameters: {
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'prefix?': 'string' } },
+      },
+    },
+    placements: { rejects: true, parameters: { 'options?': callOptionsShape } },
+    setPlacement: { rejects: true, parameters: { prefix: 'string', 'options?': placementOptionsShape } },
+    removePlacement: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
+    movePlacement: { rejects: true, parameters: { prefix: 'string', to: 'string', 'options?': moveOptionsShape } },
+    catchUp: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
+    adopt: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
   },
   parse: {
     oneOf: { rejects: false, parameters: { '...allowed': { items: 'string' } } },

@@ -44,7 +44,8 @@ export function diff(
   return { kind: 'diff', left: from, right: to, variables: differences(from, to, options) };
 }
 
-function differences(
+/** The variables that differ, sorted by name. */
+export function differences(
   left: EnvironmentReader | null,
   right: EnvironmentReader | null,
   { sameValue, sameSecret, countsAsSecret }: DiffOptions,

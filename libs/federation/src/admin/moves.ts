@@ -16,7 +16,7 @@ import type { HoldingReport } from '../messages.ts';
 import { beginFill, newestRelay } from '../receiver/fills.ts';
 import { RegionError } from '../region-error.ts';
 import { type Survey, surveyRegions } from '../survey.ts';
-import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement } from './operation.ts';
+import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
 import { configure, settingsAfter } from './settings.ts';
 
 /** The time that a move waits for a step of another region. */
@@ -39,12 +39,12 @@ export async function moveHome(operation: Operation, scope: Scope, to: string): 
     if (!mayHold(settings, target))
       throw new RegionError(
         'not-ready',
-        `the region ${to} has no copy of ${scope.prefix}. Add it with \`env-cli placement set --copies\``,
+        `the region ${to} has no copy of ${scope.prefix}. Add it with \`env-cli placement set ${scopeWords(scope)} --copies ${settings.copiesToAll ? 'all' : [...settings.copies, to].join(',')}\``,
       );
     if (delayMsOf(settings, to) > 0)
       throw new RegionError(
         'not-ready',
-        `the region ${to} follows with a delay. End it with \`env-cli placement set --follow-after ${to}=0s\``,
+        `the region ${to} follows with a delay. End it with \`env-cli placement set ${scopeWords(scope)} --follow-after ${to}=0s\``,
       );
     const revision = await local.read('any', (_, tables) => readProgress(tables).revision);
     const { reached, unreached } = await surveyRegions(local, federation, signal, [target]);
@@ -173,7 +173,7 @@ async function waitFor(operation: Operation, id: number, holds: (placed: Placed)
   }
 }
 
-function outsideError(name: string, { prefix }: Scope, stay: readonly string[]): RegionError {
+export function outsideError(name: string, { prefix }: Scope, stay: readonly string[]): RegionError {
   return new RegionError(
     'residency',
     `${prefix} must stay in ${stay.join(' or ')}, and the certificate of the region ${name} lacks that jurisdiction. Choose another region`,

@@ -78,12 +78,17 @@ export function requireHome(federation: Federation, scope: Scope): Placed {
 /** Refuses names that another region has. */
 export function requireFreeNames(regionName: string, { taken: [first] }: ResponseOf<'check'>): void {
   if (first === undefined) return;
-  const { namespace, prefix, by } = first;
+  const { prefix, by } = first;
   if (by === 'placement')
     throw new RegionError('overlap', `${prefix} overlaps a placement that the region ${regionName} knows. Choose another prefix`);
   throw new RegionError(
     'names-exist',
-    `the region ${regionName} has environments of its own under ${prefix}. List them there with \`env-cli list ${shellWord(prefix)} --namespace ${shellWord(namespace)}\`, ` +
-      'and delete or rename them. With --force, they stay local until you run `env-cli placement adopt` there',
+    `the region ${regionName} has environments of its own under ${prefix}. List them there with \`env-cli list ${scopeWords(first)}\`, ` +
+      `and delete or rename them. With --force, they stay local until you run \`env-cli placement adopt ${scopeWords(first)}\` there`,
   );
+}
+
+/** Names a placement in a proposed command. The namespace is always there, because a context can have another default. */
+export function scopeWords({ namespace, prefix }: Scope): string {
+  return `${shellWord(prefix)} -n ${shellWord(namespace)}`;
 }

@@ -1,4 +1,4 @@
-import { type DescMethod, type DescService, fromBinary, type MessageShape } from '@bufbuild/protobuf';
+import { type DescService, fromBinary } from '@bufbuild/protobuf';
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import { accessEditsMax } from '@env-cli/access';
 import { unreachable } from '@env-cli/support';
@@ -12,6 +12,7 @@ import {
   Clouds,
   Cluster,
   Mirrors,
+  Regions,
   View,
 } from '@env-cli/wire';
 
@@ -20,27 +21,8 @@ import { isRefusal, reasonOf } from '../errors/error-reason.ts';
 import { idOfToken } from '../rights/issuer-messages.ts';
 import type { Audit, AuditedEvent } from './audit.ts';
 import { callerIn } from './caller.ts';
-
-/** What a call concerns. */
-type Subject = Pick<AuditedEvent, 'namespace' | 'environments' | 'object'>;
-
-/** How a method is recorded. */
-interface Recording<Request> {
-  readonly verb: string;
-  /** Several subjects have a record each. */
-  readonly about?: (request: Request) => Subject | readonly Subject[];
-  /** The object of a call that succeeded, if only its response names it. */
-  readonly objectOf?: (request: Request, response: Uint8Array) => string;
-  /** Whether a request is recorded. Defaults to all. */
-  readonly applies?: (request: Request) => boolean;
-}
-
-/** Null: calls of the method are not recorded here. A new method does not compile until it has a value. */
-type Recordings<Service extends DescService> = {
-  readonly [Method in keyof Service['method']]: Recording<
-    Service['method'][Method] extends DescMethod ? MessageShape<Service['method'][Method]['input']> : never
-  > | null;
-};
+import type { Recording, Recordings, Subject } from './recording.ts';
+import { regionRecordings } from './region-recordings.ts';
 
 const operate = { verb: 'operate' } as const;
 const operateOnMember = {
@@ -198,6 +180,7 @@ const recordings: ReadonlyMap<string, Recording<never>> = new Map([
   ...pathsOf(Mirrors, mirrors),
   ...pathsOf(Clouds, clouds),
   ...pathsOf(Access, access),
+  ...pathsOf(Regions, regionRecordings),
 ]);
 
 function pathsOf<Service extends DescService>(

@@ -13,6 +13,7 @@ const pagedMethods = [
   'Clouds.List',
   'Access.Show',
   'Access.Tokens',
+  'Regions.ListConflicts',
 ] as const;
 
 export type PagedMethod = (typeof pagedMethods)[number];

@@ -1,5 +1,5 @@
 import type { DescField } from '@bufbuild/protobuf';
-import { defaultLimits } from '@env-cli/environments';
+import { defaultLimits, dismissedConflictsMax } from '@env-cli/environments';
 
 import { invalid, Refused } from '../errors/refusal.ts';
 
@@ -46,6 +46,7 @@ const namedLimits: Readonly<Record<string, NamedLimit>> = {
 
 const otherLimits: Readonly<Record<string, number>> = {
   'PipelineRequest.calls': callsMax,
+  'RegionsDismissConflictsRequest.ids': dismissedConflictsMax,
   'BatchGetRequest.names': batchNamesMax,
 };
 

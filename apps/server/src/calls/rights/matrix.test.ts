@@ -4,7 +4,7 @@ import { env } from 'node:process';
 import { type Role, roles } from '@env-cli/access';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { create, type DescMethod } from '@bufbuild/protobuf';
-import { Access, AccessMode, Clouds, Cluster, Environments, Mirrors, Sessions, View } from '@env-cli/wire';
+import { Access, AccessMode, Clouds, Cluster, Environments, Mirrors, Regions, Sessions, View } from '@env-cli/wire';
 
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
@@ -57,6 +57,7 @@ const mirror: Request = ({ namespace, name }) => ({
 });
 const named: Request = ({ namespace }) => ({ namespace, name: 'm' });
 const inStore: Request = ({ namespace, name }) => ({ namespace, name, environment: name });
+const conflict: Request = ({ namespace, name }) => ({ namespace, prefix: name, id: { name }, ids: [{ name }] });
 const grant =
   (subject: string, role: string): Request =>
   ({ namespace, name }) => ({ edits: [{ edit: { case: 'give', value: { subject, role, namespace, environments: name } } }] });
@@ -115,6 +116,8 @@ const requests: readonly (readonly [form: string, method: DescMethod, request: R
   ['', Access.method.issuers, nothing],
   ['', Access.method.testToken, nothing],
   ['', Access.method.loginOptions, nothing],
+  ...Regions.methods.map((method) => ['', method, conflict] as const),
+  ['with secrets', Regions.method.getConflict, (place) => ({ ...conflict(place), view: View.FULL })],
 ];
 
 /** Streams have no rule of their own: their requests need the same rights as the unary calls. */

@@ -1,6 +1,6 @@
 import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
 import { everyNamespace } from '@env-cli/access';
-import { Access, type AccessTokensRequest, Clouds, Cluster, Environments, Mirrors, Sessions } from '@env-cli/wire';
+import { Access, type AccessTokensRequest, Clouds, Cluster, Environments, Mirrors, Regions, Sessions, View } from '@env-cli/wire';
 
 import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forAll, forCluster, forOne, forSome } from './demand.ts';
@@ -203,6 +203,60 @@ const access = {
   loginOptions: { requires: 'nothing', fields: {} },
 } as const satisfies Rules<typeof Access>;
 
+const placement = { namespace: 'harmless', prefix: 'harmless' } as const;
+
+const regions = {
+  list: { requires: 'identity', fields: {} },
+  add: { requires: administer, fields: { name: 'harmless', addresses: 'harmless', force: 'harmless' } },
+  remove: { requires: administer, fields: { name: 'harmless' } },
+  rejoin: { requires: administer, fields: { alone: 'harmless' } },
+  status: { requires: inspect, fields: placement },
+  listPlacements: { requires: inspect, fields: {} },
+  setPlacement: {
+    requires: administer,
+    fields: {
+      ...placement,
+      home: 'harmless',
+      copies: 'harmless',
+      copiesToAll: 'harmless',
+      stay: 'harmless',
+      outside: 'harmless',
+      followAfter: 'harmless',
+      force: 'harmless',
+    },
+  },
+  removePlacement: { requires: administer, fields: placement },
+  movePlacement: {
+    requires: administer,
+    fields: { ...placement, to: 'harmless', forceReason: 'harmless', acceptIncomplete: 'harmless' },
+  },
+  catchUp: { requires: administer, fields: placement },
+  adopt: { requires: administer, fields: placement },
+  listConflicts: {
+    requires: (request) => [forSome('read', namespaceOf(request), namePrefix(request.prefix, 'prefix'))],
+    fields: { namespace: 'checked', prefix: 'checked', pageSize: 'harmless', pageToken: 'harmless' },
+  },
+  getConflict: {
+    requires: (request) => [
+      forOne(
+        request.view === View.FULL ? 'reveal' : 'read',
+        namespaceOf(request),
+        environmentName(request.id?.name ?? '', 'name'),
+      ),
+    ],
+    fields: { namespace: 'checked', id: 'checked', view: 'checked' },
+  },
+  // The handler also checks the rights of the write, which depend on the lost state.
+  takeConflict: {
+    requires: (request) => [forOne('write', namespaceOf(request), environmentName(request.id?.name ?? '', 'name'))],
+    fields: { namespace: 'checked', id: 'checked', variables: 'harmless', reason: 'harmless' },
+  },
+  dismissConflicts: {
+    requires: (request) => request.ids.map(({ name }) => forOne('write', namespaceOf(request), environmentName(name, 'name'))),
+    fields: { namespace: 'checked', ids: 'checked' },
+  },
+} as const satisfies Rules<typeof Regions>;
+
 const ruledServices = [
   ruled(Environments, environments),
   ruled(Sessions, sessions),
@@ -210,6 +264,7 @@ const ruledServices = [
   ruled(Clouds, clouds),
   ruled(Cluster, cluster),
   ruled(Access, access),
+  ruled(Regions, regions),
 ];
 
 /** The services of the API. A member serves only those that have rules. */

@@ -1,0 +1,64 @@
+import { differences } from '@env-cli/environments';
+import type { EnvironmentReader } from '@env-cli/keyspace';
+import { decodeUtf8, equalBytes } from '@env-cli/support';
+import { ProtoWriter, RegionsGetConflictResponseSchema as schema } from '@env-cli/wire';
+
+import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import type { Encoded } from '../../../calls/requests/service-definition.ts';
+import { writeVariableChange } from '../../../calls/responses/change-writer.ts';
+import type { ValueView } from '../../../calls/responses/environment-writer.ts';
+import { responseOf } from '../../../calls/responses/response.ts';
+import { noLaterSecrets } from '../../../calls/secrets/later-secrets.ts';
+import { plaintextOf } from '../../../calls/secrets/secrets.ts';
+import { conflictMessage } from './conflict-pages.ts';
+import type { LostState } from './lost-state.ts';
+
+/** Values are omitted above this size, because two large environments exceed the 4 MiB that a client accepts. */
+const valueBytesMax = 2.25 * 1024 * 1024;
+
+/** The response to `GetConflict`. It shows as much as `Environments.Diff` shows of an earlier revision. */
+export function conflictResponse(
+  { header, rights, secrets, reveals }: Snapshot,
+  { conflict, present, isLaterSecret }: LostState,
+  requested: ValueView,
+): Encoded {
+  const { namespace, name: environment, environment: lost } = conflict;
+  const place = { namespace, environment };
+  const isConcealed = !rights.allows('reveal', conflict);
+  const writer = new ProtoWriter();
+  writer.raw(
+    responseOf(schema, header, {
+      conflict: conflictMessage(conflict),
+      labelsBefore: labelsOf(present),
+      labelsAfter: labelsOf(lost),
+      ...(descriptionOf(lost) !== descriptionOf(present) && { description: descriptionOf(lost) }),
+      presentExists: present !== null,
+    }),
+  );
+  const variables = differences(present, lost, {
+    countsAsSecret: (_, variable) => isLaterSecret(variable),
+    sameValue: (a, b) => equalBytes(plaintextOf(secrets, place, a), plaintextOf(secrets, place, b)),
+    sameSecret: isConcealed ? (a, b) => a.changedRevision === b.changedRevision : undefined,
+  });
+  const [withValues, withoutValues] = isConcealed ? (['concealed', 'blank'] as const) : ([requested, 'withheld'] as const);
+  for (const variable of variables) {
+    const shown = { ...place, secrets, reveals, view: writer.length < valueBytesMax ? withValues : withoutValues };
+    const start = writer.begin(schema.field.variables.number);
+    writeVariableChange(
+      writer,
+      variable,
+      { ...shown, revision: present?.modifyRevision ?? 0, isLaterSecret: noLaterSecrets },
+      { ...shown, revision: conflict.revision, isLaterSecret },
+    );
+    writer.end(start);
+  }
+  return writer.take();
+}
+
+export function labelsOf(environment: EnvironmentReader | null): Record<string, string> {
+  return Object.fromEntries(environment?.labels().map(({ key, value }) => [key, value]) ?? []);
+}
+
+export function descriptionOf(environment: EnvironmentReader | null): string {
+  return environment === null ? '' : decodeUtf8(environment.description);
+}

@@ -1,0 +1,82 @@
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { VariableFinder, variableTypes } from '@env-cli/keyspace';
+import { decodeUtf8 } from '@env-cli/support';
+import {
+  type OperationSchema,
+  type RegionsTakeConflictRequest,
+  type VariableType,
+  type VariableUpdate,
+  VariableUpdateSchema,
+  type WriteRequest,
+  WriteRequestSchema,
+} from '@env-cli/wire';
+
+import { invalid } from '../../../calls/errors/refusal.ts';
+import { variableName } from '../../../calls/requests/requested-names.ts';
+import { plaintextOf, type Secrets } from '../../../calls/secrets/secrets.ts';
+import { descriptionOf, labelsOf } from './conflict-response.ts';
+import type { LostState } from './lost-state.ts';
+
+type Action = NonNullable<MessageInitShape<typeof OperationSchema>['action']>;
+
+/** The write that brings back a lost state, or some of its variables. */
+export function conflictWrite(
+  state: LostState,
+  secrets: Secrets,
+  { variables, reason }: RegionsTakeConflictRequest,
+): WriteRequest {
+  const { namespace, name: environment, origin } = state.conflict;
+  const updates = updatesOf(state, secrets);
+  const actions = variables.length === 0 ? wholeState(state, updates) : chosenVariables(state, updates, variables);
+  return create(WriteRequestSchema, {
+    namespace,
+    operations: actions.map((action) => ({ environment, action })),
+    reason: reason || `take the lost write ${origin.regionName}:${origin.revision}`,
+  });
+}
+
+function updatesOf(
+  { conflict: { namespace, name: environment, environment: lost }, isLaterSecret }: LostState,
+  secrets: Secrets,
+): VariableUpdate[] {
+  const updates: VariableUpdate[] = [];
+  for (const cursor = lost?.variables(); cursor?.next();) {
+    updates.push(
+      create(VariableUpdateSchema, {
+        name: cursor.name,
+        value: decodeUtf8(plaintextOf(secrets, { namespace, environment }, cursor)),
+        // Never false: the home keeps a mark that this region does not know yet.
+        ...((cursor.secret || isLaterSecret(cursor)) && { secret: true }),
+        type: (cursor.type === null ? 0 : variableTypes.indexOf(cursor.type) + 1) as VariableType,
+        comment: decodeUtf8(cursor.comment),
+      }),
+    );
+  }
+  return updates;
+}
+
+function wholeState({ conflict: { environment: lost }, present }: LostState, variables: VariableUpdate[]): Action[] {
+  if (lost === null) return [{ case: 'delete', value: {} }];
+  const [before, after] = [labelsOf(present), labelsOf(lost)];
+  // A label that a mirror selects by needs the right `reveal`, so equal labels are left out.
+  const set = Object.entries(after).filter(([key, value]) => before[key] !== value);
+  const remove = Object.keys(before).filter((key) => !Object.hasOwn(after, key));
+  const actions: Action[] = [
+    { case: 'replace', value: { variables, createIfAbsent: true } },
+    { case: 'describe', value: { description: descriptionOf(lost) } },
+  ];
+  if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
+  return actions;
+}
+
+function chosenVariables({ present }: LostState, updates: readonly VariableUpdate[], names: readonly string[]): Action[] {
+  const absent = new Set(names.map((name, at) => variableName(name, `variables[${at}]`)));
+  const variables = updates.filter(({ name }) => absent.delete(name));
+  const finder = present && new VariableFinder(present);
+  const unknown = names.findIndex((name) => absent.has(name) && !finder?.find(name));
+  if (unknown !== -1) throw invalid(`variables[${unknown}]`, 'is neither in the lost state nor in the present one');
+  const actions: Action[] = [];
+  if (variables.length > 0) actions.push({ case: 'set', value: { variables, createIfAbsent: true } });
+  if (absent.size > 0) actions.push({ case: 'unset', value: { names: [...absent] } });
+  return actions;
+}

@@ -1,0 +1,35 @@
+import { getEnvironment } from '@env-cli/environments';
+import type { EnvironmentReader } from '@env-cli/keyspace';
+import { type Conflict, type Federation, placedAt } from '@env-cli/regions';
+
+import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import { type IsLaterSecret, SecretHistory } from '../../../calls/secrets/later-secrets.ts';
+
+/** A conflict with the state that has replaced it. */
+export interface LostState {
+  readonly conflict: Conflict;
+  /** Null if this region does not have the environment. */
+  readonly present: EnvironmentReader | null;
+  /** Whether a plain variable of the lost state counts as a secret. */
+  readonly isLaterSecret: IsLaterSecret;
+}
+
+export function lostStateOf(
+  { tables, rights, progress }: Snapshot,
+  federation: Federation | null,
+  conflict: Conflict,
+): LostState {
+  const { namespace, name, revision } = conflict;
+  const result = getEnvironment(tables, { namespace, name, revision: null });
+  const present = result.kind === 'found' ? result.environment : null;
+  const isCompacted = revision < progress.floor;
+  const isRemote = federation !== null && placedAt(federation, namespace, name)?.holding.kind === 'remote';
+  const reveals = rights.allows('reveal', conflict);
+  // Without the changes since the lost write, any of its values can have become a secret.
+  if (!reveals && (isCompacted || isRemote)) return { conflict, present, isLaterSecret: () => true };
+  return {
+    conflict,
+    present,
+    isLaterSecret: new SecretHistory().in(tables).at(conflict, revision, isCompacted ? 'present' : 'removed-too'),
+  };
+}

@@ -1,0 +1,183 @@
+import { scopeWords, silentAfterMs } from '@env-cli/federation';
+import {
+  type CopyProblem,
+  type Federation,
+  isInside,
+  mayHold,
+  type Placement,
+  regionNumbered,
+  standingOf,
+} from '@env-cli/regions';
+
+import { listedPlacements } from '../admin/placement-messages.ts';
+import { awaitsAcceptance, pendingOf } from './copy-status.ts';
+import type { FederationView, RegionView } from './federation-view.ts';
+
+export const regionAlarmKinds = [
+  'region-silent',
+  'no-home',
+  'copy-stopped',
+  'names-blocked',
+  'overlap',
+  'recall-pending',
+  'conflicts',
+  'restored',
+  'removed',
+  'home-outside',
+  'not-accepted',
+] as const;
+
+/** Alarms are derived from the state, so they end with their causes. */
+interface RegionAlarm {
+  readonly kind: (typeof regionAlarmKinds)[number];
+  readonly region: string;
+  readonly problem: string;
+  readonly next: string;
+}
+
+type Finding = Omit<RegionAlarm, 'region'>;
+
+/** The alarms of all regions, and then those of these placements. */
+export function alarmsOf({ federation, regions }: FederationView, placements: readonly Placement[]): RegionAlarm[] {
+  const alarms = new Map<string, RegionAlarm>();
+  const add = (region: string, findings: Iterable<Finding>): void => {
+    for (const finding of findings) alarms.set(`${finding.problem} ${finding.next}`, { ...finding, region });
+  };
+  const listed = new Set<Placement>(standingOf(federation) === 'active' ? listedPlacements(federation) : []);
+  const live = placements.filter((placement) => listed.has(placement));
+  add(federation.name, ofStanding(federation));
+  if (standingOf(federation) !== 'removed') for (const view of regions) add(view.region.name, ofSilence(view, live));
+  for (const placement of live) {
+    add(placement.tenure.homeName, ofHome(federation, placement));
+    for (const view of regions) add(view.region.name, ofCopy(placement, view));
+  }
+  // Conflicts outlast their placement.
+  for (const placement of placements) for (const view of regions) add(view.region.name, ofConflicts(placement, view));
+  return [...alarms.values()];
+}
+
+function* ofStanding(federation: Federation): Generator<Finding> {
+  const { name } = federation;
+  const kind = standingOf(federation);
+  if (kind === 'restored')
+    yield {
+      kind,
+      problem: `${name} was restored from a backup, and accepts no writes for its placements`,
+      next: `Run \`env-cli region rejoin\` in ${name}`,
+    };
+  if (kind === 'removed')
+    yield {
+      kind,
+      problem: `${name} was removed from its federation`,
+      next: `To add it again, run \`env-cli region add ${name} HOST:PORT\` in another region`,
+    };
+}
+
+function* ofSilence({ region: { name }, error, silentMs }: RegionView, placements: readonly Placement[]): Generator<Finding> {
+  if (error?.code === 'not-ready') {
+    yield { kind: 'restored', problem: `${name} was restored from a backup`, next: `Run \`env-cli region rejoin\` in ${name}` };
+    return;
+  }
+  if (error === null && (silentMs ?? 0) < silentAfterMs) return;
+  const homed = placements.filter(({ tenure }) => tenure.homeName === name);
+  const command = `env-cli placement move ${homed.length === 1 ? scopeWords(homed[0]!) : 'PREFIX'} --to REGION --force '${name} is lost'`;
+  const ifLost =
+    homed.length === 0
+      ? `never returns, run \`env-cli region remove ${name}\``
+      : `is lost, move each of its homes with \`${command}\``;
+  const since = silentMs === null ? 'is silent' : `has been silent for ${Math.round(silentMs / 1000)} s`;
+  yield {
+    kind: 'region-silent',
+    problem: `${name} ${since}${error === null ? '' : `: ${error.message}`}`,
+    next: `Check its members and the network. If it ${ifLost} (docs/regions-runbook.md)`,
+  };
+}
+
+function* ofHome(federation: Federation, placement: Placement): Generator<Finding> {
+  const { prefix, settings, tenure } = placement;
+  const { homeName } = tenure;
+  const home = regionNumbered(federation, tenure.home);
+  const move = `env-cli placement move ${scopeWords(placement)} --to REGION`;
+  if (home === null || tenure.start === null) {
+    const cause = home === null ? `${homeName} was removed or restored` : `its move to ${homeName} has not ended`;
+    yield {
+      kind: 'no-home',
+      problem: `${prefix} accepts no writes, because ${cause}`,
+      next: `If this lasts, run \`${move} --force REASON\``,
+    };
+  } else if (!mayHold(settings, home)) {
+    const keep = isInside(settings, home) ? `, or keep it with \`env-cli placement set ${scopeWords(placement)}\`` : '';
+    yield {
+      kind: 'home-outside',
+      problem: `the settings of ${prefix} exclude its home ${homeName}`,
+      next: `Move the home with \`${move}\`${keep}`,
+    };
+  }
+}
+
+const stops: Readonly<Record<CopyProblem, (region: string) => readonly [cause: string, next: string]>> = {
+  compacted: () => [
+    'its source has compacted the next changes',
+    'A fill begins when the home responds. Check it with `env-cli region status`',
+  ],
+  excluded: (region) => [
+    'its source must not send it there',
+    `Compare \`env-cli placement list\` at the home with the jurisdictions of ${region} in \`env-cli region list\``,
+  ],
+  'no-master-key': (region) => [
+    'it cannot encrypt values',
+    `Start the members of ${region} with --master-key-file (docs/security.md), and check \`env-cli cluster keys\` there`,
+  ],
+  level: (region) => [
+    'the next change needs a higher feature level',
+    `Upgrade ${region}, and check \`env-cli cluster level\` there`,
+  ],
+  'no-space': (region) => ['its quota is used up', `Run \`env-cli cluster quota SIZE\` in ${region}`],
+};
+
+function* ofCopy(placement: Placement, view: RegionView): Generator<Finding> {
+  const { id, prefix, settings, tenure } = placement;
+  const { region, reports } = view;
+  const { name } = region;
+  const words = scopeWords(placement);
+  const report = reports.get(id);
+  if (report?.problem) {
+    const [cause, next] = stops[report.problem](name);
+    yield { kind: 'copy-stopped', problem: `${name} takes no changes of ${prefix}, because ${cause}`, next };
+  }
+  if (report?.state === 'names-exist') {
+    const adopt = mayHold(settings, region) ? `, or replace them with \`env-cli placement adopt ${words}\`` : '';
+    yield {
+      kind: 'names-blocked',
+      problem: `${name} has environments of its own under ${prefix}`,
+      next: `In ${name}, list them with \`env-cli list ${words}\`. Delete them${adopt}`,
+    };
+  }
+  if (report?.state === 'overlap')
+    yield {
+      kind: 'overlap',
+      problem: `${prefix} with the home ${tenure.homeName} overlaps another placement in ${name}`,
+      next: `Remove one of them, for example with \`env-cli placement remove ${words}\` in ${tenure.homeName}`,
+    };
+  if (awaitsAcceptance(placement, region))
+    yield {
+      kind: 'not-accepted',
+      problem: `${tenure.homeName} has not accepted ${name} for its placements with copies in all regions`,
+      next: `Run \`env-cli region add ${name}\` in ${tenure.homeName}`,
+    };
+  else if ((view.state !== null || view.error !== null) && pendingOf(placement, view) === 'recall') {
+    const next = report?.hasConflicts
+      ? `Take or dismiss each line of \`env-cli conflicts list ${words}\` in ${name}`
+      : `Wait for it with \`env-cli placement set ${words}\``;
+    yield { kind: 'recall-pending', problem: `${name} has not proved that it has nothing of ${prefix}`, next };
+  }
+}
+
+function* ofConflicts(placement: Placement, { region: { name }, reports }: RegionView): Generator<Finding> {
+  if (reports.get(placement.id)?.hasConflicts)
+    yield {
+      kind: 'conflicts',
+      problem: `${name} has lost writes under ${placement.prefix}`,
+      next: `Run \`env-cli conflicts list ${scopeWords(placement)}\` in ${name}`,
+    };
+}

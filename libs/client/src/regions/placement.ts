@@ -1,0 +1,134 @@
+import { durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
+import type { RegionsStatusResponse, CopyStatus as WireCopy, Placement as WirePlacement } from '@env-cli/wire';
+
+import { type Header, headerOf } from '../calls/header.ts';
+import { numberOf } from '../encoding/numbers.ts';
+
+/** The environments with a prefix, their home and their copies. */
+export interface Placement {
+  readonly namespace: string;
+  /** Ends with `/`. */
+  readonly prefix: string;
+  /** The region that accepts writes. */
+  readonly home: string;
+  /** The other regions that get the environments, sorted. */
+  readonly copies: readonly string[];
+  /** Whether a new region gets a copy when the home accepts it. */
+  readonly copiesToAll: boolean;
+  /** The jurisdictions that the environments must stay in. Empty for no limit. */
+  readonly stay: readonly string[];
+  /** Regions outside of `stay` refuse calls, forward them to the home, or do not learn the prefix. */
+  readonly outside: 'refuse' | 'forward' | 'hide';
+  /** The delays of regions that follow later on purpose. */
+  readonly followAfterMs: Readonly<Record<string, number>>;
+  /** Rises with each change of the settings. */
+  readonly settingsVersion: number;
+}
+
+/** What one region has of a placement. */
+export interface CopyStatus {
+  readonly region: string;
+  /** `unknown` if the region was not reached. */
+  readonly state: 'home' | 'copy' | 'filling' | 'dropping' | 'checking' | 'names-exist' | 'overlap' | 'none' | 'unknown';
+  /** The region still has to prove a recall, to complete its copy, or to learn the settings. Null if it matches the placement. */
+  readonly pending: 'recall' | 'fill' | 'settings' | null;
+  /** The region has all changes up to this revision of the source. */
+  readonly position: { readonly source: string; readonly revision: number } | null;
+  /** Why the copy takes no changes, such as `no-space`. */
+  readonly problem: string | null;
+  /** The environments of a running fill. `totalCount` is null until they are counted. */
+  readonly fill: { readonly takenCount: number; readonly totalCount: number | null } | null;
+  readonly hasConflicts: boolean;
+  /** The region has deleted its copy. Its backups between these times still contain it. */
+  readonly held: { readonly from: Date; readonly until: Date } | null;
+}
+
+export interface PlacementStatus {
+  readonly placement: Placement;
+  /** One for each region, sorted by its name. */
+  readonly copies: readonly CopyStatus[];
+}
+
+/** A region as the called one sees it. */
+export interface RegionStatus {
+  readonly name: string;
+  /** Whether it responded during this call. Otherwise, `revision` and `featureLevel` are 0. */
+  readonly reached: boolean;
+  readonly revision: number;
+  readonly featureLevel: number;
+  /** The time since its last heartbeat, or since the leader of the called region was elected. Null for the called region. */
+  readonly silentMs: number | null;
+  /** How far the called region is behind it. Null without a complete copy from there that has no delay. */
+  readonly lagMs: number | null;
+}
+
+/** A state that needs an operator. It ends with its cause. */
+export interface RegionAlarm {
+  /** For example `region-silent`. docs/regions.md lists all kinds. */
+  readonly kind: string;
+  readonly region: string;
+  readonly problem: string;
+  /** What to do, with the command. */
+  readonly next: string;
+}
+
+export interface FederationStatus {
+  readonly header: Header;
+  /** The name of the called region. */
+  readonly region: string;
+  readonly regions: readonly RegionStatus[];
+  readonly placements: readonly PlacementStatus[];
+  /** At most 1,000. */
+  readonly alarms: readonly RegionAlarm[];
+}
+
+export function placementOf(placement: WirePlacement): Placement {
+  const { namespace, prefix, home, copies, copiesToAll, stay, outside, followAfter, settingsVersion } = placement;
+  const followAfterMs = Object.fromEntries(Object.entries(followAfter).map(([region, delay]) => [region, durationMs(delay)]));
+  return {
+    namespace,
+    prefix,
+    home,
+    copies,
+    copiesToAll,
+    stay,
+    outside: outside as Placement['outside'],
+    followAfterMs,
+    settingsVersion: numberOf(settingsVersion),
+  };
+}
+
+export function federationStatusOf(response: RegionsStatusResponse): FederationStatus {
+  return {
+    header: headerOf(response.header),
+    region: response.region,
+    regions: response.regions.map(({ name, reached, revision, featureLevel, silence, lag }) => ({
+      name,
+      reached,
+      revision: numberOf(revision),
+      featureLevel,
+      silentMs: silence === undefined ? null : durationMs(silence),
+      lagMs: lag === undefined ? null : durationMs(lag),
+    })),
+    placements: response.placements.map(({ placement, copies }) => ({
+      placement: placementOf(placement!),
+      copies: copies.map(copyStatusOf),
+    })),
+    alarms: response.alarms.map(({ kind, region, problem, next }) => ({ kind, region, problem, next })),
+  };
+}
+
+function copyStatusOf(copy: WireCopy): CopyStatus {
+  const { region, state, pending, source, position, problem, hasConflicts, heldFrom, heldUntil } = copy;
+  const totalCount = copy.totalCount === undefined ? null : numberOf(copy.totalCount);
+  return {
+    region,
+    state: state as CopyStatus['state'],
+    pending: (pending || null) as CopyStatus['pending'],
+    position: source === '' ? null : { source, revision: numberOf(position) },
+    problem: problem || null,
+    fill: state === 'filling' ? { takenCount: numberOf(copy.takenCount), totalCount } : null,
+    hasConflicts,
+    held: heldFrom && heldUntil ? { from: timestampDate(heldFrom), until: timestampDate(heldUntil) } : null,
+  };
+}
