@@ -63,7 +63,7 @@ function respond(stream: ServerHttp2Stream, message: Buffer): void {
 function forward(to: string, isChange: boolean): Promise<Uint8Array> {
   const call: ForwardedCall = { path: '/envcli.v1.Cluster/Any', encode: () => Buffer.from('request'), isChange };
   const context = {
-    principal: 'alice',
+    identity: { principal: 'alice', groups: [] },
     forwardedBy: null,
     viaRegion: null,
     trace: null,

@@ -28,8 +28,9 @@ export type ApiOnlyRefusal =
   | { readonly code: 'principal-not-accepted'; readonly principal: string; readonly region: string }
   /** Only the home can serve the call. `forwards`: this region forwards it if the request names the home. */
   | {
-      readonly code: 'only-at-home';
-      readonly prefix: string;
+      readonly code: 'not-home';
+      /** The prefix of the placement. */
+      readonly environment: string;
       readonly home: string;
       readonly copy: 'none' | 'delayed' | 'stopped';
       readonly forwards: boolean;

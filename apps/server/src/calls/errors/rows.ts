@@ -72,9 +72,13 @@ export const refusalRows: Rows = {
   },
   'not-home': {
     reason: 'NOT_HOME',
-    problem: ({ environment, home }) =>
-      `this region does not serve the call for ${environment}, whose home is the region ${home}`,
-    metadata: ({ environment, home }) => ({ environment, home }),
+    problem: (refusal) => {
+      const { environment, home } = refusal;
+      if (!('copy' in refusal)) return `this region does not serve the call for ${environment}, whose home is the region ${home}`;
+      if (refusal.copy === 'none') return `this region has no copy of ${environment}, whose home is the region ${home}`;
+      return `the copy of ${environment} in this region is ${refusal.copy}, and serves at most eventual reads; its home is the region ${home}`;
+    },
+    metadata: ({ code: _code, ...facts }) => facts,
   },
   'region-unreached': regionRow('REGION_UNREACHED'),
   'region-certificate': regionRow('REGION_CERTIFICATE'),
@@ -93,14 +97,6 @@ export const refusalRows: Rows = {
     problem: ({ environment, revision }) =>
       `this region has no conflict of ${environment}${revision === 0 ? '' : ` at revision ${revision}`}`,
     metadata: ({ environment }) => ({ environment }),
-  },
-  'only-at-home': {
-    reason: 'NOT_HOME',
-    problem: ({ prefix, home, copy }) =>
-      copy === 'none'
-        ? `this region has no copy of ${prefix}, whose home is the region ${home}`
-        : `the copy of ${prefix} in this region is ${copy}, and serves only eventual reads; its home is the region ${home}`,
-    metadata: ({ prefix, home, copy, forwards }) => ({ prefix, home, copy, forwards }),
   },
   'several-homes': {
     reason: 'SEVERAL_HOMES',
