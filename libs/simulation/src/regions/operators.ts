@@ -53,7 +53,7 @@ export async function recover(world: World): Promise<void> {
 }
 
 async function recoverPlacements(world: World, cluster: Cluster): Promise<void> {
-  const all = allPlaced(cluster.federation!).filter(({ placement }) => !placement.settings.isRemoved);
+  const all = allPlaced(cluster.federation!).filter(({ placement, holding }) => !placement.settings.isRemoved && holding.kind !== 'reserved');
   const exists = (number: number): boolean => world.clusters.some(({ federation }) => federation!.number === number);
   for (const { placement, holding } of all) {
     const { settings, tenure } = placement;
