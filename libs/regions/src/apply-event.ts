@@ -62,7 +62,13 @@ function joined(before: Federation | null, { federation: id, region, directory }
 function rejoined(federation: Federation, { region }: EventOf<'rejoin'>): Federation | null {
   if (federation.restoredRevision === null || region.name !== federation.name) return null;
   const last = { region: federation.number, revision: federation.restoredRevision };
-  const kept = allPlaced(federation).filter(({ holding }) => holding.kind !== 'reserved');
+  const kept = allPlaced(federation).flatMap(({ placement, holding }): Placed[] => {
+    if (holding.kind === 'home') return [{ placement, holding: copyOfHome(holding, last, federation.version + 1) }];
+    if (holding.kind !== 'reserved') return [{ placement, holding }];
+    // Other regions can have reported that the reservation was confirmed after the backup.
+    const { start, previous } = placement.tenure;
+    return start === null && previous === null ? [] : [{ placement, holding: { kind: 'blocked', by: 'placement' } }];
+  });
   return {
     ...federation,
     number: region.number,
@@ -70,12 +76,7 @@ function rejoined(federation: Federation, { region }: EventOf<'rejoin'>): Federa
     restoredRevision: null,
     regions: federation.regions.map((known) => (known.name === region.name ? region : known)),
     placements: kept.map(({ placement }) => placement),
-    holdings: new Map(
-      kept.map(({ placement, holding }) => [
-        placement.id,
-        holding.kind === 'home' ? copyOfHome(holding, last, federation.version + 1) : holding,
-      ]),
-    ),
+    holdings: new Map(kept.map(({ placement, holding }) => [placement.id, holding])),
   };
 }
 

@@ -1,6 +1,6 @@
 import { type Federation, type KnownPlacement, ownRegion } from './federation.ts';
 import { regionLimits } from './limits.ts';
-import { isInside, mayHold, maySee, type Placement, placementShape, type Tenure } from './placement.ts';
+import { isInside, mayHold, maySee, type Placement, type PlacementSettings, placementShape, type Tenure } from './placement.ts';
 import { newerRegion, type RegionIdentity, regionShape } from './region.ts';
 import { list, object, type Of } from './shape.ts';
 
@@ -35,7 +35,8 @@ export function learn(federation: Federation, directory: Directory, sender: Regi
   }
   const placements = new Map(federation.placements.map((placement) => [placement.id, placement]));
   const holdings = new Map(federation.holdings);
-  for (const placement of directory.placements) {
+  // A second record of a placement would be checked against the first one, before the holding has followed that.
+  for (const placement of new Map(directory.placements.map((each) => [each.id, each])).values()) {
     const known = placements.get(placement.id);
     if (known !== undefined) placements.set(placement.id, merged(federation, known, placement, sender));
     else if (isWorthKeeping(placement, placements.size)) {
@@ -60,11 +61,16 @@ function merged(federation: Federation, known: KnownPlacement, other: Placement,
   const tenure = isLater(other.tenure, known.tenure) ? other.tenure : known.tenure;
   const order =
     Number(other.settings.isRemoved) - Number(known.settings.isRemoved) || other.settings.stamp - known.settings.stamp;
-  const isAccepted =
-    order > 0 && (!mayHold(known.settings, ownRegion(federation)) || mayReport({ ...known, tenure }, other, sender));
-  if (tenure === known.tenure && !isAccepted) return known;
+  let settings = order > 0 ? other.settings : known.settings;
+  if (order > 0 && !mayReport(federation, { ...known, tenure }, settings, sender)) {
+    // The target of a planned move must not begin with outdated settings.
+    if (tenure.start === null) return known;
+    const isHome = tenure.home === federation.number && federation.restoredRevision === null;
+    settings = isHome ? overruled(known.settings, settings, federation.name) : known.settings;
+  }
+  if (tenure === known.tenure && settings === known.settings) return known;
   const movedVersion = tenure.epoch === known.tenure.epoch ? known.movedVersion : federation.version + 1;
-  return { ...known, settings: isAccepted ? other.settings : known.settings, tenure, movedVersion };
+  return { ...known, settings, tenure, movedVersion };
 }
 
 function isLater(a: Tenure, b: Tenure): boolean {
@@ -72,12 +78,42 @@ function isLater(a: Tenure, b: Tenure): boolean {
 }
 
 /** Only a region that may have the data can report wider settings. Otherwise, any region could give itself a copy. */
-function mayReport({ settings, tenure }: Placement, { settings: reported }: Placement, sender: RegionIdentity): boolean {
-  if (mayHold(settings, sender) || (sender.name === tenure.homeName && isInside(settings, sender))) return true;
-  if (reported.isRemoved) return true;
-  const keepsStay =
-    reported.stay.length > 0 &&
-    reported.stay.every((name) => settings.stay.includes(name)) &&
-    reported.outside === settings.outside;
-  return reported.copies.every((name) => settings.copies.includes(name)) && (settings.stay.length === 0 || keepsStay);
+function mayReport(
+  federation: Federation,
+  { id, settings, tenure }: Placement,
+  reported: PlacementSettings,
+  sender: RegionIdentity,
+): boolean {
+  const kind = federation.holdings.get(id)?.kind;
+  const hasData = kind === 'home' || kind === 'copy' || mayHold(settings, ownRegion(federation));
+  if (!hasData || reported.isRemoved || mayHold(settings, sender)) return true;
+  // A backup does not know the copies that were added later.
+  if (isInside(settings, sender) && (sender.name === tenure.homeName || federation.restoredRevision !== null)) return true;
+  // A recalled copy is deleted in the same step, so it is sent to no other region.
+  const isRecall =
+    !mayHold(reported, ownRegion(federation)) &&
+    tenure.start !== null &&
+    tenure.homeName !== federation.name &&
+    tenure.home !== federation.number;
+  if (isRecall && federation.restoredRevision === null) return true;
+  return reported.copies.every((name) => settings.copies.includes(name)) && keepsStay(settings, reported);
+}
+
+function keepsStay({ stay, outside }: PlacementSettings, reported: PlacementSettings): boolean {
+  if (stay.length === 0) return true;
+  return reported.stay.length > 0 && reported.stay.every((name) => stay.includes(name)) && reported.outside === outside;
+}
+
+/** The home outranks settings that it cannot accept, so that all regions agree again. It keeps what they have narrowed. */
+function overruled(known: PlacementSettings, reported: PlacementSettings, home: string): PlacementSettings {
+  const stamp = reported.stamp + 1;
+  if (!Number.isSafeInteger(stamp)) return known;
+  const { stay, outside } = keepsStay(known, reported) ? reported : known;
+  return {
+    ...known,
+    stamp,
+    copies: known.copies.filter((name) => name === home || reported.copies.includes(name)),
+    stay,
+    outside,
+  };
 }

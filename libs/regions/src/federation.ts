@@ -1,7 +1,7 @@
 import type { PropertySection } from '@env-cli/keyspace';
 
 import { type Holding, isInEffect } from './holding.ts';
-import { type Lineage, type Origin, storedOrigin } from './mark.ts';
+import { type Lineage, type Mark, type Origin, storedOrigin } from './mark.ts';
 import { overlaps, type Placement, type Scope } from './placement.ts';
 import type { Region } from './region.ts';
 
@@ -15,6 +15,8 @@ export interface KnownPlacement extends Placement {
     readonly fromMs: number;
     readonly until: { readonly revision: number; readonly timeMs: number } | null;
   } | null;
+  /** The last own write that this region has deleted with a copy, because the home had it. */
+  readonly dropped?: Mark;
 }
 
 /** Everything that a region knows about its federation. The value is immutable. */

@@ -41,6 +41,7 @@ export {
 } from './holding.ts';
 export { regionLimits } from './limits.ts';
 export {
+  accountsFor,
   extendLineage,
   includesWrite,
   isSameMark,

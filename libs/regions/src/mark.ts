@@ -17,7 +17,16 @@ export const originShape = object({ ...markFields, regionName: regionNameShape, 
 /** Where and when the state of an environment was written. Only copied states store it. */
 export type Origin = Of<typeof originShape>;
 
-export const lineageShape = list(markShape, regionLimits.knownRegionsMax);
+/** The last write of one home. With `after`, its writes up to that revision can be missing without being listed as conflicts. */
+type LastWrite = Mark & { readonly after?: number };
+
+function lastWriteShape(value: unknown): LastWrite {
+  const mark = markShape(value);
+  const { after } = value as { readonly after?: unknown };
+  return after === undefined ? mark : { ...mark, after: natural(after) };
+}
+
+export const lineageShape = list(lastWriteShape, regionLimits.knownRegionsMax);
 
 /** The writes that led to a state of a placement: the last revision of each region that was its home. */
 export type Lineage = Of<typeof lineageShape>;
@@ -30,16 +39,27 @@ export function includesWrite(lineage: Lineage, mark: Mark): boolean {
   return lineage.some(({ region, revision }) => region === mark.region && revision >= mark.revision);
 }
 
+/** Whether a region can replace the result of a write without a conflict: the home has seen it, or its author has listed it. */
+export function accountsFor(lineage: Lineage, mark: Mark): boolean {
+  return includesWrite(lineage, mark) && mark.revision > (lastWriteOf(lineage, mark.region)!.after ?? -1);
+}
+
+export function lastWriteOf(lineage: Lineage, region: number): LastWrite | undefined {
+  return lineage.find((last) => last.region === region);
+}
+
 /** At the limit, the oldest home is forgotten. This can add conflicts, but hides none. */
-export function extendLineage(lineage: Lineage, last: Mark): Lineage {
-  return [...lineage.filter(({ region }) => region !== last.region), last].slice(-regionLimits.knownRegionsMax);
+export function extendLineage(lineage: Lineage, last: LastWrite): Lineage {
+  const others = lineage.filter(({ region }) => region !== last.region);
+  return [...others, { ...lastWriteOf(lineage, last.region), ...last }].slice(-regionLimits.knownRegionsMax);
 }
 
 /** The writes that both lineages include. */
 export function commonLineage(a: Lineage, b: Lineage): Lineage {
-  return a.flatMap(({ region, revision }) => {
-    const other = b.find((mark) => mark.region === region);
-    return other === undefined ? [] : [{ region, revision: Math.min(revision, other.revision) }];
+  return a.flatMap((last) => {
+    const other = lastWriteOf(b, last.region);
+    if (other === undefined) return [];
+    return [{ ...((last.after ?? 0) > (other.after ?? 0) ? last : other), revision: Math.min(last.revision, other.revision) }];
   });
 }
 

@@ -5,7 +5,7 @@ import { allPlaced, type Federation, ownRegion, type Placed, regionNumbered } fr
 import { allNames, containedIn, type Copy, isExact, isInEffect, lineageAt, withRepair } from './holding.ts';
 import { commonLineage, extendLineage } from './mark.ts';
 import { isInside, mayHold, overlaps } from './placement.ts';
-import { heldFrom, type Moment } from './settle.ts';
+import { firstLineage, heldFrom, type Moment } from './settle.ts';
 
 type PlacementEvent = Exclude<FederationEvent, { kind: 'join' | 'rejoin' | 'learn' | 'reserve' | 'abandon' }>;
 type EventOf<Kind> = Extract<FederationEvent, { kind: Kind }>;
@@ -94,7 +94,7 @@ function taken(
   const copy = holding.kind === 'copy' ? holding : null;
   const contained = copy && containedIn(copy);
   if (contained === null && !acceptsIncomplete) return null;
-  const lineage = contained ?? [];
+  const lineage = firstLineage(federation, placement, contained ?? []);
   const previous =
     copy !== null && isExact(copy)
       ? { epoch: copy.epoch, home: copy.source, from: copy.changed, to: copy.position, lineage: copy.lineage }

@@ -3,7 +3,7 @@ import { unreachable } from '@env-cli/support';
 import { allPlaced, type Federation, type KnownPlacement, ownRegion, type Placed, standingOf } from './federation.ts';
 import { allNames, type Copy, type Holding, isExact, isInEffect, isStartOf } from './holding.ts';
 import { regionLimits } from './limits.ts';
-import type { Mark } from './mark.ts';
+import { extendLineage, includesWrite, lastWriteOf, type Lineage, type Mark } from './mark.ts';
 import { mayHold, overlaps } from './placement.ts';
 
 /** The newest revision and the time of this region. */
@@ -50,8 +50,12 @@ function nextStep({ placement, holding }: Placed, context: Context): Partial<Pla
   switch (holding.kind) {
     case 'reserved':
     case 'ended':
-    case 'dropping':
       return null;
+    case 'dropping': {
+      const dropped = lastWriteOf(tenure.lineage, federation.number);
+      const isNoted = dropped === undefined || (placement.dropped !== undefined && includesWrite([placement.dropped], dropped));
+      return isNoted ? null : { placement: { ...placement, dropped } };
+    }
     case 'checking':
       return ended;
     case 'blocked': {
@@ -70,6 +74,7 @@ function nextStep({ placement, holding }: Placed, context: Context): Partial<Pla
       const moved = isStartOf(holding, tenure) ? afterMove(placement, holding, context) : null;
       // The target of a planned move can still need this copy.
       if (moved !== null || isWanted || (ended === null && tenure.start === null)) return moved;
+      if (standsForHome(federation, placement)) return ended;
       return { holding: { kind: 'dropping', token: federation.version, after: '' } };
     }
     default:
@@ -77,15 +82,29 @@ function nextStep({ placement, holding }: Placed, context: Context): Partial<Pla
   }
 }
 
+/** Whether a copy can be the only one: its region is a restored home, or one side of a planned move that has not ended. */
+function standsForHome({ name, number, formerNumbers }: Federation, { tenure }: KnownPlacement): boolean {
+  const from = tenure.start === null ? tenure.previous?.home : undefined;
+  return tenure.homeName === name || from === number || formerNumbers.some(({ region }) => region === from);
+}
+
+/** The lineage with which this region begins a tenure. Its new writes must not vouch for earlier ones that it no longer has. */
+export function firstLineage({ number }: Federation, { dropped }: KnownPlacement, contained: Lineage): Lineage {
+  if (dropped?.region !== number || includesWrite(contained, dropped)) return contained;
+  return extendLineage(contained, {
+    region: number,
+    revision: lastWriteOf(contained, number)?.revision ?? 0,
+    after: dropped.revision,
+  });
+}
+
 /** A copy that has the first state of a tenure becomes its home, or continues in the log of that home. */
 function afterMove(placement: KnownPlacement, copy: Copy, { federation, now }: Context): Partial<Placed> | null {
   const { epoch, home, start, lineage } = placement.tenure;
   if (start === null) {
     if (home !== federation.number || !isExact(copy)) return null;
-    return {
-      placement: { ...placement, tenure: { ...placement.tenure, start: now } },
-      holding: { kind: 'home', epoch, lineage },
-    };
+    const tenure = { ...placement.tenure, start: now, lineage: firstLineage(federation, placement, lineage) };
+    return { placement: { ...placement, tenure }, holding: { kind: 'home', epoch, lineage: tenure.lineage } };
   }
   const point = { epoch, source: home, lineage, position: start.revision, changed: start.revision };
   return { holding: { ...copy, ...point, token: federation.version, problem: null } };

@@ -1,9 +1,9 @@
 import type { EnvironmentDraft, EnvironmentRow, NetChange, Revision, StateTransaction } from '@env-cli/keyspace';
 import {
+  accountsFor,
   conflictKey,
   encodeConflict,
   type Federation,
-  includesWrite,
   isSameMark,
   type KnownPlacement,
   type Lineage,
@@ -66,12 +66,17 @@ export function takeState(context: TakeContext, placement: KnownPlacement, chang
     const differs = draft.net() !== null;
     if (isSameMark(origin, change.origin)) {
       if (!differs) return;
-    } else if (differs && !includesWrite(kept, origin)) {
+    } else if (differs && !accountsFor(kept, origin)) {
       const principal = row.live?.modifiedBy ?? row.tombstone!.deletedBy;
       const conflict = { namespace, name, revision: row.newestChange.revision, origin, principal, environment: row.live };
       transaction.conflicts.put(conflictKey(namespace, conflict), encodeConflict(conflict));
     }
   }
-  const net = netOf(draft, change.origin);
+  let net = netOf(draft, change.origin);
+  // The row is from an earlier copy. Its origin counts only if the row is written again.
+  if (net === null && draft.exists) {
+    editDraft(draft, { ...change, kind: 'recreated' });
+    net = netOf(draft, change.origin);
+  }
   if (net !== null) writer.commit([net]);
 }

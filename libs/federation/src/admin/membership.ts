@@ -14,9 +14,9 @@ import {
 import { shellWord } from '@env-cli/support';
 
 import { askRegion, destinationOf } from '../region-calls.ts';
-import { RegionError } from '../region-error.ts';
+import { orError, RegionError } from '../region-error.ts';
 import { surveyRegions } from '../survey.ts';
-import { takeHomeAfter } from './moves.ts';
+import { takeFormerHome } from './moves.ts';
 import { activeFederation, type Operation, regionNamed, requireFreeNames } from './operation.ts';
 import { configure } from './settings.ts';
 
@@ -142,7 +142,13 @@ export async function rejoin(operation: Operation, { alone }: { readonly alone: 
   }
   if (standingOf(informed) === 'restored')
     await local.change({ kind: 'rejoin', region: local.newRecord(informed.regions) }, propose);
-  for (const id of formerHomes(await activeFederation(operation))) await takeHomeAfter(operation, survey, id, true);
+  // One placement must not keep the others without a home.
+  let failure: RegionError | null = null;
+  for (const id of formerHomes(await activeFederation(operation))) {
+    const result = await orError(takeFormerHome(operation, survey, id));
+    if (result instanceof RegionError) failure ??= result;
+  }
+  if (failure !== null) throw failure;
 }
 
 /** The placements whose home is this region under an earlier number. */

@@ -64,7 +64,14 @@ export async function moveHome(operation: Operation, scope: Scope, to: string): 
       propose,
     );
   }
-  if (await waitFor(operation, id, (placed) => placed.placement.tenure.start !== null)) return;
+  if (await waitFor(operation, id, (placed) => placed.placement.tenure.start !== null)) {
+    const { homeName, previous } = (await current(operation, id)).placement.tenure;
+    if (homeName === to || previous?.home === target.number) return;
+    throw new RegionError(
+      'changed',
+      `the region ${homeName} has taken the home of ${scope.prefix} meanwhile. Run the command again`,
+    );
+  }
   throw new RegionError(
     'unreached',
     `the region ${to} has not confirmed the move, so ${scope.prefix} may have no home. Wait for it, or move the home back with --force`,
@@ -95,8 +102,18 @@ export async function takeHome(operation: Operation, request: ForcedMove): Promi
   );
 }
 
+/** Takes a home that this region had before it was restored. */
+export async function takeFormerHome(operation: Operation, survey: Survey, id: number): Promise<void> {
+  await waitFor(operation, id, ({ holding }) => holding.kind !== 'checking');
+  const { holding } = await current(operation, id);
+  // The backup is older than the placement, and has its environments as local ones.
+  if (holding.kind === 'blocked' && holding.by === 'environments')
+    await operation.local.change({ kind: 'adopt', id }, operation.propose);
+  await takeHomeAfter(operation, survey, id, true);
+}
+
 /** {@link takeHome} with the states of the other regions. */
-export async function takeHomeAfter(operation: Operation, survey: Survey, id: number, acceptsIncomplete: boolean): Promise<void> {
+async function takeHomeAfter(operation: Operation, survey: Survey, id: number, acceptsIncomplete: boolean): Promise<void> {
   const { local, propose } = operation;
   await waitFor(operation, id, ({ holding }) => holding.kind !== 'checking' && holding.kind !== 'dropping');
   const { federation, placement, holding } = await current(operation, id);
@@ -109,7 +126,11 @@ export async function takeHomeAfter(operation: Operation, survey: Survey, id: nu
         `the home of ${prefix}, the region ${tenure.homeName}, responds. Move it without --force, which loses no write`,
       );
     await takeNewestCopy(operation, survey, id);
-    requireTakeable(await current(operation, id), acceptsIncomplete);
+  }
+  // The newest copy can have completed a planned move to this region.
+  const filled = await current(operation, id);
+  if (filled.holding.kind !== 'home') {
+    requireTakeable(filled, acceptsIncomplete);
     const epoch = nextStamp(tenure.epoch, local.ports.random(), forcedSteps);
     await local.change({ kind: 'take-home', id, replaces: tenure.epoch, epoch, acceptsIncomplete }, propose);
   }

@@ -16,7 +16,7 @@ import { surveyRegions } from '../survey.ts';
 import { compareCopy } from './compare-copy.ts';
 import { beginFill, countFill, newestRelay } from './fills.ts';
 import { delayOf, type Followed, followFeed } from './follow-feed.ts';
-import type { Tasks } from './task-set.ts';
+import { attempt, type Tasks } from './task-set.ts';
 
 /** Fills that run at the same time for each source. */
 const fillsMax = 4;
@@ -98,7 +98,9 @@ function needOf({ placement: { tenure }, copy }: Followed, heard: (number: numbe
   const { previous, start } = tenure;
   // The target of a planned move has not begun yet.
   if (copy.fill === null && isStartOf(copy, tenure)) return { kind: 'nothing' };
-  if (copy.problem !== 'compacted') {
+  // A relay or an earlier home can have deleted its copy.
+  const isSourceGone = copy.problem === 'excluded' && (copy.fill?.relay != null || !follows(copy, tenure));
+  if (copy.problem !== 'compacted' && !isSourceGone) {
     const isValid = follows(copy, tenure) || (previous !== null && follows(copy, previous) && copy.changed <= previous.to);
     const source = heard(copy.fill?.relay?.region) ?? (isValid ? heard(copy.source) : null);
     if (source !== null) return { kind: 'feed', source };
@@ -133,6 +135,6 @@ async function compareAll(local: LocalRegion, source: Region, signal: AbortSigna
   await local.pause(comparisonMs, signal);
   const federation = await local.federation('any');
   for (const [id, holding] of federation?.holdings ?? [])
-    if (holding.kind === 'copy' && holding.source === source.number && holding.problem === null)
-      await compareCopy(local, id, signal);
+    if (!signal.aborted && holding.kind === 'copy' && holding.source === source.number && holding.problem === null)
+      await attempt(local, `comparison with ${source.name}`, signal, () => compareCopy(local, id, signal));
 }

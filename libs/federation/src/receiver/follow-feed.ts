@@ -1,5 +1,14 @@
 import { positionOf } from '@env-cli/environments';
-import { type Copy, type CopyProblem, delayMsOf, type Federation, type KnownPlacement, type Region } from '@env-cli/regions';
+import {
+  allNames,
+  type Copy,
+  type CopyProblem,
+  delayMsOf,
+  type Federation,
+  isInside,
+  type KnownPlacement,
+  type Region,
+} from '@env-cli/regions';
 
 import type { LocalRegion } from '../local-region.ts';
 import type { RequestOf } from '../messages.ts';
@@ -51,7 +60,8 @@ async function takeMessages(local: LocalRegion, feed: Feed, proposer: BatchPropo
   const { federation, source, copies } = feed;
   const { member, keys, clock } = local.ports;
   const { placement, copy } = copies[0]!;
-  const { fill } = copy;
+  // A cut can leave the home outside of the jurisdiction. It must receive no name, so the fill begins again.
+  const fill = copy.fill && (isInside(placement.settings, source) ? copy.fill : { ...copy.fill, range: allNames });
   const request = {
     ...envelopeOf(federation, source),
     ...delayOf(federation, placement),

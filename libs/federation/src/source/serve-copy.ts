@@ -21,6 +21,9 @@ export function serveStart(local: LocalRegion, { peer, body }: Received<RequestO
     const { holding, placement } = placed;
     const { revision, floor } = readProgress(tables);
     const own = body.epoch === null ? null : ownTenure(federation, placed, body.epoch);
+    // The last state of a tenure can contain writes that are not due yet.
+    if (body.epoch !== null && body.delayMs > 0 && own?.end !== Infinity)
+      throw new RegionError('not-ready', 'a copy with a delay is filled when the move has ended');
     if (own === null || own.end < floor) {
       if (holding.kind !== 'copy' || !isExact(holding))
         throw new RegionError('not-ready', `the region ${federation.name} has no complete copy`);
@@ -32,8 +35,8 @@ export function serveStart(local: LocalRegion, { peer, body }: Received<RequestO
       const start = placement.tenure.start!;
       const dueMs = dueTimeMs(body, local.ports.clock.wallMs());
       // The first state of a tenure can contain writes of the previous home that are not due yet.
-      if (placement.tenure.previous !== null && start.timeMs > dueMs)
-        throw new RegionError('not-ready', 'the delay since the last move has not passed');
+      const hasMoved = placement.tenure.previous !== null || start.revision > placement.held!.fromRevision;
+      if (hasMoved && start.timeMs > dueMs) throw new RegionError('not-ready', 'the delay since the last move has not passed');
       position = Math.max(start.revision, dueRevision(tables, dueMs), Math.min(body.atLeast, revision));
     }
     return {

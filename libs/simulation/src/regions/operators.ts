@@ -6,9 +6,10 @@ import {
   RegionError,
   rejoin,
   removePlacement,
+  setPlacement,
   takeHome,
 } from '@env-cli/federation';
-import { allPlaced, regionNumbered, standingOf } from '@env-cli/regions';
+import { allPlaced, placedById, regionNumbered, standingOf } from '@env-cli/regions';
 
 import type { Cluster } from './cluster.ts';
 import { addressOf } from './links.ts';
@@ -53,7 +54,9 @@ export async function recover(world: World): Promise<void> {
 }
 
 async function recoverPlacements(world: World, cluster: Cluster): Promise<void> {
-  const all = allPlaced(cluster.federation!).filter(({ placement, holding }) => !placement.settings.isRemoved && holding.kind !== 'reserved');
+  const all = allPlaced(cluster.federation!).filter(
+    ({ placement, holding }) => !placement.settings.isRemoved && holding.kind !== 'reserved',
+  );
   const exists = (number: number): boolean => world.clusters.some(({ federation }) => federation!.number === number);
   for (const { placement, holding } of all) {
     const { settings, tenure } = placement;
@@ -69,6 +72,17 @@ async function recoverPlacements(world: World, cluster: Cluster): Promise<void> 
         ({ placement: { prefix }, holding: other }) =>
           other.kind === 'blocked' && prefix.startsWith(placement.prefix.slice(0, 3)),
       );
+      // A copy cannot confirm that its jurisdiction was widened. A recall ends this.
+      const isDoubted = world.clusters.some(({ federation }) => {
+        const known = placedById(federation!, placement.id)?.placement;
+        return (
+          known?.tenure.epoch === tenure.epoch &&
+          known.settings.stamp < settings.stamp &&
+          !isWithin(known.settings, cluster.identity)
+        );
+      });
+      const recall = { namespace: placement.namespace, prefix: placement.prefix, copies: [], force: false };
+      if (isDoubted) await request(world, cluster, 'recall', (operation) => setPlacement(operation, recall));
       if (isInTheWay) await request(world, cluster, 'remove placement', (operation) => removePlacement(operation, placement));
       // The changes have times that a wrong clock gave them.
       else if (cluster.progress.peopleTimeMs > cluster.wallMs)

@@ -25,10 +25,10 @@ export function unrestOf(all: readonly Cluster[], record: WriteRecord): string |
 
 /** Throws if an acknowledged write is neither a value nor a conflict, and no later write has seen it. */
 export function checkNoLoss(clusters: readonly Cluster[], record: WriteRecord): void {
-  const kept = new Set(clusters.flatMap((cluster) => record.keptIn(cluster)));
+  const kept = new Set(clusters.flatMap((cluster) => record.keptIn(cluster)).map(({ name, content }) => name + content));
   for (const write of record.writes.values()) {
     const isDestroyed = write.destroyed === 'all' || (write.destroyed === 'some' && write.isDropped);
-    if (!write.isSeen && !kept.has(write) && !isDestroyed)
+    if (!write.isSeen && !kept.has(write.name + write.content) && !isDestroyed)
       throw new Violation('no write is lost silently', `${write.name} by ${write.principal}`);
   }
 }
