@@ -54,6 +54,7 @@ export type {
   MirrorDefinition,
   PlanAction,
   PlanItem,
+  RegionPolicy,
   StuckMirror,
   WithdrawalPolicy,
 } from './mirrors/mirror.ts';

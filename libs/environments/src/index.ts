@@ -79,3 +79,4 @@ export { refusalOfCommand } from './validation/command-rules.ts';
 export { typesOfValue } from './validation/variable-type-rules.ts';
 export { commandRows, rowsOfBytes } from './limits/work-meter.ts';
 export { dismissedConflictsMax, type TakeChangesBody, type TakenChange, takenKinds } from './regions/region-bodies.ts';
+export { refusalOfHome } from './regions/region-rules.ts';

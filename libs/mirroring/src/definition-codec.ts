@@ -7,11 +7,12 @@ import { parseLabelSelector } from './selector-parser.ts';
 const layouts = ['per-variable', 'blob'] as const satisfies MirrorLayout[];
 const leavePolicies = ['delete', 'leave'] as const satisfies LeavePolicy[];
 const driftPolicies = ['overwrite', 'report', 'import'] as const satisfies DriftPolicy[];
+const regionPolicies = [undefined, 'copies', 'follow-home'] as const satisfies MirrorDefinition['regions'][];
 
 /**
  * Writes name, prefix, selector, provider, target key, number of options, and the key and value of each option. Then follow
- * layout, leave policy and drift policy (one byte each, an index of the lists above), the delete limit in percent and the paused
- * flag (one byte each).
+ * layout, leave policy and drift policy (one byte each, an index of the lists above), the delete limit in percent and the flags
+ * (one byte each). The lowest bit of the flags is `paused`, and the others are the index of the region policy.
  */
 export function writeDefinition(writer: ByteWriter, definition: MirrorDefinition): void {
   writer
@@ -27,7 +28,7 @@ export function writeDefinition(writer: ByteWriter, definition: MirrorDefinition
     .u8(leavePolicies.indexOf(definition.onLeave))
     .u8(driftPolicies.indexOf(definition.onDrift))
     .u8(definition.deleteShareMaxPercent)
-    .u8(definition.paused ? 1 : 0);
+    .u8((regionPolicies.indexOf(definition.regions) << 1) | (definition.paused ? 1 : 0));
 }
 
 export function readDefinition(reader: ByteReader): MirrorDefinition {
@@ -51,8 +52,14 @@ export function readDefinition(reader: ByteReader): MirrorDefinition {
     onLeave: oneOf(leavePolicies, reader),
     onDrift: oneOf(driftPolicies, reader),
     deleteShareMaxPercent: reader.u8(),
-    paused: reader.u8() === 1,
+    ...flagsOf(reader.u8()),
   };
+}
+
+function flagsOf(flags: number): Pick<MirrorDefinition, 'paused' | 'regions'> {
+  if (flags >> 1 >= regionPolicies.length) throw new MalformedBytes('an unknown policy of a mirror');
+  const regions = regionPolicies[flags >> 1];
+  return { paused: (flags & 1) === 1, ...(regions && { regions }) };
 }
 
 function oneOf<T>(values: readonly T[], reader: ByteReader): T {

@@ -40,4 +40,11 @@ export interface MirrorDefinition {
   readonly deleteShareMaxPercent: number;
   /** While this is set, the mirror delivers nothing and keeps its pending deliveries. */
   readonly paused: boolean;
+  /**
+   * The placed environments that the mirror delivers. If absent, those whose home is this region. Needs feature level 4.
+   *
+   * - `copies`: also the copies of this region.
+   * - `follow-home`: as if absent, but the mirrors with this name in all regions own the target together.
+   */
+  readonly regions?: 'copies' | 'follow-home';
 }

@@ -16,6 +16,7 @@ export { type MirrorObstacle, obstacleOf, obstacleOfEnvironment } from './mirror
 export { type MirrorSyncState, syncStateOf, syncStateOfEnvironment } from './mirror-sync-state.ts';
 export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } from './mirror-state.ts';
 export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readOutboxRow } from './outbox-rows.ts';
+export { followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { selects } from './selection.ts';
 export type { ObservedKey, ObservedTarget } from './observed.ts';

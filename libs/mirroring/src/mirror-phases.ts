@@ -23,6 +23,9 @@ export interface OutboxWriter {
   readonly dequeue: (mirror: MirrorRow, environment: string) => void;
   /** Whether a withdrawal of the environment is pending. */
   readonly isWithdrawalDue: (mirror: MirrorRow, environment: string) => boolean;
+  readonly isResponsible: (mirror: MirrorRow, environment: string) => boolean;
+  /** Removes the outbox row and the delivery row. The target keeps its keys. */
+  readonly forget: (mirror: MirrorRow, environment: string) => void;
 }
 
 /** A step ends after reading this many bytes, so that one entry does not read a hundred environments of 2 MiB. */
@@ -66,6 +69,7 @@ export class MirrorPhases {
 
   /** Makes a failed environment pending again: as a delivery if the mirror still selects it, otherwise as a withdrawal. */
   enqueueAgain(mirror: MirrorRow, environment: string): void {
+    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.forget(mirror, environment);
     const live = this.#live(mirror, environment);
     const selected = live !== null && selects(mirror, environment, live.labels());
     this.#outbox.enqueue(mirror, environment, selected ? 'deliver' : 'withdraw', this.#revisionOf(mirror, environment));
@@ -114,7 +118,8 @@ export class MirrorPhases {
         return this.#scanDeliveries(mirror, rows, ({ environment }) => this.withdrawUnselected(mirror, environment));
       case 'withdraw-pending':
         return this.#scanOutbox(mirror, rows, ({ environment, kind }) => {
-          if (kind === 'deliver') this.withdrawUnselected(mirror, environment);
+          if (kind === 'deliver' || !this.#outbox.isResponsible(mirror, environment))
+            this.withdrawUnselected(mirror, environment);
         });
       case 'retry':
         return this.#scanDeliveries(mirror, rows, ({ environment, failed }) => {
@@ -146,6 +151,7 @@ export class MirrorPhases {
         progress.last = nameOfKey(key);
         progress.count++;
         bytes += value.length;
+        if (!this.#outbox.isResponsible(mirror, progress.last)) continue;
         const live = readLive(mirror.namespace, progress.last, value);
         if (live === null || !selects(mirror, progress.last, live.labels()) || !isDue(live)) continue;
         this.#outbox.enqueue(mirror, progress.last, 'deliver', live.modifyRevision);
@@ -180,6 +186,7 @@ export class MirrorPhases {
 
   /** Makes the withdrawal of an environment pending, unless the mirror selects the environment. */
   withdrawUnselected(mirror: MirrorRow, environment: string): void {
+    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.forget(mirror, environment);
     const live = this.#live(mirror, environment);
     if (live !== null && selects(mirror, environment, live.labels())) return;
     this.#outbox.enqueue(mirror, environment, 'withdraw', this.#revisionOf(mirror, environment));

@@ -11,6 +11,7 @@ import type { MirrorDefinition } from './definition.ts';
  * - `select`: makes every selected environment pending whose newest revision the target does not hold.
  * - `withdraw-delivered`: makes withdrawals pending for delivered environments that are no longer selected.
  * - `withdraw-pending`: replaces pending deliveries by withdrawals if the environment is no longer selected.
+ *   Both phases remove the rows of environments for which this region is not responsible, without a withdrawal.
  * - `retry`: makes failed deliveries pending again.
  * - `drop-pending`, `drop-delivered`: remove the rows of the mirror, and then the mirror.
  */

@@ -1,4 +1,5 @@
 import type { Label, Revision, StateTransaction } from '@env-cli/keyspace';
+import type { Federation } from '@env-cli/regions';
 import { assert } from '@env-cli/support';
 
 import type { MirrorDefinition } from './definition.ts';
@@ -8,6 +9,7 @@ import { MirrorPhases } from './mirror-phases.ts';
 import { type MirrorPhase, type MirrorRow, withPhases } from './mirror-row.ts';
 import { type MirrorCache, MirrorRows, mirrorsCeiling } from './mirror-rows.ts';
 import { type OutboxKind, OutboxRows } from './outbox-rows.ts';
+import { isResponsible, responsibilityChanges } from './region-scope.ts';
 import { selects } from './selection.ts';
 
 /** An outbox row that a change of an environment requires. */
@@ -43,18 +45,25 @@ export class MirrorState {
   readonly #outbox: OutboxRows;
   readonly #deliveries: DeliveryRows;
   readonly #phases: MirrorPhases;
+  readonly #caches: { readonly federation: Federation | null };
   /** The index of the entry that is being applied. */
   #index = 0;
 
-  constructor(transaction: StateTransaction, cache: MirrorCache) {
+  constructor(transaction: StateTransaction, caches: { readonly mirrors: MirrorCache; readonly federation: Federation | null }) {
+    this.#caches = caches;
     this.#transaction = transaction;
-    this.#mirrors = new MirrorRows(transaction.mirrors, transaction.tables, cache);
+    this.#mirrors = new MirrorRows(transaction.mirrors, transaction.tables, caches.mirrors);
     this.#outbox = new OutboxRows(transaction.outbox);
     this.#deliveries = new DeliveryRows(transaction.deliveries);
     this.#phases = new MirrorPhases(transaction, this.#mirrors, this.#deliveries, {
       enqueue: (mirror, environment, kind, revision) => this.#enqueue(mirror, environment, kind, revision),
       dequeue: (mirror, environment) => this.#dequeue(mirror, environment),
       isWithdrawalDue: (mirror, environment) => this.#outbox.get(mirror.id, environment)?.kind === 'withdraw',
+      isResponsible: (mirror, environment) => isResponsible(mirror, caches.federation, environment),
+      forget: (mirror, environment) => {
+        if (this.#outbox.get(mirror.id, environment) !== null) this.#dequeue(mirror, environment);
+        this.#putDelivery(mirror.id, environment, this.#deliveries.get(mirror.id, environment), null);
+      },
     });
   }
 
@@ -79,6 +88,7 @@ export class MirrorState {
     const affected: OutboxChange[] = [];
     for (const mirror of this.#mirrors.all()) {
       if (mirror.namespace !== namespace || mirror.deleting || !environment.startsWith(mirror.definition.prefix)) continue;
+      if (!isResponsible(mirror, this.#caches.federation, environment)) continue;
       if (selects(mirror, environment, after())) affected.push({ mirror, environment, kind: 'deliver' });
       // The old labels matter too: an environment that leaves the mirror must not stay at the target.
       else if (selects(mirror, environment, before())) affected.push({ mirror, environment, kind: 'withdraw' });
@@ -88,6 +98,18 @@ export class MirrorState {
 
   enqueueAll(affected: readonly OutboxChange[], revision: Revision): void {
     for (const { mirror, environment, kind } of affected) this.#enqueue(mirror, environment, kind, revision);
+  }
+
+  /** Starts the phases of the mirrors that gain or lose environments, for example by the move of a home. */
+  federationChanged(before: Federation, after: Federation): void {
+    if (this.isEmpty || before.version === after.version) return;
+    const changeOf = responsibilityChanges(before, after);
+    for (const mirror of this.#mirrors.all()) {
+      const change = isBeingDropped(mirror) ? null : changeOf(mirror);
+      if (change === null) continue;
+      const gained = change === 'gained' ? (['redeliver'] as const) : [];
+      this.#mirrors.put(withPhases(mirror, [...gained, 'withdraw-delivered', 'withdraw-pending']));
+    }
   }
 
   create(namespace: string, definition: MirrorDefinition, mirrorsMax: number): MirrorChangeResult {
@@ -171,7 +193,7 @@ export class MirrorState {
   delivered(report: Report, held: Omit<Delivered, 'revision' | 'timeMs'>): boolean {
     const mirror = this.#mirrors.byId(report.mirror);
     if (mirror === null) return false;
-    if (isBeingDropped(mirror)) return true;
+    if (isBeingDropped(mirror) || !isResponsible(mirror, this.#caches.federation, report.environment)) return true;
     const before = this.#deliveries.get(mirror.id, report.environment);
     const { peopleTimeMs } = this.#transaction.progress;
     if ((before?.delivered?.revision ?? 0) <= report.revision) {
@@ -201,7 +223,7 @@ export class MirrorState {
   failed(report: Report, why: Omit<Failed, 'revision' | 'timeMs'>): boolean {
     const mirror = this.#mirrors.byId(report.mirror);
     if (mirror === null) return false;
-    if (isBeingDropped(mirror)) return true;
+    if (isBeingDropped(mirror) || !isResponsible(mirror, this.#caches.federation, report.environment)) return true;
     const before = this.#deliveries.get(mirror.id, report.environment);
     this.#putDelivery(mirror.id, report.environment, before, {
       delivered: before?.delivered ?? null,
@@ -300,7 +322,7 @@ function phasesOfUpdate(before: MirrorDefinition, after: MirrorDefinition): Mirr
     ...policyBefore
   } = before;
   const target = !same([provider, options, layout], [providerBefore, optionsBefore, layoutBefore]);
-  const selection = !same([prefix, labels], [prefixBefore, labelsBefore]);
+  const selection = !same([prefix, labels, after.regions], [prefixBefore, labelsBefore, before.regions]);
   if (!target && !selection) return same(policy, policyBefore) ? null : [];
   return [
     ...(target ? (['redeliver'] as const) : (['select'] as const)),

@@ -72,6 +72,8 @@ export function problemOf(stopped: NoPlan): string {
     case 'source-failed':
       return stopped.problem;
     case 'higher-epoch':
+      if (stopped.followsHome)
+        return `a later home wrote ${stopped.key}, and this region has not learned of the move. Check \`env-cli region status\``;
       return (
         `epoch ${stopped.epoch} of this cluster wrote ${stopped.key}. This cluster has an earlier epoch, because it was restored ` +
         'elsewhere, and must not write to this target. Delete this mirror with --abandon, or stop this cluster'

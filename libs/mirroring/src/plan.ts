@@ -75,8 +75,8 @@ export type Plan =
   | { readonly kind: 'plan'; readonly items: readonly PlanItem[] }
   /** The wanted content is unknown. */
   | { readonly kind: 'source-failed'; readonly problem: string; readonly refusals: readonly VariableRefusal[] }
-  /** A later epoch of this cluster wrote to the target. This mirror must stop. */
-  | { readonly kind: 'higher-epoch'; readonly key: string; readonly epoch: number }
+  /** A later epoch of this cluster, or a later home, wrote to the target. This mirror must stop. */
+  | { readonly kind: 'higher-epoch'; readonly key: string; readonly epoch: number; readonly followsHome?: true }
   /** The target holds a newer revision than this delivery. The mirror worker must read the source again. */
   | { readonly kind: 'newer-revision'; readonly key: string; readonly revision: number };
 
@@ -95,16 +95,21 @@ export interface PlanRequest {
   readonly delivered?: ReadonlySet<string>;
   /** What happens to the keys of an environment that left the mirror. Keys of removed variables are always deleted. */
   readonly onLeave: 'delete' | 'leave';
+  /** Set if epochs are those of homes. Each has its own hash key, so the hashes in earlier stamps say nothing. */
+  readonly followsHome?: true;
+  /** Whether a value of an earlier home can be below a stamp of this one, after an interrupted write. Defaults to false. */
+  readonly isInherited?: boolean;
 }
 
 /** Compares the wanted content with the target, and decides every change of a delivery. Makes no calls. */
 export function plan(request: PlanRequest): Plan {
-  const { writer, source, observed } = request;
+  const { writer, source, observed, followsHome } = request;
   if (source.kind === 'failed') return { kind: 'source-failed', problem: source.problem, refusals: source.refusals };
   for (const { key, stamps } of observed.keys) {
     for (const stamp of stamps) {
       if (!isOwn(stamp, writer)) continue;
-      if (stamp.epoch > writer.epoch) return { kind: 'higher-epoch', key, epoch: stamp.epoch };
+      if (stamp.epoch > writer.epoch)
+        return { kind: 'higher-epoch', key, epoch: stamp.epoch, ...(followsHome && { followsHome }) };
       if (stamp.environment === writer.environment && compareStamps(stamp, writer) > 0) {
         return { kind: 'newer-revision', key, revision: stamp.revision };
       }
@@ -149,16 +154,20 @@ type Ownership =
   | 'ours'
   /** The mirror owns the key, but another program changed or removed it. */
   | 'changed'
+  /** The mirror of an earlier home wrote the key. A difference is not drift, and the key needs a stamp of this home. */
+  | 'inherited'
   /** The key has no stamp. */
   | 'unmarked'
   /** The key has the stamp of another mirror, or of another environment of this mirror. */
   | 'others';
 
-function ownershipOf(found: ObservedKey | null, writer: PlanRequest['writer']): Ownership {
+function ownershipOf(found: ObservedKey | null, { writer, followsHome, isInherited }: PlanRequest): Ownership {
   const newest = found?.stamps.at(-1);
   if (found === null || newest === undefined) return found === null || found.valueHash === null ? 'absent' : 'unmarked';
   if (!isOwnFor(found.stamps.at(-1), writer, writer.environment)) return 'others';
   if (found.stamps.some((stamp) => isOwn(stamp, writer) && stamp.valueHash === found.valueHash)) return 'ours';
+  // Some providers derive `landed` from the hashes, so it says nothing here either.
+  if (followsHome && (isInherited || newest.epoch < writer.epoch)) return 'inherited';
   if (found.landed) return 'changed';
   // A write was started, but the target does not contain the new value.
   return found.valueHash === null ? 'absent' : 'unmarked';
@@ -168,7 +177,7 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const { writer, drift } = request;
   const { key, variables, content } = wanted;
   const item = { key, variables, found, valueBytes: content.kind === 'value' ? content.bytes.length : 0 };
-  const ownership = ownershipOf(found, writer);
+  const ownership = ownershipOf(found, request);
   const wantedHash = content.kind === 'value' ? content.hash : null;
   const equal = found !== null && wantedHash !== null && wantedHash === found.valueHash;
 
@@ -217,7 +226,7 @@ function actionOf(ownership: Ownership): PlanAction {
 function planOrphan(request: PlanRequest, found: ObservedKey, left: boolean, complete: boolean): PlanItem {
   const { key } = found;
   const item = { key, variables: [], found, valueBytes: 0 };
-  const ownership = ownershipOf(found, request.writer);
+  const ownership = ownershipOf(found, request);
   // The mirror wrote a stamp next to the value of another program. It must not delete that value.
   if (ownership === 'unmarked') return { ...item, action: 'foreign', step: null, hold: null };
   if (left && request.onLeave === 'leave') return { ...item, action: 'orphan', step: null, hold: null };

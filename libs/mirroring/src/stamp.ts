@@ -14,7 +14,7 @@ export interface Stamp extends StampOwner {
 
 /** The owner of a key: one mirror of one cluster, in any epoch. */
 export interface StampOwner {
-  /** 16 bytes in hexadecimal digits. */
+  /** 16 bytes in hexadecimal digits. A mirror that follows a home uses the id of the federation, and the epoch of the home. */
   readonly clusterId: string;
   /** Namespace and name of the mirror, joined by `/`. */
   readonly mirror: string;

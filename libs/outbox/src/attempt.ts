@@ -66,6 +66,8 @@ export interface Job {
   readonly failedBefore: boolean;
   /** The last revision that was reported as delivered. Null: there is none. */
   readonly deliveredRevision: number | null;
+  /** As in the snapshot. */
+  readonly isInherited: boolean;
   readonly source: Source;
   /** Variables whose keys must exist at the target, because the mirror has delivered them. */
   readonly delivered: ReadonlySet<string>;
@@ -86,7 +88,8 @@ export class SourceUnavailable extends Error {
 
 /** Reads the pending work for an environment; null if there is none. Rejects with {@link SourceUnavailable}. */
 export async function jobOf(context: DeliveryContext, environment: string): Promise<Job | null> {
-  const { revision, due, held, content } = await snapshotOf(context, environment);
+  const { revision, due, held, content, isInherited = false } = await snapshotOf(context, environment);
+  if (content === null) return null;
   const failedBefore = held?.failed ?? false;
   const deliveredRevision = failedBefore ? null : (held?.revision ?? null);
   if (due !== null) {
@@ -96,6 +99,7 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
       enqueuedIndex: due.enqueuedIndex,
       failedBefore,
       deliveredRevision,
+      isInherited,
     } as const;
     return due.kind === 'withdraw' ? withdrawal(job) : delivery(context, environment, content, job);
   }
@@ -106,6 +110,7 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
       enqueuedIndex: 0,
       failedBefore,
       deliveredRevision,
+      isInherited,
     } as const;
     if (content.kind !== 'absent') return delivery(context, environment, content, job);
     // The environment left the mirror. Without a failed withdrawal, the cluster will still create the outbox row.
@@ -113,13 +118,20 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
   }
   // The cluster has not created the outbox row yet, for example because the mirror is new.
   if (content.kind !== 'absent') return null;
-  return withdrawal({ cause: 'leftover', revision: toRevision(revision), enqueuedIndex: 0, failedBefore, deliveredRevision });
+  return withdrawal({
+    cause: 'leftover',
+    revision: toRevision(revision),
+    enqueuedIndex: 0,
+    failedBefore,
+    deliveredRevision,
+    isInherited,
+  });
 }
 
 const nonePartial: Job['partial'] = new Map();
 const noneDelivered: Job['delivered'] = new Set();
 
-type JobHead = Pick<Job, 'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'deliveredRevision'>;
+type JobHead = Pick<Job, 'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'deliveredRevision' | 'isInherited'>;
 
 async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {
   try {
@@ -277,6 +289,7 @@ function compareWithTarget(
     drift,
     delivered: job.delivered,
     onLeave: definition.onLeave,
+    ...(mirror.home && { followsHome: true, isInherited: job.isInherited }),
   });
 }
 

@@ -1,12 +1,12 @@
 import { type DeliveryStatus, statusOfAll } from '@env-cli/mirroring';
-import type { BrokenInvariant } from '@env-cli/support';
+import { type BrokenInvariant, encodeUtf8 } from '@env-cli/support';
 
 import { Budget } from './budget.ts';
 import { MirrorWorker } from './mirror-worker.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 import type { MirrorRecord, OutboxObserver } from './ports.ts';
 import type { RateLimiters } from './rate-limiters.ts';
-import { type ProviderContext, TargetError } from './provider.ts';
+import { type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
 import { WritePriority } from './write-priority.ts';
 import { ReportQueue } from './report-queue.ts';
 import { SnapshotQueue } from './snapshot-queue.ts';
@@ -201,8 +201,13 @@ export class MirrorLeadership {
     this.#startDeliveries();
   }
 
-  #startWorker(mirror: MirrorRecord, takeover: boolean): void {
-    const { cluster, source, imports, open, hash, host, limits } = this.#options;
+  #startWorker(mirror: MirrorRecord, isNewLeader: boolean): void {
+    const { source, imports, open, host, limits } = this.#options;
+    const { home } = mirror;
+    const cluster = home ?? this.#options.cluster;
+    const hash = home === undefined ? this.#options.hash : hashOfEpoch(this.#options.hash, home.epoch);
+    // Calls of an earlier home can be running, like those of an earlier leader.
+    const takeover = isNewLeader || home !== undefined;
     const observer = this.#observer;
     const { definition, namespace, id, missingRight } = mirror;
     this.#openFailures.delete(id);
@@ -290,7 +295,12 @@ function isSame(a: MirrorRecord, b: MirrorRecord): boolean {
   // Other fields, such as counts of rows, change with every delivery.
   const { namespace, deleting, missingRight } = a;
   if (namespace !== b.namespace || deleting !== b.deleting || missingRight !== b.missingRight) return false;
-  return JSON.stringify(a.definition) === JSON.stringify(b.definition);
+  return JSON.stringify([a.definition, a.home]) === JSON.stringify([b.definition, b.home]);
+}
+
+/** No earlier stamp matches these hashes, not even one of this region. So every key gets the stamp that stops earlier homes. */
+function hashOfEpoch(hash: KeyedHash, epoch: number): KeyedHash {
+  return (bytes) => hash(encodeUtf8(`${epoch} ${hash(bytes)}`));
 }
 
 /** Replaces the error of a failed read of the replicated state, so that the delivery is repeated. */

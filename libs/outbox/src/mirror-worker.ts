@@ -141,7 +141,7 @@ export class MirrorWorker {
       this.#open = true;
       options.schedule();
     });
-    this.#scan.scanAfterTakeover();
+    this.#scan.scanAfterTakeover({ followsHome: mirror.home !== undefined });
   }
 
   get mirror(): MirrorRecord {

@@ -8,7 +8,7 @@ import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.
  * the call (freshness `strong`). If a call rejects, the worker repeats it later.
  */
 export interface OutboxSource {
-  /** All mirrors of all namespaces, including paused and deleted ones. */
+  /** All mirrors of all namespaces, including paused and deleted ones, but not those that follow a home in another region. */
   mirrors(): Promise<readonly MirrorRecord[]>;
   /**
    * At most `limit` outbox rows of a mirror, sorted by environment. Starts after the environment `after`; null: from the first
@@ -40,6 +40,8 @@ export interface MirrorRecord {
   readonly deleting: boolean;
   /** A sentence about the right that the owner of the mirror lacks. While it is present, the mirror delivers nothing. */
   readonly missingRight?: string;
+  /** Only for a mirror that follows the home: the id of the federation and the epoch of the home, for its stamps. */
+  readonly home?: { readonly clusterId: string; readonly epoch: number };
 }
 
 /** The pending work for an environment. */
@@ -68,7 +70,10 @@ export interface DeliverySnapshot {
   readonly due: DueRow | null;
   /** Null: nothing was reported yet, or the environment was withdrawn. */
   readonly held: HeldRow | null;
-  readonly content: EnvironmentContent;
+  /** Null: this region must not change the keys of the environment. */
+  readonly content: EnvironmentContent | null;
+  /** Set if the target can still hold values of an earlier home. They are not drift, even below the stamp of an interrupted write. */
+  readonly isInherited?: boolean;
 }
 
 /** The content of an environment for a mirror. An error while reading it is `failed`, never `absent`. */

@@ -616,6 +616,7 @@ const identityLimitShape: Shape = {
 };
 const withdrawalPolicyShape: Shape = { values: ['delete', 'leave'] };
 const driftPolicyShape: Shape = { values: ['import', 'overwrite', 'report'] };
+const regionPolicyShape: Shape = { values: ['copies', 'follow-home', 'home'] };
 const mirrorDefinitionShape: Shape = {
   properties: {
     name: 'string',
@@ -625,6 +626,7 @@ const mirrorDefinitionShape: Shape = {
     'withdrawal?': withdrawalPolicyShape,
     'drift?': driftPolicyShape,
     'deleteBrakePercent?': 'number',
+    'regions?': regionPolicyShape,
   },
 };
 const deliveryFilterShape: Shape = {

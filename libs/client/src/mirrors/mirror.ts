@@ -5,6 +5,7 @@ import {
   DriftPolicy as WireDrift,
   MirrorSchema,
   PlanAction as WireAction,
+  RegionPolicy as WireRegions,
   StuckReason as WireStuckReason,
   WithdrawalPolicy as WireWithdrawal,
   type EnvironmentDelivery as WireDelivery,
@@ -23,6 +24,16 @@ export type WithdrawalPolicy = 'delete' | 'leave';
 /** What the mirror does if another program changed a key that it owns. */
 export type DriftPolicy = 'overwrite' | 'report' | 'import';
 
+/**
+ * What a mirror does with placed environments in a federation:
+ *
+ * - `home`: it delivers those whose home is this region.
+ * - `copies`: it also delivers the copies of this region.
+ * - `follow-home`: the mirrors with this name in all regions share the target, and that of the home delivers. The prefix must be
+ *   inside of one placement. Create the same mirror in each region that can become the home.
+ */
+export type RegionPolicy = 'home' | 'copies' | 'follow-home';
+
 /** The definition of a mirror. */
 export interface MirrorDefinition {
   /** `[a-z0-9][a-z0-9._-]*`, at most 64 bytes. */
@@ -38,10 +49,16 @@ export interface MirrorDefinition {
   readonly drift?: DriftPolicy;
   /** Maximum share of the owned keys that one delivery can delete, in percent. 100 disables the limit. Defaults to 50. */
   readonly deleteBrakePercent?: number;
+  /** Defaults to `home`, and in an update to the present policy. An update cannot set or remove `follow-home`. */
+  readonly regions?: RegionPolicy;
 }
 
 /** A mirror as the cluster stores it. */
-export interface Mirror extends Required<MirrorDefinition> {
+export interface Mirror extends Required<Omit<MirrorDefinition, 'regions'>> {
+  /** Absent for `home`. */
+  readonly regions?: RegionPolicy;
+  /** Only for `follow-home`: whether the mirror delivers nothing, because this region is not the home. */
+  readonly standby?: boolean;
   readonly namespace: string;
   readonly createRevision: number;
   readonly modifyRevision: number;
@@ -123,6 +140,12 @@ const wireDrifts = {
   import: WireDrift.IMPORT,
 } as const satisfies Record<DriftPolicy, WireDrift>;
 
+const wireRegions = {
+  home: WireRegions.HOME,
+  copies: WireRegions.COPIES,
+  'follow-home': WireRegions.FOLLOW_HOME,
+} as const satisfies Record<RegionPolicy, WireRegions>;
+
 const driftNames: Readonly<Record<number, DriftPolicy>> = {
   [WireDrift.OVERWRITE]: 'overwrite',
   [WireDrift.REPORT]: 'report',
@@ -160,6 +183,7 @@ export function wireMirror(namespace: string, mirror: MirrorDefinition): WireMir
     withdrawal: withdrawal === 'leave' ? WireWithdrawal.LEAVE : WireWithdrawal.DELETE,
     drift: wireDrifts[drift],
     ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),
+    ...(mirror.regions === undefined ? {} : { regions: wireRegions[mirror.regions] }),
   });
 }
 
@@ -181,6 +205,8 @@ export function mirrorOf(mirror: WireMirror): Mirror {
     failedCount: numberOf(mirror.failedCount),
     owner: mirror.owner,
     missingRight: mirror.missingRight,
+    ...(mirror.regions === WireRegions.COPIES && { regions: 'copies' }),
+    ...(mirror.regions === WireRegions.FOLLOW_HOME && { regions: 'follow-home', standby: mirror.standby }),
   };
 }
 

@@ -50,7 +50,7 @@ export class CommandApplier {
     this.#memberCommands = new MemberCommands(transaction);
     this.#keyringCommands = new KeyringCommands(transaction, caches);
     this.#accessCommands = access;
-    this.#regionCommands = new RegionCommands(transaction, caches, this.#writer);
+    this.#regionCommands = new RegionCommands(transaction, caches, this.#writer, mirrors);
   }
 
   /** `bytes` is the length of the encoded command, `term` the term of its log entry. */

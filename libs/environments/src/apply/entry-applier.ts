@@ -30,7 +30,7 @@ export class EntryApplier {
   constructor(transaction: StateTransaction, caches: StateCaches, hasDirectWrites: boolean) {
     this.#transaction = transaction;
     this.#caches = caches;
-    this.#mirrors = new MirrorState(transaction, caches.mirrors);
+    this.#mirrors = new MirrorState(transaction, caches);
     this.#access = new AccessCommands(transaction, caches);
     this.#commands = new CommandApplier(transaction, this.#mirrors, caches, this.#access);
     this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, caches) : null;

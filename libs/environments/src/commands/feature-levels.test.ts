@@ -51,6 +51,11 @@ describe('the feature level of a command', () => {
     expect(commandLevel({ kind: 'create-mirror', definition })).toBe(level);
   });
 
+  test.each(['copies', 'follow-home'])('a mirror with the region policy %s needs feature level 4', (regions) => {
+    const definition = { provider: 'file', options: [], regions } as unknown as MirrorDefinition;
+    expect(commandLevel({ kind: 'update-mirror', definition })).toBe(4);
+  });
+
   test('the role developer and the client secret of an issuer need feature level 4', () => {
     const grant = { subject: 'bob', namespace: 'default', names: '', untilMs: 0, targets: [] };
     expect(levelOf({ kind: 'give', grant: { ...grant, role: 'editor' } })).toBe(3);

@@ -74,7 +74,8 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
 }
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
-function levelOfMirror({ provider, options }: MirrorDefinition): number {
+function levelOfMirror({ provider, options, regions }: MirrorDefinition): number {
+  if (regions !== undefined) return regionsLevel;
   const isMultiRegion = ({ key, value }: MirrorOption): boolean =>
     provider === 'gcp-secret-manager' && key === 'location' && /^[a-z]{2}$/.test(value);
   if (options.some((option) => option.key === 'replica_locations' || isMultiRegion(option))) return 4;

@@ -1,4 +1,5 @@
 import type { StateTransaction } from '@env-cli/keyspace';
+import type { MirrorState } from '@env-cli/mirroring';
 import { afterRestore, applyEvent, conflictKey, type Federation, writeFederation } from '@env-cli/regions';
 import { unreachable } from '@env-cli/support';
 
@@ -13,11 +14,13 @@ export class RegionCommands {
   readonly #transaction: StateTransaction;
   readonly #caches: StateCaches;
   readonly #writer: WriteApplier;
+  readonly #mirrors: MirrorState;
 
-  constructor(transaction: StateTransaction, caches: StateCaches, writer: WriteApplier) {
+  constructor(transaction: StateTransaction, caches: StateCaches, writer: WriteApplier, mirrors: MirrorState) {
     this.#transaction = transaction;
     this.#caches = caches;
     this.#writer = writer;
+    this.#mirrors = mirrors;
   }
 
   apply(namespace: string, body: RegionBody): CommandResult {
@@ -59,6 +62,7 @@ export class RegionCommands {
     const { revision } = this.#transaction.progress;
     if (after === this.#caches.federation) return { kind: 'unchanged', revision };
     writeFederation(this.#transaction, after, this.#caches.federation);
+    if (this.#caches.federation !== null) this.#mirrors.federationChanged(this.#caches.federation, after);
     this.#caches.federation = after;
     return { kind: 'applied', revision };
   }

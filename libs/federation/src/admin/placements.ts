@@ -39,7 +39,10 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   requireNewScope(federation, request);
   const settings = settingsAfter(federation, defaultSettings, { ...request, copies: request.copies ?? 'all' });
   const id = local.randomId();
-  await local.change({ kind: 'reserve', id, namespace, prefix, settings, epoch: nextStamp(0, local.ports.random()) }, propose);
+  // The targets of mirrors can still have stamps with the epoch of a removed placement.
+  const earlier = federation.placements.filter((placement) => overlaps(placement, request)).map(({ tenure }) => tenure.epoch);
+  const epoch = nextStamp(Math.max(0, ...earlier), local.ports.random());
+  await local.change({ kind: 'reserve', id, namespace, prefix, settings, epoch }, propose);
   try {
     await askForNames(operation, federation, request, settings);
     await local.change({ kind: 'confirm', id }, propose);

@@ -8,7 +8,7 @@ import { FakeCluster } from './fake-cluster.ts';
 import { FakeHost } from './fake-host.ts';
 import { defaultOutboxLimits } from '../outbox-limits.ts';
 import type { AttemptEvent } from '../ports.ts';
-import type { CloudProvider, OpenProvider, ReadCalls, WriteCalls } from '../provider.ts';
+import { type CloudProvider, type OpenProvider, type ReadCalls, TargetError, type WriteCalls } from '../provider.ts';
 import { OutboxWorker } from '../outbox-worker.ts';
 import { StopSignal } from '../stop-signal.ts';
 
@@ -536,6 +536,40 @@ const allCases: readonly Rule[] = [
     // Some stores keep only a hash of the owner. The name is then empty.
     ok(['', `${mirror!.namespace}/${mirror!.definition.name}`].includes(seen.owners['shop'] ?? 'none'));
     deepEqual(seen.values, harness.target.hidesValues === true ? {} : { AA: '1', CC: 'ž 2' });
+  }),
+
+  rule('a new home finishes the deliveries of the earlier one, imports none of its values, and stops it', async (harness) => {
+    const { cluster, target } = harness;
+    harness.define({ onDrift: 'import', deleteShareMaxPercent: 100 });
+    const leadAs = async (epoch: number): Promise<void> => {
+      cluster.moveHome(1, epoch);
+      await harness.startLeader();
+    };
+    const [changed, deleted, same] = ['payments/prod', 'payments/prod/eu', 'shop'];
+    const names = [changed, deleted, same];
+    for (const name of names) cluster.write(name, { AA: '1' });
+    await leadAs(1);
+    await harness.settled();
+    harness.kill();
+
+    cluster.write(changed, { AA: '2' });
+    cluster.remove(deleted);
+    // Some stores then have the new stamp with the earlier value.
+    const { writes } = harness;
+    harness.onWrite = (number) => {
+      if (number === writes + 3 || number === writes + 4) throw new TargetError('unavailable', 'the connection was lost');
+    };
+    await leadAs(2);
+    await harness.settled();
+    await harness.until(() => harness.events.some(({ outcome }) => outcome === 'withdrawn'));
+    harness.kill();
+
+    cluster.forget(1, changed);
+    cluster.write(same, { AA: 'late' });
+    await leadAs(1);
+    await harness.until(() => harness.events.some(({ environment, outcome }) => environment === same && outcome === 'stopped'));
+    ok(harness.alarms[0]!.startsWith('a later home wrote'));
+    deepEqual(await target.contents(names), { [changed]: { AA: '2' }, [same]: { AA: '1' } });
   }),
 ];
 

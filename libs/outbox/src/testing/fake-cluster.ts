@@ -72,6 +72,14 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#changed();
   }
 
+  /** Lets a mirror follow a home with this epoch, which knows no earlier deliveries. */
+  moveHome(id: number, epoch: number): void {
+    this.#due.delete(id);
+    this.#held.delete(id);
+    this.define(id, { ...this.#mirrors.get(id)!.definition, regions: 'follow-home' });
+    this.#mirrors.set(id, { ...this.#mirrors.get(id)!, home: { clusterId: 'fede', epoch } });
+  }
+
   /** Sets the right that the owner of a mirror lacks. Null: none. */
   lacksRight(id: number, missingRight: string | null): void {
     const { missingRight: _before, ...mirror } = this.#mirrors.get(id)!;
@@ -171,6 +179,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
       revision: this.revision,
       due,
       held,
+      isInherited: held === null,
       content: {
         kind: 'present',
         variables: plainOf(variables),

@@ -11,13 +11,14 @@ const percentRule = { pattern: /^(?:\d\d?|100)$/, allowed: 'a whole number from 
 const integerRule = { pattern: /^\d{1,9}$/, allowed: 'a whole number without a unit' };
 
 /** The fields of `spec` beside `target`. */
-export const mirrorFields = ['prefix', 'selector', 'withdrawal', 'drift', 'deleteBrakePercent'] as const;
+export const mirrorFields = ['prefix', 'selector', 'withdrawal', 'drift', 'deleteBrakePercent', 'regions'] as const;
 
 /** Reads an object whose `spec` is a definition of the SDK. Members check the values of the target when they make the plan. */
 export function mirrorManifestOf(object: Field): MirrorManifest {
   const name = object.required('metadata').required('name').name(mirrorRule);
   const spec = object.required('spec').only('target', ...mirrorFields);
   const brake = spec.optional('deleteBrakePercent')?.name(percentRule);
+  const regions = spec.optional('regions')?.oneOf('home', 'copies', 'follow-home');
   assertNotAllByMistake(spec);
   const definition: MirrorDefinition = {
     name,
@@ -27,6 +28,7 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
     withdrawal: spec.optional('withdrawal')?.oneOf('delete', 'leave') ?? 'delete',
     drift: spec.optional('drift')?.oneOf('overwrite', 'report', 'import') ?? 'overwrite',
     ...(brake === undefined ? {} : { deleteBrakePercent: Number(brake) }),
+    ...(regions && { regions }),
   };
   return { kind: 'Mirror', name, source: object.source, definition };
 }

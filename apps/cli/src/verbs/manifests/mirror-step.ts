@@ -29,8 +29,9 @@ export function mirrorDifferences(current: Mirror, wanted: Mirror): readonly Pla
 }
 
 function fieldsOf(mirror: Mirror): ReadonlyMap<string, string> {
+  const fields = { regions: 'home', ...mirror };
   return new Map([
-    ...mirrorFields.map((key) => [key, String(mirror[key])] as const),
+    ...mirrorFields.map((key) => [key, String(fields[key])] as const),
     ...Object.entries(mirror.target).map(([key, value]) => [`target.${key}`, String(value)] as const),
   ]);
 }

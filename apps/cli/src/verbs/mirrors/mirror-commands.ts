@@ -35,6 +35,12 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
 
   const create = mirror.command('create <name>').description('Create a mirror');
   addTargetOptions(addOutputOption(addPolicyOptions(create)));
+  create.addOption(
+    new Option(
+      '--follow-home',
+      'share the target with the same mirror in other regions; the home of --prefix delivers',
+    ).conflicts('copies'),
+  );
   addExamples(create, [
     'env-cli mirror create files --file /srv/mirrored --prefix payments/',
     "env-cli mirror create eu --file /srv/env --format json -l 'region=eu'",
@@ -153,6 +159,8 @@ function addPolicyOptions(command: Command): Command {
     .option('--no-prefix', 'environments with any name')
     .option('-l, --selector <labels>', 'only environments with these labels')
     .option('--no-selector', 'environments with any labels')
+    .option('--copies', 'also environments whose home is another region')
+    .option('--no-copies', 'only local environments, and those whose home is this region')
     .addOption(
       new Option('--withdrawal <policy>', 'handling of the data of an environment that is deleted or no longer selected').choices(
         ['delete', 'leave'],

@@ -91,11 +91,12 @@ function totalsOf({ pendingCount, deliveredRevision, mirror }: MirrorStatusPage)
 /** Summarizes the state of a mirror. The summary contains a revision only if the mirror has delivered one. */
 function summaryOf(
   { pendingCount, failedCount, deliveredRevision, deleting }: Totals,
-  { items, nextPageToken }: MirrorStatusPage,
+  { items, nextPageToken, mirror }: MirrorStatusPage,
   isFiltered: boolean,
 ): string {
   const failed = failedCount === 0 ? '' : `; ${formatCount(failedCount, 'environment')} failed permanently`;
   if (deleting) return `deletion in progress; ${formatCount(pendingCount, 'environment')} to delete at the target${failed}`;
+  if (mirror.standby) return `standby; it delivers when this region is the home of ${mirror.prefix}`;
   const pending = pendingCount === 0 ? 'no pending deliveries' : `${formatCount(pendingCount, 'environment')} pending`;
   if (failedCount > 0) return `${pending}${failed}`;
   const isWhole = nextPageToken === '' && !isFiltered;

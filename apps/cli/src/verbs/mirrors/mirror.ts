@@ -19,6 +19,9 @@ export interface MirrorFlags extends TargetFlags {
   readonly withdrawal?: WithdrawalPolicy;
   readonly drift?: DriftPolicy;
   readonly deleteBrake?: number;
+  readonly copies?: boolean;
+  /** Only for `create`. */
+  readonly followHome?: true;
   /** Only for `update`: the caller becomes the owner, even without another change. */
   readonly own?: true;
 }
@@ -31,6 +34,7 @@ const listColumns: readonly Column[] = [
   { title: 'WITHDRAWAL' },
   { title: 'DRIFT' },
   { title: 'BRAKE', align: 'right' },
+  { title: 'REGIONS', optional: true },
   { title: 'STATE', optional: true },
 ];
 
@@ -47,16 +51,27 @@ export async function create(invocation: Invocation, name: string, flags: Mirror
   const changes = changesOf(flags);
   const target = targetOf(flags);
   const response = await withClient(invocation, (client) => client.mirrors.create({ ...changes, name, target }));
-  await confirm(invocation, response, `Mirror ${name} now writes to ${formatTarget(response.mirror)}.`);
+  const { mirror } = response;
+  const writes = mirror.standby
+    ? `will write to ${formatTarget(mirror)} when this region is the home`
+    : `now writes to ${formatTarget(mirror)}`;
+  await confirm(invocation, response, `Mirror ${name} ${writes}.${otherRegionsHint(mirror)}`);
 }
 
 /** `env-cli mirror update NAME`. Changes only the properties that have a flag. */
 export async function update(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
   const changes = changesOf(flags);
   if (Object.keys(changes).length === 0 && !changesTarget(flags) && flags.own !== true) {
-    const choice = ['--prefix', '--selector', '--withdrawal', '--drift', '--delete-brake', '--own', ...targetUpdateFlags].join(
-      ', ',
-    );
+    const choice = [
+      '--prefix',
+      '--selector',
+      '--withdrawal',
+      '--drift',
+      '--delete-brake',
+      '--copies',
+      '--own',
+      ...targetUpdateFlags,
+    ].join(', ');
     throw usageError(`there is nothing to change. Use at least one of ${choice}`);
   }
   const response = await withClient(invocation, async (client) => {
@@ -67,7 +82,11 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
     }
     return await client.mirrors.update({ ...found, ...changes, target: updatedTargetOf(found, flags) });
   });
-  await confirm(invocation, response, `Mirror ${name} was changed.`);
+  await confirm(invocation, response, `Mirror ${name} was changed.${otherRegionsHint(response.mirror)}`);
+}
+
+function otherRegionsHint({ regions, prefix }: Mirror): string {
+  return regions === 'follow-home' ? ` Run the same command in each region that can become the home of ${prefix}.` : '';
 }
 
 /** `env-cli mirror delete NAME`. */
@@ -120,6 +139,7 @@ export async function list(invocation: Invocation): Promise<void> {
     mirror.withdrawal,
     mirror.drift,
     `${mirror.deleteBrakePercent} %`,
+    mirror.regions ?? '',
     formatMirrorState(mirror, invocation.style),
   ]);
   if (rows.length > 0) await printData(invocation.io, formatTable(listColumns, rows, invocation));
@@ -131,10 +151,11 @@ export async function list(invocation: Invocation): Promise<void> {
 }
 
 /** Formats the state of a mirror. Empty if all deliveries have succeeded. */
-function formatMirrorState({ deleting, paused, missingRight, pendingCount, failedCount }: Mirror, style: Style): string {
+function formatMirrorState({ deleting, paused, standby, missingRight, pendingCount, failedCount }: Mirror, style: Style): string {
   return [
     ...(deleting ? [style.yellow('deleting')] : []),
     ...(paused ? [style.yellow('paused')] : []),
+    ...(standby ? ['standby'] : []),
     ...(missingRight === '' ? [] : [style.red('owner lacks a right')]),
     ...(failedCount > 0 ? [style.red(`${failedCount} failed`)] : []),
     ...(pendingCount > 0 ? [style.yellow(`${pendingCount} pending`)] : []),
@@ -201,6 +222,8 @@ function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 
     ...(withdrawal === undefined ? {} : { withdrawal }),
     ...(drift === undefined ? {} : { drift }),
     ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),
+    ...(flags.copies === undefined ? {} : { regions: flags.copies ? 'copies' : 'home' }),
+    ...(flags.followHome && { regions: 'follow-home' }),
   };
 }
 

@@ -68,6 +68,7 @@ describe('the status of the cluster', () => {
       'deliveries',
       'sessions',
       'access',
+      'conflicts',
     ]);
     await write('2');
     expect((await client.call(Cluster, 'status', {})).hashes).not.toEqual(there.hashes);

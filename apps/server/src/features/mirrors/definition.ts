@@ -1,42 +1,45 @@
 import { readMirrorOwner } from '@env-cli/access';
-import type { MirrorDefinition, MirrorRow } from '@env-cli/mirroring';
+import { isStandby, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
 import type { TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { create } from '@bufbuild/protobuf';
+import { FederationReader } from '@env-cli/regions';
 import { DriftPolicy, type Mirror, MirrorSchema, type MirrorTarget, WithdrawalPolicy } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
+import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
 import { refusingInvalidTarget, targetAdapters } from './target-adapters.ts';
 
 /** Default share of its keys that a mirror can delete within an hour, in percent. */
 const deleteBrakePercentDefault = 50;
 
 /**
- * Converts a mirror of a request. `current` is the target of an existing mirror, which stays if the request names none. Null for
+ * Converts a mirror of a request. `current` is an existing mirror, whose target stays if the request names none. Null for
  * a new mirror.
  */
-export function definitionOf(mirror: Mirror, current: TargetDefinition | null, settings: ProviderSettings): MirrorDefinition {
+export function definitionOf(mirror: Mirror, current: MirrorDefinition | null, settings: ProviderSettings): MirrorDefinition {
   const brake = mirror.deleteBrakePercent ?? deleteBrakePercentDefault;
   if (brake < 0 || brake > 100) throw invalid('mirror.delete_brake_percent', 'must be 0 to 100');
   return {
     name: mirror.name,
     prefix: mirror.prefix,
     labels: selectorOf(mirror.selector, 'mirror.selector'),
-    ...targetDefinitionFor(mirror.target, current, settings),
+    ...targetDefinitionFor(mirror.target, current && targetDefinitionOf(current), settings),
     onLeave: leavePolicyOf(mirror.withdrawal),
     onDrift: driftPolicyOf(mirror.drift),
     deleteShareMaxPercent: brake,
     // The commands for creating and updating a mirror ignore this field.
     paused: false,
+    ...regionPolicyOf(mirror.regions, current),
   };
 }
 
 /** The part of a definition that describes the target. */
-export function targetDefinitionOf({ provider, targetKey, options, layout }: MirrorDefinition): TargetDefinition {
+function targetDefinitionOf({ provider, targetKey, options, layout }: MirrorDefinition): TargetDefinition {
   return { provider, targetKey, options, layout };
 }
 
@@ -62,6 +65,10 @@ export function wireMirrorOf({ tables, rights }: Pick<Snapshot, 'tables' | 'righ
     failedCount: BigInt(failedCount),
     owner: readMirrorOwner(tables, { namespace, mirror: definition.name }) ?? '',
     missingRight: missingRightOfOwner(tables, rights, mirror),
+    ...(definition.regions && {
+      regions: wireRegionPolicies[definition.regions],
+      standby: isStandby(mirror, new FederationReader().read(tables)),
+    }),
   });
 }
 

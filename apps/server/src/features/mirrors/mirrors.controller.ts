@@ -1,5 +1,4 @@
 import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
-import type { TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import {
   type Mirror,
@@ -44,11 +43,12 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import type { ProposalResult } from '../../calls/writes/proposal-result.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
-import { definitionOf, targetDefinitionOf, wireMirrorOf } from './definition.ts';
+import { definitionOf, wireMirrorOf } from './definition.ts';
 import { canSee, requireControl, requireDefinition } from './mirror-rights.ts';
 import { OUTBOX, type OutboxView } from './outbox-view.ts';
 import { planItemsOf, planRefusal, planScopeOf } from './plan.ts';
 import { respondToPreview } from './preview.ts';
+import { requireFollowedPlacement } from './region-policy.ts';
 import { mirrorOf, statusResponse, storedMirrorOf } from './status.ts';
 import { refusalOf, targetAdapters } from './target-adapters.ts';
 import { MIRROR_WAITS, waitForMirrors, type WaitServices } from './wait.ts';
@@ -83,6 +83,7 @@ export class MirrorsController {
     const definition = definitionOf(mirror, null, this.providerSettings);
     const { access } = this;
     const check = await this.#checked(() => requireDefinition(access.rightsOf(context.identity), frame.namespace, definition));
+    await this.#requirePlacement(context, frame.namespace, definition, null);
     await targetAdapters.check(definition, this.providerSettings).catch((error: unknown) => {
       throw refusalOf(error);
     });
@@ -97,13 +98,14 @@ export class MirrorsController {
   @GrpcMethod(service, 'Update')
   async update({ mirror }: MirrorsUpdateRequest, context: CallContext): Promise<Encoded> {
     if (mirror === undefined) throw invalid('mirror', 'must be given');
-    const current = await this.#currentTarget(context, mirror);
+    const current = await this.#currentDefinition(context, mirror);
     const frame = { namespace: namespaceOf(mirror), session: null, reason: '' };
     const definition = definitionOf(mirror, current, this.providerSettings);
     const check = await this.#checked(() => {
       this.#requireControl(context, mirror);
       requireDefinition(this.access.rightsOf(context.identity), frame.namespace, definition);
     });
+    await this.#requirePlacement(context, frame.namespace, definition, current);
     const done = await this.writes.propose(context, { kind: 'update-mirror', definition }, frame, check);
     return this.#after(context, done, mirror, MirrorsUpdateResponseSchema);
   }
@@ -162,7 +164,7 @@ export class MirrorsController {
       header: snapshot.header,
     }));
     try {
-      const planned = await mirrorWorker.plan(scope.mirror.id, scope.environments);
+      const planned = scope.isStandby ? [] : await mirrorWorker.plan(scope.mirror.id, scope.environments);
       return responseOf(MirrorsPlanResponseSchema, header, { items: planItemsOf(planned), truncated: scope.truncated });
     } catch (error) {
       throw planRefusal(error, request.name);
@@ -240,10 +242,24 @@ export class MirrorsController {
     return address === null ? Promise.resolve(null) : this.leader.forward(address, call, context);
   }
 
-  /** The current target of a mirror, which an update without a target keeps. */
-  #currentTarget(context: CallContext, mirror: Pick<Mirror, 'namespace' | 'name'>): Promise<TargetDefinition> {
-    return this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
-      targetDefinitionOf(mirrorOf(snapshot, mirror).definition),
+  async #requirePlacement(
+    context: CallContext,
+    namespace: string,
+    wanted: MirrorDefinition,
+    current: MirrorDefinition | null,
+  ): Promise<void> {
+    if (wanted.regions !== 'follow-home') return;
+    await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, ({ tables }) =>
+      requireFollowedPlacement(tables, namespace, { wanted, current }),
+    );
+  }
+
+  /** An update keeps the current target and region policy unless it names others. */
+  #currentDefinition(context: CallContext, mirror: Pick<Mirror, 'namespace' | 'name'>): Promise<MirrorDefinition> {
+    return this.reads.readLocal(
+      context,
+      { freshness: { kind: 'strong' }, appliedIndex: 0 },
+      (snapshot) => mirrorOf(snapshot, mirror).definition,
     );
   }
 

@@ -1,8 +1,19 @@
 import { getEnvironment } from '@env-cli/environments';
-import { type EnvironmentReader, readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
+import {
+  bytesOfBinaryString,
+  environmentKey,
+  type EnvironmentReader,
+  readProgress,
+  type ReadTables,
+  toRevision,
+} from '@env-cli/keyspace';
 import {
   type ChangedVariable,
   deliveredVariablesOf,
+  followedHome,
+  isResponsible,
+  isStandby,
+  mayExistElsewhere,
   type MirrorRow,
   readDeliveries,
   readDelivery,
@@ -21,6 +32,7 @@ import type {
   OutboxSource,
   PlainVariable,
 } from '@env-cli/outbox';
+import { type Federation, FederationReader } from '@env-cli/regions';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
@@ -45,6 +57,7 @@ export class MemberOutboxSource implements OutboxSource {
   readonly #member: Member;
   readonly #secrets: Secrets;
   readonly #owners = new OwnerRights();
+  readonly #federation = new FederationReader();
 
   constructor(member: Member, secrets: Secrets) {
     this.#member = member;
@@ -54,10 +67,14 @@ export class MemberOutboxSource implements OutboxSource {
   mirrors(): Promise<readonly MirrorRecord[]> {
     return this.#read((tables) => {
       const { accessVersion } = readProgress(tables);
-      return readMirrors(tables, null).map((mirror) => {
+      const federation = this.#federation.read(tables);
+      const active = readMirrors(tables, null).filter((mirror) => !isStandby(mirror, federation));
+      return active.map((mirror) => {
         const { id, namespace, definition, deleting } = mirror;
         const missingRight = this.#owners.missingRight(tables, accessVersion, mirror);
-        return { id, namespace, definition, deleting, ...(missingRight === '' ? {} : { missingRight }) };
+        const followed = followedHome(mirror, federation);
+        const home = followed && { clusterId: federation!.id, epoch: followed.tenure.epoch };
+        return { id, namespace, definition, deleting, ...(home && { home }), ...(missingRight === '' ? {} : { missingRight }) };
       });
     });
   }
@@ -79,17 +96,21 @@ export class MemberOutboxSource implements OutboxSource {
       const { revision, accessVersion, gaps } = readProgress(tables);
       // The worker repeats the read until it has learnt from `mirrors` that the mirror cannot deliver.
       if (row !== null && this.#owners.missingRight(tables, accessVersion, row) !== '') throw new OwnerLacksRight();
+      const federation = this.#federation.read(tables);
+      const homeSinceMs = (row && followedHome(row, federation))?.tenure.start?.timeMs;
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
         const delivery = readDelivery(tables, mirror, environment);
         // A restored report says nothing about the target: the mirror itself can have deleted keys after the backup.
         const isRestored = due !== null && due.firstRevision <= (gaps.at(-1)?.below ?? -1);
+        const mayChange = mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
-          content: contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets),
+          content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
+          ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
         });
         if (performance.now() > untilMs) break;
       }
@@ -122,6 +143,7 @@ export class MemberOutboxSource implements OutboxSource {
       const namespace = mirrors.find(({ id }) => id === mirror)?.namespace;
       const other = mirrors.find((each) => each.namespace === namespace && each.definition.name === otherName) ?? null;
       if (other === null || selectedEnvironment(tables, other, environment) === null) return 'absent';
+      if (!isResponsible(other, this.#federation.read(tables), environment)) return 'absent';
       // A new or changed mirror creates its outbox rows in phases.
       const isChanging = other.phases.length > 0 && other.phases[0] !== 'retry';
       if (isChanging || readOutboxRow(tables, other.id, environment) !== null) return 'pending';
@@ -135,6 +157,20 @@ export class MemberOutboxSource implements OutboxSource {
       work,
     );
   }
+}
+
+/** `isTracked` says whether the mirror has an outbox row or a delivery row for the environment. */
+function mayChangeKeys(
+  tables: ReadTables,
+  federation: Federation | null,
+  mirror: MirrorRow | null,
+  { environment, isTracked }: { readonly environment: string; readonly isTracked: boolean },
+): boolean {
+  if (federation === null) return true;
+  if (mirror === null || !isResponsible(mirror, federation, environment)) return false;
+  if (isTracked) return true;
+  const hasRow = tables.get('environments', bytesOfBinaryString(environmentKey(mirror.namespace, environment))) !== undefined;
+  return !mayExistElsewhere(mirror, federation, environment, hasRow);
 }
 
 function heldRowOf(environment: string, { delivered, failed }: StoredDelivery): HeldRow {

@@ -1,7 +1,8 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { list } from '@env-cli/environments';
-import { type MirrorRow, type PlanAction as LibraryAction, readDeliveries } from '@env-cli/mirroring';
+import { isResponsible, isStandby, type MirrorRow, type PlanAction as LibraryAction, readDeliveries } from '@env-cli/mirroring';
 import { NotDelivering, type PlannedEnvironment, TargetError } from '@env-cli/outbox';
+import { FederationReader } from '@env-cli/regions';
 import { type MirrorsPlanRequest, PlanAction, type PlanItemSchema } from '@env-cli/wire';
 
 import { Refused } from '../../calls/errors/refusal.ts';
@@ -31,14 +32,18 @@ export interface PlanScope {
   readonly mirror: MirrorRow;
   readonly environments: readonly string[];
   readonly truncated: boolean;
+  /** The mirror follows a home in another region, and has no worker here. */
+  readonly isStandby: boolean;
 }
 
 /** Selects the environments of the mirror, and those that its target still holds. */
 export function planScopeOf(snapshot: Snapshot, request: MirrorsPlanRequest): PlanScope {
   const mirror = mirrorOf(snapshot, request);
   requireControl(snapshot.rights, mirror);
+  const federation = new FederationReader().read(snapshot.tables);
+  if (isStandby(mirror, federation)) return { mirror, environments: [], truncated: false, isStandby: true };
   if (request.environment !== '') {
-    return { mirror, environments: [environmentName(request.environment, 'environment')], truncated: false };
+    return { mirror, environments: [environmentName(request.environment, 'environment')], truncated: false, isStandby: false };
   }
   const { tables } = snapshot;
   const names = new Set(readDeliveries(tables, mirror.id, '', environmentsMax + 1).map(({ environment }) => environment));
@@ -55,11 +60,16 @@ export function planScopeOf(snapshot: Snapshot, request: MirrorsPlanRequest): Pl
       scanMax,
     });
     if (selected.kind === 'refused') throw new Refused(selected.refusal);
-    for (const { name } of selected.environments) names.add(name);
+    for (const { name } of selected.environments) if (isResponsible(mirror, federation, name)) names.add(name);
     scanEnded = selected.next !== null;
   }
   const sorted = [...names].toSorted();
-  return { mirror, environments: sorted.slice(0, environmentsMax), truncated: scanEnded || sorted.length > environmentsMax };
+  return {
+    mirror,
+    environments: sorted.slice(0, environmentsMax),
+    truncated: scanEnded || sorted.length > environmentsMax,
+    isStandby: false,
+  };
 }
 
 export function planItemsOf(planned: readonly PlannedEnvironment[]): MessageInitShape<typeof PlanItemSchema>[] {

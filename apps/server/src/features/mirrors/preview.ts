@@ -8,8 +8,9 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
-import { definitionOf, targetDefinitionOf, wireMirrorOf } from './definition.ts';
+import { definitionOf, wireMirrorOf } from './definition.ts';
 import { requireControl, requireDefinition } from './mirror-rights.ts';
+import { requireFollowedPlacement } from './region-policy.ts';
 
 /** Creates the response to `Preview`. It needs the rights of the change itself, because defaults show settings of the members. */
 export function respondToPreview(snapshot: Snapshot, mirror: Mirror, settings: ProviderSettings): Encoded {
@@ -18,8 +19,9 @@ export function respondToPreview(snapshot: Snapshot, mirror: Mirror, settings: P
   if (violation?.kind === 'invalid') throw invalid('mirror.name', violation.problem);
   const current = readMirror(snapshot.tables, namespace, mirror.name);
   if (current !== null) requireControl(snapshot.rights, current);
-  const definition = definitionOf(mirror, current === null ? null : targetDefinitionOf(current.definition), settings);
+  const definition = definitionOf(mirror, current?.definition ?? null, settings);
   requireDefinition(snapshot.rights, namespace, definition);
+  requireFollowedPlacement(snapshot.tables, namespace, { wanted: definition, current: current?.definition ?? null });
   if (current !== null) refuseUpdate(current, definition);
   return responseOf(MirrorsPreviewResponseSchema, snapshot.header, {
     mirror: wireMirrorOf(snapshot, { ...unsaved, namespace, definition }),

@@ -28,7 +28,11 @@ export class WorkloadView<Workload extends PlatformWorkload = PlatformWorkload> 
 
   constructor(workload: Workload, owner: StampOwner, environment: string, hash: KeyedHash) {
     this.workload = workload;
-    this.markerName = markerNameOf(owner, environment, hash);
+    const name = markerNameOf(owner, environment, hash);
+    // The mirror of an earlier home has named the marker with another hash key.
+    const isOwnMarker = (each: string): boolean =>
+      each.startsWith(markerPrefix) && isOwnFor(markerOf(workload.variables.get(each))?.stamp, owner, environment);
+    this.markerName = [name, ...workload.variables.keys()].find(isOwnMarker) ?? name;
     const marker = markerOf(workload.variables.get(this.markerName));
     this.marker = isOwnFor(marker?.stamp, owner, environment) ? marker : null;
     this.#hash = hash;

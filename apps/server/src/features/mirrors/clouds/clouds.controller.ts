@@ -34,6 +34,8 @@ import {
 } from '@env-cli/wire';
 import { type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { type Duration, durationFromMs } from '@bufbuild/protobuf/wkt';
+import { refusalOfHome } from '@env-cli/environments';
+import { FederationReader } from '@env-cli/regions';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
@@ -60,7 +62,7 @@ import { targetAdapters } from '../target-adapters.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
-import { definitionOfPlace, requireOwners, storedName } from './place.ts';
+import { definitionOfPlace, requireOwners, federationIdOfPlace, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
@@ -75,6 +77,12 @@ interface StoredEnvironmentRequest {
   readonly namespace: string;
   readonly place?: CloudPlace | undefined;
   readonly name: string;
+}
+
+interface Place {
+  readonly definition: MirrorDefinition;
+  /** The id in the stamps that the mirrors of this cluster write there. */
+  readonly clusterId: string;
 }
 
 /** The gRPC service `envcli.v1.Clouds`. The leader processes its calls, because it has the files and the rate limits of the mirrors. */
@@ -102,13 +110,13 @@ export class CloudsController {
     const place = request.place === undefined ? '' : hexOf(toBinary(CloudPlaceSchema, request.place));
     const scope: PageScope = { method: 'Clouds.List', request: [namespaceOf(request), place] };
     const after = request.pageToken === '' ? '' : decodePageToken(issuer, scope, request.pageToken).after;
-    const { definition, snapshot } = await this.#placeOf(context, request);
+    const { definition, clusterId, snapshot } = await this.#placeOf(context, request);
     const { result, ageMs } = await this.#recentReads.read(
       readKeyOf(this.member.view(), definition, ['list', after, size]),
       acceptedAgeMs(request),
       () =>
         withStore(this.mirrorWorker, context, definition, (objects) =>
-          storedPageOf(objects(null, false), { after, size, clusterId: this.#clusterId }),
+          storedPageOf(objects(null, false), { after, size, clusterId }),
         ),
     );
     const { environments, next, otherObjects } = result;
@@ -127,14 +135,14 @@ export class CloudsController {
     if (passedOn !== null) return passedOn;
     if (view === 'full') this.revocationLag.require();
     const name = storedName(request.name, 'name');
-    const { definition, snapshot } = await this.#placeOf(context, request);
+    const { definition, clusterId, snapshot } = await this.#placeOf(context, request);
     return withStore(this.mirrorWorker, context, definition, async (objects, store) => {
-      const content = await this.#contentOf(context, definition, name, objects);
+      const content = await this.#contentOf(context, { definition, clusterId }, name, objects);
       const changes = content.objects.flatMap(({ changedMs }) => changedMs ?? []);
       const changedMs = changes.length === 0 ? null : Math.max(...changes);
       const stamps = await content.objects[0]!.stamps();
       return responseOf(CloudsGetResponseSchema, snapshot.header, {
-        environment: wireEnvironmentOf({ name, objects: content.objects.length, changedMs }, stamps, this.#clusterId),
+        environment: wireEnvironmentOf({ name, objects: content.objects.length, changedMs }, stamps, clusterId),
         variables: content.variables.map(({ value, secret, ...variable }) => ({
           ...variable,
           secret,
@@ -153,7 +161,7 @@ export class CloudsController {
     if (passedOn !== null) return passedOn;
     const environment = environmentName(request.environment || request.name, 'environment');
     const name = storedName(request.name, 'name');
-    const { definition } = await this.#placeOf(context, request);
+    const { definition, clusterId } = await this.#placeOf(context, request);
     const { result, ageMs } = await this.#recentReads.read(
       // The read checks the rights of its caller for the objects.
       readKeyOf(this.member.view(), definition, [
@@ -165,7 +173,7 @@ export class CloudsController {
       acceptedAgeMs(request),
       () =>
         withStore(this.mirrorWorker, context, definition, async (objects, store) =>
-          comparableContentOf(await this.#contentOf(context, definition, name, objects), store.context),
+          comparableContentOf(await this.#contentOf(context, { definition, clusterId }, name, objects), store.context),
         ),
     );
     const { variables, unreadableKeys, version } = result;
@@ -188,12 +196,16 @@ export class CloudsController {
     const environment = environmentName(request.environment || request.name, 'environment');
     const namespace = namespaceOf(request);
     const stored = storedName(request.name, 'name');
-    const { definition } = await this.#placeOf(context, request);
+    const { definition, clusterId } = await this.#placeOf(context, request);
     const { content, skippedKeys } = await withStore(this.mirrorWorker, context, definition, async (objects) =>
-      withoutReferences(await this.#contentOf(context, definition, stored, objects)),
+      withoutReferences(await this.#contentOf(context, { definition, clusterId }, stored, objects)),
     );
     assertImportable(content, stored);
     const { differences, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
+      // A copy can be outdated, so only the home can show what an import would replace.
+      const federation = new FederationReader().read(snapshot.tables);
+      const elsewhere = federation && refusalOfHome(federation, namespace, environment);
+      if (elsewhere !== null) throw new Refused(elsewhere);
       const found = clusterEnvironmentOf(snapshot, namespace, environment);
       return {
         differences: differencesOf(comparable(content.variables), found, snapshot),
@@ -295,33 +307,27 @@ export class CloudsController {
   /** Reads an environment of a store with its values, if the caller can see them. */
   async #contentOf(
     context: CallContext,
-    definition: MirrorDefinition,
+    { definition, clusterId }: Place,
     name: string,
     objects: ReadObjects,
   ): Promise<StoredContent> {
     const content = await storedContentOf(name, objects(name, true));
     const { access } = this;
-    await requireOwners(
-      { rights: access.rightsOf(context.identity), mirrors: access.mirrors, definition, clusterId: this.#clusterId },
-      content,
-    );
+    await requireOwners({ rights: access.rightsOf(context.identity), mirrors: access.mirrors, definition, clusterId }, content);
     return content;
-  }
-
-  get #clusterId(): string {
-    return hexOf(this.member.identity.clusterId);
   }
 
   #placeOf(
     context: CallContext,
     request: { readonly namespace: string; readonly place?: CloudPlace | undefined },
-  ): Promise<{ readonly definition: MirrorDefinition; readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }> {
+  ): Promise<Place & { readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }> {
     // Without a leader, people can still look at a store.
     const freshness = { kind: this.member.view().leaderId === null ? 'any' : 'strong' } as const;
-    return this.reads.readLocal(context, { freshness, appliedIndex: 0 }, (snapshot) => ({
-      definition: definitionOfPlace(snapshot, request, this.providerSettings),
-      snapshot: { header: snapshot.header, progress: snapshot.progress },
-    }));
+    return this.reads.readLocal(context, { freshness, appliedIndex: 0 }, (snapshot) => {
+      const definition = definitionOfPlace(snapshot, request, this.providerSettings);
+      const clusterId = federationIdOfPlace(snapshot, definition) ?? hexOf(this.member.identity.clusterId);
+      return { definition, clusterId, snapshot: { header: snapshot.header, progress: snapshot.progress } };
+    });
   }
 
   #strongly<T>(context: CallContext, work: (snapshot: Snapshot) => T): Promise<T> {

@@ -2,6 +2,7 @@ import { everyNamespace } from '@env-cli/access';
 import { type MirrorDefinition, readMirrors, targetsOverlap } from '@env-cli/mirroring';
 import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
+import { FederationReader } from '@env-cli/regions';
 import type { CloudPlace } from '@env-cli/wire';
 
 import { invalid, Refused } from '../../../calls/errors/refusal.ts';
@@ -39,6 +40,12 @@ export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, set
     requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
   }
   return definition;
+}
+
+/** The id of the federation, if the place is the target of a mirror that follows a home. Otherwise null. */
+export function federationIdOfPlace({ tables }: Snapshot, { targetKey }: MirrorDefinition): string | null {
+  const mirror = readMirrors(tables, null).find(({ definition }) => definition.targetKey === targetKey);
+  return mirror?.definition.regions === 'follow-home' ? (new FederationReader().read(tables)?.id ?? null) : null;
 }
 
 /** A caller that reads a place, and the cluster that it uses for this. */

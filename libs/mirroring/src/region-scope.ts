@@ -1,0 +1,85 @@
+import { type Federation, isHome, overlaps, type Placed, placedAt, placedById, standingOf } from '@env-cli/regions';
+
+import type { MirrorRow } from './mirror-row.ts';
+
+type Mirror = Pick<MirrorRow, 'namespace' | 'definition'>;
+
+/** Whether the mirror of this region is responsible for a name. It neither writes nor deletes the keys of other names. */
+export function isResponsible(mirror: Mirror, federation: Federation | null, environment: string): boolean {
+  const { regions } = mirror.definition;
+  if (regions === 'follow-home') {
+    const followed = followedHome(mirror, federation);
+    return followed !== null && environment.startsWith(followed.prefix);
+  }
+  if (federation === null) return true;
+  const placed = placedAt(federation, mirror.namespace, environment);
+  // During the check, the region has only its own environments.
+  if (placed === null || placed.holding.kind === 'checking') return true;
+  return regions === 'copies' ? federation.restoredRevision === null : isHome(federation, placed);
+}
+
+/** The placement that contains the prefix of a mirror, or else the last removed one that did. */
+export function placementOfMirror({ namespace, definition: { prefix } }: Mirror, federation: Federation): Placed | null {
+  return (
+    placedAt(federation, namespace, prefix) ??
+    placementsAround(federation, namespace, prefix).toSorted((a, b) => b.placement.tenure.epoch - a.placement.tenure.epoch)[0] ??
+    null
+  );
+}
+
+/** The placement of a mirror that follows the home, if this region is its home, or was that at its removal. Otherwise null. */
+export function followedHome(mirror: Mirror, federation: Federation | null): Placed['placement'] | null {
+  if (mirror.definition.regions !== 'follow-home' || federation === null || standingOf(federation) !== 'active') return null;
+  const placed = placementOfMirror(mirror, federation);
+  if (placed === null) return null;
+  const { placement, holding } = placed;
+  return holding.kind === 'home' || (holding.kind === 'ended' && placement.held?.until === null) ? placement : null;
+}
+
+/** Whether a mirror delivers nothing until its region becomes the home. */
+export function isStandby(mirror: Mirror, federation: Federation | null): boolean {
+  return mirror.definition.regions === 'follow-home' && followedHome(mirror, federation) === null;
+}
+
+/**
+ * Whether an environment can be missing in this region although no client deleted it. A scan must then leave its keys. `hasRow`
+ * says whether the region has the environment or its deletion.
+ */
+export function mayExistElsewhere(mirror: Mirror, federation: Federation, environment: string, hasRow: boolean): boolean {
+  const { regions } = mirror.definition;
+  if (regions === 'copies') return false;
+  // A forced move to an incomplete copy begins without the writes of earlier homes.
+  if (regions === 'follow-home') return !hasRow && followedHome(mirror, federation)?.tenure.lineage.length === 0;
+  // The names of a removed placement are local again, but this region has deleted its copy.
+  return placementsAround(federation, mirror.namespace, environment).some(({ placement }) => placement.held?.until != null);
+}
+
+/** Returns a function that says whether a mirror has gained names by a change of the federation, or has only lost some. */
+export function responsibilityChanges(before: Federation, after: Federation): (mirror: Mirror) => 'gained' | 'lost' | null {
+  const isSameStanding = standingOf(before) === standingOf(after);
+  const changed = [...before.placements, ...after.placements].filter(
+    ({ id }) => !isSameStanding || placedById(before, id)?.holding.kind !== placedById(after, id)?.holding.kind,
+  );
+  return (mirror) => {
+    const { prefix, regions } = mirror.definition;
+    if (regions === 'follow-home') {
+      const epoch = followedHome(mirror, after)?.tenure.epoch;
+      if (epoch === followedHome(mirror, before)?.tenure.epoch) return null;
+      return epoch === undefined ? 'lost' : 'gained';
+    }
+    const names = changed
+      .filter((placement) => overlaps(placement, { namespace: mirror.namespace, prefix }))
+      .map((placement) => placement.prefix)
+      .filter((name) => isResponsible(mirror, before, name) !== isResponsible(mirror, after, name));
+    if (names.length === 0) return null;
+    return names.some((name) => isResponsible(mirror, after, name)) ? 'gained' : 'lost';
+  };
+}
+
+/** The published placements that contain a name, including removed ones. */
+function placementsAround(federation: Federation, namespace: string, name: string): Placed[] {
+  return federation.placements
+    .filter((placement) => placement.namespace === namespace && name.startsWith(placement.prefix))
+    .map(({ id }) => placedById(federation, id)!)
+    .filter(({ holding }) => holding.kind !== 'reserved');
+}
