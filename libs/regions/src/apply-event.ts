@@ -20,6 +20,8 @@ export function applyEvent(federation: Federation | null, event: FederationEvent
 
 /** The federation of a cluster that was restored from a backup with this last revision. */
 export function afterRestore(federation: Federation, revision: number): Federation {
+  // A removed region has nothing to rejoin, and must stay able to join another federation.
+  if (standingOf(federation) === 'removed') return federation;
   return { ...federation, version: federation.version + 1, restoredRevision: federation.restoredRevision ?? revision };
 }
 

@@ -14,6 +14,8 @@ export type BackupRefusalCode =
   | 'backup-foreign'
   /** Access control was on, and the restore does not state which rules apply. */
   | 'access-unstated'
+  /** The backup is of a region, and the certificate of the member does not allow its content. */
+  | 'region-certificate'
   /** The file is truncated or corrupted. */
   | 'backup-damaged'
   /**

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, expect, test } from '@jest/globals';
 import { metaKeys, tableNames } from '@env-cli/keyspace';
 import {
+  afterRestore,
+  applyEvent,
   conflictsIn,
   type Copy,
   type FederationEvent,
@@ -196,6 +198,18 @@ test('a home takes writes on the direct path, and refuses them after the entry t
   region.event({ kind: 'hand-home', id, to: eu.number, epoch: 30 });
   expect(region.member.apply(write('shop/prod', '3'))).toMatchObject({ refusal: { code: 'not-home', home: 'eu' } });
   expect(region.member.apply(write('shopping/prod', '3')).kind).toBe('applied');
+});
+
+test('a restored home keeps the environments of a placement that it removed after the backup', () => {
+  const region = new CopyRegion();
+  region.event(forcedMove);
+  const now = { revision: 9, timeMs: 0 };
+  const restored = afterRestore(new FederationReader().read(region.member.tables)!, now.revision);
+  const placements = [{ ...restored.placements[0]!, settings: { ...settings, stamp: 2, isRemoved: true } }];
+  const informed = applyEvent(restored, { kind: 'learn', sender: eu, directory: { regions: [], placements } }, now);
+  expect(applyEvent(informed, { kind: 'rejoin', region: { ...us, number: 9 } }, now)?.holdings.get(id)).toEqual({
+    kind: 'ended',
+  });
 });
 
 // Members hash these rows. After a release, other bytes need a new feature level.

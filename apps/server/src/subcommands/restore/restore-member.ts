@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
+import type { RegionIdentity } from '@env-cli/regions';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
 import { restoreDirectory } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
@@ -8,6 +9,7 @@ import { assert } from '@env-cli/support';
 import type { KnownCluster } from '../../member/bootstrap/known-cluster.ts';
 import { encodeRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
+import { checkRestoredRegion } from './restored-region.ts';
 
 export interface RestoreMemberOptions {
   /** The backup file. */
@@ -24,6 +26,8 @@ export interface RestoreMemberOptions {
    * Required if access control was on, because the backup does not contain later revocations. Defaults to null.
    */
   readonly access?: RestoredAccess | null;
+  /** What the region certificate of this member proves. Required for a backup of a region. Defaults to null. */
+  readonly region?: RegionIdentity | null;
   readonly mapBytes?: number;
   readonly progress?: (readBytes: number, sizeBytes: number) => void;
 }
@@ -35,6 +39,8 @@ export interface RestoreResult {
   readonly backup: BackupFacts;
   /** The first revision of the restored cluster. */
   readonly revision: number;
+  /** The name of the restored region, which must rejoin its federation. Null if the cluster belongs to none. */
+  readonly region: string | null;
 }
 
 /**
@@ -78,10 +84,10 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
         if (state.accessMode === 'on' && access === null) throw accessUnstated(from);
         const backup = reader.factsOf(found);
         refuseNewer(from, backup);
-        restored = { backup, revision };
         transact((tables) => {
           for (const { key, value } of meta) tables.append('meta', key, value);
           for (const { key, value } of rules) tables.append('access', key, value);
+          restored = { backup, revision, region: checkRestoredRegion(from, tables, options.region ?? null) };
         });
       },
       claim: () => {

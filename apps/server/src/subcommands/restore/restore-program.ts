@@ -4,6 +4,7 @@ import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { showAddress } from '../../base/options/kinds.ts';
 import type { OptionValues } from '../../base/options/table.ts';
+import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
 import { type RestoredAccess, restoreMember } from './restore-member.ts';
@@ -30,12 +31,13 @@ export async function runRestore(
   const members = membersOf(options);
   let percent = -1;
   try {
-    const { backup, revision } = await restoreMember({
+    const { backup, revision, region } = await restoreMember({
       from,
       dataDir,
       memberId,
       members,
       access,
+      region: regionCertificateOf(options)?.identity ?? null,
       knownCluster: knownClusterOf(options['server.cluster_id']),
       mapBytes: options['storage.map_size'],
       progress: (readBytes, sizeBytes) => {
@@ -56,6 +58,8 @@ export async function runRestore(
       `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +
         `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch. ${rest}\n`,
     );
+    if (region !== null)
+      output.write(`Then run 'env-cli region rejoin' in the region ${region}. Until then, it is the home of no placement.\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)
