@@ -24,6 +24,7 @@ export function addProgramVerbs(program: Command, state: ProgramState): void {
   addCompletionVerb(program, state);
   addCertsVerb(program, state);
   addStartVerb(program, state);
+  addTrialVerbs(program, state);
 
   const version = program.command('version').description('Show the version of this program');
   addExamples(addOutputOption(version), ['env-cli version']);
@@ -179,14 +180,33 @@ function addStartVerb(program: Command, state: ProgramState): void {
     .option('--api-port <port>', 'API port of the first member; the other members use the next ports (default: 7371)')
     .option('--peer-port <port>', 'the same for the traffic between members (default: 7381)')
     .option('--metrics-port <port>', 'the same for metrics (default: 9090)')
-    .option('--log-level <level>', 'minimum severity of the log messages that are shown (default: warn)');
+    .option('--log-level <level>', 'minimum severity of the log messages that are shown (default: warn)')
+    .option('--regions <names>', 'start a federation instead; each region has the ports of the previous one plus 100')
+    .option('--delay <duration>', 'with --regions: the time from one region to another, up to 500ms (default: 0ms)')
+    .option('--members <number>', 'with --regions: members of each region, 1 or 3 (default: 1)')
+    .option('--region-port <port>', 'with --regions: the first port for the traffic between regions (default: 7361)');
   addExamples(
     start,
-    ['env-cli start', 'env-cli start --data-dir /tmp/trial --api-port 8371'],
+    ['env-cli start', 'env-cli start --data-dir /tmp/trial --api-port 8371', 'env-cli start --regions eu,us,ap --delay 100ms'],
     `Ctrl-C stops the cluster and keeps its data. In production, each machine runs one member with the program
 env-cli-server. See docs/first-cluster.md.`,
   );
   setAction<StartFlags>(start, state, async (_at, _operands, flags) => (await import('./start.ts')).start(flags));
+}
+
+function addTrialVerbs(program: Command, state: ProgramState): void {
+  const trial = program.command('trial').description('Cut and heal the network of a trial with regions');
+  const cut = trial.command('cut <region>').description('Cut a region off from the others, until a heal or a restart');
+  const heal = trial.command('heal').description('End all cuts');
+  for (const verb of [cut, heal]) verb.option('--data-dir <directory>', 'directory of the running trial (default: .data)');
+  addExamples(cut, ['env-cli trial cut ap']);
+  addExamples(heal, ['env-cli trial heal']);
+  setAction<StartFlags>(cut, state, async (invocation, { one }, flags) =>
+    (await import('./start.ts')).control(invocation, one(0), flags),
+  );
+  setAction<StartFlags>(heal, state, async (invocation, _operands, flags) =>
+    (await import('./start.ts')).control(invocation, null, flags),
+  );
 }
 
 function addCompletionVerb(program: Command, state: ProgramState): void {

@@ -1,4 +1,6 @@
-import { exitCodes } from '../../errors/cli-error.ts';
+import { exitCodes, refusedError } from '../../errors/cli-error.ts';
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
 
 /** Flags for the trial cluster, which defines the defaults and checks the values. */
 export interface StartFlags {
@@ -7,6 +9,10 @@ export interface StartFlags {
   readonly peerPort?: string;
   readonly metricsPort?: string;
   readonly logLevel?: string;
+  readonly regions?: string;
+  readonly delay?: string;
+  readonly members?: string;
+  readonly regionPort?: string;
 }
 
 const flagNames = {
@@ -15,19 +21,44 @@ const flagNames = {
   peerPort: '--peer-port',
   metricsPort: '--metrics-port',
   logLevel: '--log-level',
+  regions: '--regions',
+  delay: '--delay',
+  members: '--members',
+  regionPort: '--region-port',
 } as const satisfies Record<keyof StartFlags, string>;
 
 interface TrialClusterModule {
   readonly runTrialCluster: (args: readonly string[]) => Promise<number>;
+  readonly controlTrial: (region: string | null, dataDir?: string) => Promise<string | null>;
+}
+
+/** Resolved at run time, because the command line must not depend on the server at build time. */
+async function trialModule(): Promise<TrialClusterModule> {
+  return (await import(import.meta.resolve('@env-cli/server/trial-cluster'))) as TrialClusterModule;
 }
 
 /** `env-cli start`. Runs the trial cluster in this process until it is stopped. */
 export async function start(flags: StartFlags): Promise<number> {
-  // Resolved at run time, because the command line must not depend on the server at build time.
-  const { runTrialCluster } = (await import(import.meta.resolve('@env-cli/server/trial-cluster'))) as TrialClusterModule;
+  const { runTrialCluster } = await trialModule();
   const names = Object.keys(flagNames) as readonly (keyof StartFlags)[];
   const args = names.filter((name) => flags[name] !== undefined).map((name) => `${flagNames[name]}=${flags[name]}`);
   const exitCode = await runTrialCluster(args);
   // Other exit codes of a member have a different meaning in this program.
   return exitCode === exitCodes.ok || exitCode === exitCodes.usage ? exitCode : exitCodes.refused;
+}
+
+/** `env-cli trial cut`, or `env-cli trial heal` if `region` is null. */
+export async function control(
+  { io }: Invocation,
+  region: string | null,
+  { dataDir }: Pick<StartFlags, 'dataDir'>,
+): Promise<void> {
+  const problem = await (await trialModule()).controlTrial(region, dataDir);
+  if (problem !== null) throw refusedError(problem);
+  await printMessage(
+    io,
+    region === null
+      ? 'All regions can reach each other.'
+      : `The region ${region} is cut off from the others. Its clients still reach it.`,
+  );
 }

@@ -1,8 +1,20 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { regionNamePattern } from '@env-cli/regions';
+import { parseDurationMs } from '@env-cli/support';
+
 /** Number of members of a trial cluster: the smallest cluster that survives the loss of one member. */
-export const memberCount = 3;
+const clusterMemberCount = 3;
+
+export const defaultDataDir = '.data';
+/** The first API port of the endpoints that `env-cli` uses by default. */
+export const defaultApiPort = 7371;
+
+const regionsMax = 8;
+/** Each region has the ports of the previous one plus this number. */
+const portsPerRegion = 100;
+const delayMsMax = 500;
 
 /**
  * Sizes of the files that a member of a trial cluster allocates in advance. The defaults of a member suit a machine of its own:
@@ -10,13 +22,17 @@ export const memberCount = 3;
  */
 const storageFlags = ['--log-segment-size=4MiB', '--reserve-size=1MiB'] as const;
 
-export const usage = `Starts a trial cluster of ${memberCount} members on this machine. Ctrl-C stops it and keeps its data.
+export const usage = `Starts a trial cluster of ${clusterMemberCount} members on this machine. Ctrl-C stops it and keeps its data.
 
   --data-dir DIR       Directory for the data of the members and the files of the mirror. Default: .data
   --api-port PORT      API port of the first member; the other members use the next ports. Default: 7371
   --peer-port PORT     The same for traffic between members. Default: 7381
   --metrics-port PORT  The same for /metrics, /livez and /readyz. Default: 9090
   --log-level LEVEL    Default: warn
+  --regions NAMES      Start a federation instead, such as eu,us,ap. Each region has the ports of the previous one plus ${portsPerRegion}
+  --delay DURATION     With --regions: the time from one region to another, up to ${delayMsMax}ms. Default: 0ms
+  --members NUMBER     With --regions: members of each region, 1 or 3. Default: 1
+  --region-port PORT   With --regions: the first port for traffic between regions. Default: 7361
   --help               Show this text
 
 If a member is killed, it is restarted. If it ends by itself, it is not restarted, and the command shows the reason.
@@ -34,6 +50,12 @@ export interface TrialSettings {
   readonly peerPort: number;
   readonly metricsPort: number;
   readonly logLevel: string;
+  /** Members of each cluster. */
+  readonly memberCount: number;
+  /** Empty for a single cluster. */
+  readonly regions: readonly string[];
+  readonly regionPort: number;
+  readonly delayMs: number;
 }
 
 /** The flags are wrong. The message says which and why. */
@@ -43,13 +65,37 @@ export class UsageError extends Error {}
 export function trialSettings(args: readonly string[]): TrialSettings | null {
   const values = valuesOf(args);
   if (values.help) return null;
+  const regions = values.regions === undefined ? [] : regionsOf(values.regions);
+  const unused = (['delay', 'members', 'region-port'] as const).find((flag) => regions.length === 0 && flag in values);
+  if (unused !== undefined) throw new UsageError(`--${unused} needs --regions`);
+  const { members = '1', delay = '0ms', 'region-port': regionPort = '7361' } = values;
+  if (members !== '1' && members !== '3') throw new UsageError(`--members is '${members}', not 1 or 3`);
+  const memberCount = regions.length === 0 ? clusterMemberCount : Number(members);
+  const portMax = 65_535 - memberCount + 1 - Math.max(0, regions.length - 1) * portsPerRegion;
   return {
     dataDir: resolve(values['data-dir']),
-    apiPort: portOf('--api-port', values['api-port']),
-    peerPort: portOf('--peer-port', values['peer-port']),
-    metricsPort: portOf('--metrics-port', values['metrics-port']),
+    apiPort: portOf('--api-port', values['api-port'], portMax),
+    peerPort: portOf('--peer-port', values['peer-port'], portMax),
+    metricsPort: portOf('--metrics-port', values['metrics-port'], portMax),
     logLevel: values['log-level'],
+    memberCount,
+    regions,
+    regionPort: portOf('--region-port', regionPort, portMax),
+    delayMs: delayMsOf(delay),
   };
+}
+
+function regionsOf(text: string): readonly string[] {
+  const names = text.split(',');
+  const areValid = names.every((name, at) => regionNamePattern.test(name) && names.indexOf(name) === at);
+  if (areValid && names.length >= 2 && names.length <= regionsMax) return names;
+  throw new UsageError(`--regions is '${text}', not 2 to ${regionsMax} different names of a-z, 0-9 and -, such as eu,us,ap`);
+}
+
+function delayMsOf(text: string): number {
+  const delayMs = parseDurationMs(text);
+  if (delayMs !== null && delayMs <= delayMsMax) return delayMs;
+  throw new UsageError(`--delay is '${text}', not a duration from 0ms to ${delayMsMax}ms`);
 }
 
 function valuesOf(args: readonly string[]) {
@@ -57,11 +103,15 @@ function valuesOf(args: readonly string[]) {
     return parseArgs({
       args: [...args],
       options: {
-        'data-dir': { type: 'string', default: '.data' },
-        'api-port': { type: 'string', default: '7371' },
+        'data-dir': { type: 'string', default: defaultDataDir },
+        'api-port': { type: 'string', default: String(defaultApiPort) },
         'peer-port': { type: 'string', default: '7381' },
         'metrics-port': { type: 'string', default: '9090' },
         'log-level': { type: 'string', default: 'warn' },
+        regions: { type: 'string' },
+        delay: { type: 'string' },
+        members: { type: 'string' },
+        'region-port': { type: 'string' },
         help: { type: 'boolean', default: false },
       },
     }).values;
@@ -70,8 +120,7 @@ function valuesOf(args: readonly string[]) {
   }
 }
 
-function portOf(flag: string, text: string): number {
-  const portMax = 65_535 - memberCount + 1;
+function portOf(flag: string, text: string, portMax: number): number {
   const port = /^\d+$/.test(text) ? Number(text) : 0;
   if (port < 1 || port > portMax) throw new UsageError(`${flag} is '${text}', not a port number from 1 to ${portMax}`);
   return port;
@@ -86,21 +135,42 @@ export function mirrorDirectory({ dataDir }: TrialSettings): string {
 }
 
 /** API addresses of all members. */
-export function apiAddresses({ apiPort }: TrialSettings): readonly string[] {
-  return addressesFrom(apiPort);
+export function apiAddresses({ apiPort, memberCount }: TrialSettings): readonly string[] {
+  return addressesFrom(apiPort, memberCount);
 }
 
-export function metricsAddresses({ metricsPort }: TrialSettings): readonly string[] {
-  return addressesFrom(metricsPort);
+export function metricsAddresses({ metricsPort, memberCount }: TrialSettings): readonly string[] {
+  return addressesFrom(metricsPort, memberCount);
 }
 
-function addressesFrom(port: number): readonly string[] {
+export function regionAddresses({ regionPort, memberCount }: TrialSettings): readonly string[] {
+  return addressesFrom(regionPort, memberCount);
+}
+
+export function regionsDirectory(dataDir: string): string {
+  return join(dataDir, 'regions');
+}
+
+/** The directory and the ports of one region. */
+export function settingsOfRegion(settings: TrialSettings, name: string): TrialSettings {
+  const offset = settings.regions.indexOf(name) * portsPerRegion;
+  return {
+    ...settings,
+    dataDir: join(regionsDirectory(settings.dataDir), name),
+    apiPort: settings.apiPort + offset,
+    peerPort: settings.peerPort + offset,
+    metricsPort: settings.metricsPort + offset,
+    regionPort: settings.regionPort + offset,
+  };
+}
+
+function addressesFrom(port: number, memberCount: number): readonly string[] {
   return Array.from({ length: memberCount }, (_, index) => `127.0.0.1:${port + index}`);
 }
 
 /** The flags of one member. Member ids start at 1. */
 export function memberFlags(memberId: number, settings: TrialSettings): readonly string[] {
-  const members = addressesFrom(settings.peerPort).map((address, index) => `${index + 1}=${address}`);
+  const members = addressesFrom(settings.peerPort, settings.memberCount).map((address, index) => `${index + 1}=${address}`);
   return [
     `--member-id=${memberId}`,
     `--data-dir=${join(settings.dataDir, `member-${memberId}`)}`,

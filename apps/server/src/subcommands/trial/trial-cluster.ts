@@ -5,8 +5,8 @@ import { exitCodes } from '../../base/options/exit-codes.ts';
 import { memberNode, NoMemberNode } from './member-node.ts';
 import {
   apiAddresses,
+  defaultApiPort,
   masterKeyFile,
-  memberCount,
   memberFlags,
   metricsAddresses,
   mirrorDirectory,
@@ -16,12 +16,9 @@ import {
   UsageError,
 } from './settings.ts';
 import { type End, restartMs, restartsMax, TrialMember } from './trial-member.ts';
+import { NoDataDirectory, type TrialPlan } from './trial-plan.ts';
 
-/** Maximum number of members that can be lost while the others still accept writes. */
-const lostMax = Math.floor((memberCount - 1) / 2);
-
-/** The first API port of the endpoints that `env-cli` uses by default. */
-const defaultApiPort = 7371;
+export { controlTrial } from './trial-control.ts';
 
 /**
  * Runs a trial cluster with the given flags until it is stopped. Resolves to the exit code.
@@ -30,7 +27,7 @@ const defaultApiPort = 7371;
 export async function runTrialCluster(args: readonly string[]): Promise<number> {
   try {
     const settings = trialSettings(args);
-    if (settings !== null) return await new TrialCluster(settings, memberNode(report)).run();
+    if (settings !== null) return await runTrial(settings, memberNode(report));
     process.stdout.write(usage);
     return 0;
   } catch (error) {
@@ -44,8 +41,22 @@ export async function runTrialCluster(args: readonly string[]): Promise<number> 
   }
 }
 
-/** The data directory cannot be used. */
-class NoDataDirectory extends Error {}
+async function runTrial(settings: TrialSettings, node: string): Promise<number> {
+  const plan =
+    settings.regions.length === 0 ? clusterPlan(settings) : await (await import('./trial-regions.ts')).regionsPlan(settings);
+  try {
+    return await new Trial(plan, node).run();
+  } finally {
+    plan.close?.();
+  }
+}
+
+function clusterPlan(settings: TrialSettings): TrialPlan {
+  return {
+    clusters: [{ label: '', settings, flagsOf: (memberId) => memberFlags(memberId, settings) }],
+    complete: async (pids) => welcome(settings, pids.flat()),
+  };
+}
 
 /**
  * Creates the master key of a new trial cluster, outside the directories of the members. A copy of these directories alone
@@ -63,43 +74,51 @@ function ensureMasterKey(settings: TrialSettings): void {
   }
 }
 
-/** The members of the cluster, and the reaction to the end of one of them. */
-class TrialCluster {
-  readonly #settings: TrialSettings;
-  readonly #members: readonly TrialMember[];
+/** The members of a trial, and the reaction to the end of one of them. */
+class Trial {
+  readonly #plan: TrialPlan;
+  readonly #clusters: readonly (readonly TrialMember[])[];
   readonly #lost = new Set<TrialMember>();
   /** Ends {@link run} with an exit code. */
   #finish: (code: number) => void = () => undefined;
   #phase: 'starting' | 'running' | 'stopping' = 'starting';
   #endedBadly = false;
 
-  constructor(settings: TrialSettings, node: string) {
-    this.#settings = settings;
+  constructor(plan: TrialPlan, node: string) {
+    this.#plan = plan;
     const onEnd = (member: TrialMember, end: End): void => this.#ended(member, end);
-    this.#members = Array.from({ length: memberCount }, (_, index) => {
-      const memberId = index + 1;
-      return new TrialMember({ memberId, node, flags: memberFlags(memberId, settings), onEnd });
-    });
+    this.#clusters = plan.clusters.map((cluster) =>
+      Array.from({ length: cluster.settings.memberCount }, (_, index) => {
+        const memberId = index + 1;
+        return new TrialMember({ name: `${cluster.label}member ${memberId}`, node, flags: cluster.flagsOf(memberId), onEnd });
+      }),
+    );
   }
 
   /** Runs until a signal asks it to stop or no majority is left. Resolves to the exit code after the end of every process. */
   async run(): Promise<number> {
-    ensureMasterKey(this.#settings);
+    for (const { settings } of this.#plan.clusters) ensureMasterKey(settings);
+    const members = this.#clusters.flat();
     const finished = new Promise<number>((resolve) => (this.#finish = resolve));
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => this.#finish(0));
-    void Promise.all(this.#members.map((member) => member.start())).then(() => this.#ready());
+    void Promise.all(members.map((member) => member.start())).then(() => this.#ready());
     const code = await finished;
     this.#phase = 'stopping';
-    await Promise.all(this.#members.map((member) => member.stop()));
+    await Promise.all(members.map((member) => member.stop()));
     if (code === 0) process.stdout.write('env-cli: all members have stopped\n');
     return code === 0 && this.#endedBadly ? 1 : code;
   }
 
-  #ready(): void {
-    if (this.#phase !== 'starting') return;
-    this.#phase = 'running';
-    const pids = this.#members.map(({ pid }) => pid);
-    process.stdout.write(welcome(this.#settings, pids));
+  async #ready(): Promise<void> {
+    try {
+      const instructions = await this.#plan.complete(this.#clusters.map((members) => members.map(({ pid }) => pid)));
+      if (this.#phase !== 'starting') return;
+      this.#phase = 'running';
+      process.stdout.write(instructions);
+    } catch (error) {
+      if (this.#phase === 'starting') report(`the trial could not be set up: ${(error as Error).message}`);
+      this.#finish(1);
+    }
   }
 
   #ended(member: TrialMember, end: End): void {
@@ -108,21 +127,23 @@ class TrialCluster {
       if (end.code !== 0) this.#endedBadly = true;
       return;
     }
-    const what = `member ${member.memberId} has ended (${end.signal === null ? `exit code ${end.code}` : `killed by ${end.signal}`})`;
+    const what = `${member.name} has ended (${end.signal === null ? `exit code ${end.code}` : `killed by ${end.signal}`})`;
     if (this.#phase === 'starting') {
       report(`${what}; its messages are above. The other members are stopped too`);
-      if (end.code === exitCodes.address.code) report('choose other ports with --api-port, --peer-port and --metrics-port');
+      const regionFlag = this.#clusters.length > 1 ? '--region-port, ' : '';
+      if (end.code === exitCodes.address.code)
+        report(`choose other ports with ${regionFlag}--api-port, --peer-port and --metrics-port`);
       return this.#finish(end.code || 1);
     }
     // A member that was killed from outside was healthy. A member that ended by itself would end again for the same reason.
-    if (end.signal !== null && member.restart(() => report(`member ${member.memberId} is back`))) {
+    if (end.signal !== null && member.restart(() => report(`${member.name} is back`))) {
       return report(`${what}. It will be restarted in ${restartMs / 1000} s; the other members continue`);
     }
     this.#lost.add(member);
     this.#endedBadly = true;
     const why =
       end.signal === null ? `Its last message: ${end.lastLine || 'none'}` : `It was already restarted ${restartsMax} times`;
-    if (this.#lost.size <= lostMax) {
+    if (this.#clusters.some((members) => 2 * members.filter((each) => this.#lost.has(each)).length < members.length)) {
       return report(
         `${what}. ${why}\n  The other members accept writes. Fix the cause, stop the cluster with Ctrl-C, and start it again`,
       );
@@ -135,7 +156,7 @@ class TrialCluster {
 function welcome(settings: TrialSettings, pids: readonly (number | undefined)[]): string {
   const endpoint = settings.apiPort === defaultApiPort ? '' : `  export ENV_CLI_ENDPOINT=${apiAddresses(settings).join(',')}\n`;
   return `
-env-cli: a cluster of ${memberCount} members is ready.
+env-cli: a cluster of ${settings.memberCount} members is ready.
   API      ${apiAddresses(settings).join(', ')}
   metrics  ${metricsAddresses(settings).join(', ')}
   process  ${pids.join(', ')}

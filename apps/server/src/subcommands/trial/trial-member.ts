@@ -36,7 +36,8 @@ export interface End {
 }
 
 export interface TrialMemberOptions {
-  readonly memberId: number;
+  /** For messages, such as `member 1`. */
+  readonly name: string;
   /** Path of the Node.js program that runs it. */
   readonly node: string;
   readonly flags: readonly string[];
@@ -46,7 +47,7 @@ export interface TrialMemberOptions {
 
 /** One member of a trial cluster: its process, and the next process after a kill. */
 export class TrialMember {
-  readonly memberId: number;
+  readonly name: string;
   readonly #options: TrialMemberOptions;
   /** Times of its restarts, by the clock of this process. */
   #restartsMs: number[] = [];
@@ -55,7 +56,7 @@ export class TrialMember {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: TrialMemberOptions) {
-    this.memberId = options.memberId;
+    this.name = options.name;
     this.#options = options;
   }
 
@@ -82,7 +83,7 @@ export class TrialMember {
     for (const stream of [child.stdout, child.stderr])
       onLines(stream, (line) => {
         lastLine = line;
-        process.stderr.write(`member ${this.memberId} | ${line}\n`);
+        process.stderr.write(`${this.name} | ${line}\n`);
       });
     this.#ended = new Promise((ended) => {
       // `exit` would be too early: only `close` comes after the last output.
