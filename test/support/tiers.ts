@@ -59,6 +59,7 @@ const patterns = {
     'apps/server/src/calls/{secrets/{key-holders,later-secrets},writes/{interleavings,retries}}',
     'apps/server/src/features/{audit/**,cluster/backup/*,environments/{history,pipeline}/*,mirrors/{clouds/*,import-sink}}',
     'libs/client/src/{arguments/checks,client,pipeline/pipeline}',
+    'test/regions/admin/*',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'libs/simulation/src/{shrink,state-store}',
     // These suites need Linux, root or openssl.

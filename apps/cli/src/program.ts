@@ -13,6 +13,7 @@ import { printMessage, type Io } from './output/io.ts';
 import { addIdentityVerbs } from './verbs/identities/identity-commands.ts';
 import { addMirrorVerbs } from './verbs/mirrors/mirror-commands.ts';
 import { addProgramVerbs } from './verbs/program/program-commands.ts';
+import { addFederationVerbs } from './verbs/regions/region-commands.ts';
 import { assertCommandIsSeparated } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { topics } from './help/topics.ts';
@@ -85,6 +86,7 @@ export function createProgram(state: ProgramState): Command {
   addCloudVerbs(program, state);
   addMemberVerbs(program, state);
   addClusterVerbs(program, state);
+  addFederationVerbs(program, state);
   addBackupVerbs(program, state);
   addAccessVerbs(program, state);
   addAuditVerbs(program, state);

@@ -143,6 +143,55 @@ groups:
           summary: A delivery to a mirror has waited for more than 15 minutes.
           runbook: docs/alerts.md#envclimirrorlate
 
+      - alert: EnvCliRegionSilent
+        expr: max by (namespace, store, region) (env_cli_region_silence_seconds) > 10
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Another region sends no heartbeats.
+          runbook: docs/alerts.md#envcliregionsilent
+
+      - alert: EnvCliRegionLags
+        expr: |-
+          max by (namespace, store, region) (env_cli_region_lag_seconds) > 30
+          unless max by (namespace, store, region) (env_cli_region_silence_seconds) > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A copy is more than 30 seconds behind its home.
+          runbook: docs/alerts.md#envcliregionlags
+
+      - alert: EnvCliRegionNoHome
+        expr: max by (namespace, store, kind) (env_cli_region_alarms{kind=~"no-home|restored"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A placement accepts no writes.
+          runbook: docs/alerts.md#envcliregionnohome
+
+      - alert: EnvCliRegionAlarm
+        expr: max by (namespace, store, kind) (env_cli_region_alarms{kind!~"region-silent|no-home|restored|conflicts"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A copy or a placement needs an operator.
+          runbook: docs/alerts.md#envcliregionalarm
+
+      - alert: EnvCliRegionConflicts
+        expr: max by (namespace, store) (env_cli_region_conflicts) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: This region keeps acknowledged writes that their home does not have.
+          runbook: docs/alerts.md#envcliregionconflicts
+
+      - alert: EnvCliRegionDiffers
+        expr: sum by (namespace, store) (increase(env_cli_region_differences_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A copy differed from its home.
+          runbook: docs/alerts.md#envcliregiondiffers
+
       - alert: EnvCliOperatorDown
         expr: |-
           (count(up{store!="", role="voter", pod!=""}) or count(max_over_time(env_cli_operator_leader[1d])))

@@ -16,6 +16,9 @@ const exitCodeByStatus: Partial<Record<StatusName, number>> = {
 const exitCodeByReason: Partial<Record<Reason, number>> = {
   CONDITION_FAILED: exitCodes.conflict,
   MIRROR_OVERLAPS: exitCodes.conflict,
+  PLACEMENT_OVERLAP: exitCodes.conflict,
+  PLACEMENT_NAMES_EXIST: exitCodes.conflict,
+  REGION_UNREACHED: exitCodes.unavailable,
   OUTCOME_UNKNOWN: exitCodes.unavailable,
 };
 

@@ -75,7 +75,8 @@ export class FakeMember implements Member {
   readonly #waiting: (() => void)[] = [];
   #appliedIndex = 0;
   #counter = 0;
-  #nowMs = 1_700_000_000_000;
+  /** The time of the last entry. Each entry adds a second. */
+  nowMs = 1_700_000_000_000;
   #pending: { readonly proposal: Proposal; readonly resolve: (applied: Applied) => void }[] = [];
   #isBusy = false;
 
@@ -267,7 +268,7 @@ export class FakeMember implements Member {
 
   async backUp(path: string): Promise<BackupResult> {
     const position = storePositionOf(this.tables);
-    const backup = { takenAtMs: this.#nowMs, memberId: this.identity.memberId, version: '0' };
+    const backup = { takenAtMs: this.nowMs, memberId: this.identity.memberId, version: '0' };
     const { bytes } = await spool(path, this.tables.clone(), { clusterId: this.identity.clusterId, position, backup });
     return { epoch: this.identity.epoch, revision: position.revision, appliedIndex: position.appliedIndex, bytes };
   }
@@ -317,7 +318,7 @@ export class FakeMember implements Member {
       if (resolve !== undefined) this.#resolvers.set(counter, resolve);
       return encodeCommand({ ...proposal, requestId: { member: this.identity.memberId, startNonce, counter } });
     });
-    this.#nowMs += 1_000;
-    this.#log.entries.push(encodeEntryData({ stampMs: this.#nowMs, deltaMs: 10, commands }));
+    this.nowMs += 1_000;
+    this.#log.entries.push(encodeEntryData({ stampMs: this.nowMs, deltaMs: 10, commands }));
   }
 }

@@ -55,6 +55,11 @@ export class InProcessApi {
     return new InProcessApi(modules, deadlineMs, hasTls);
   }
 
+  /** Callers with certificates, for the modules of a running server. */
+  static on(modules: TestModules, deadlineMs: number): InProcessApi {
+    return new InProcessApi(modules, deadlineMs, true);
+  }
+
   /** Calls a unary method. `principal` is the name in the certificate of the caller, or the access token of a service. */
   async call<Method extends DescMethod>(
     method: Method,

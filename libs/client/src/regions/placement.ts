@@ -39,8 +39,8 @@ export interface CopyStatus {
   /** The environments of a running fill. `totalCount` is null until they are counted. */
   readonly fill: { readonly takenCount: number; readonly totalCount: number | null } | null;
   readonly hasConflicts: boolean;
-  /** The region has deleted its copy. Its backups between these times still contain it. */
-  readonly held: { readonly from: Date; readonly until: Date } | null;
+  /** The period of a copy that the region has deleted. Its history and new backups contain the data until it `isErased`. */
+  readonly held: { readonly from: Date; readonly until: Date; readonly isErased: boolean } | null;
 }
 
 export interface PlacementStatus {
@@ -129,6 +129,7 @@ function copyStatusOf(copy: WireCopy): CopyStatus {
     problem: problem || null,
     fill: state === 'filling' ? { takenCount: numberOf(copy.takenCount), totalCount } : null,
     hasConflicts,
-    held: heldFrom && heldUntil ? { from: timestampDate(heldFrom), until: timestampDate(heldUntil) } : null,
+    held:
+      heldFrom && heldUntil ? { from: timestampDate(heldFrom), until: timestampDate(heldUntil), isErased: copy.erased } : null,
   };
 }

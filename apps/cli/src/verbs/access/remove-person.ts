@@ -6,6 +6,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { otherRegionsOf } from '../regions/other-regions.ts';
 import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
@@ -44,12 +45,14 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   const { andMade = false, yes = false, why: reason = '' } = flags;
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: `env-cli access remove ${shellWord(subject)}`, fields: { subject: `'${subject}'` } };
+  let otherRegions: readonly string[] = [];
   const removal = await withClient(invocation, async (client) => {
     // Only an administrator can block an identity, and sees all grants and tokens. This call fails for other users.
     await client.identities.issuers();
     if ((await client.access.whoAmI()).principal === subject)
       throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
     const planned = await planOf(client, subject, andMade);
+    otherRegions = await otherRegionsOf(client);
     if (!yes) return planned;
     const revoke = (grants: readonly Grant[]): Promise<readonly string[]> =>
       changeInSteps(
@@ -85,6 +88,11 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
   }
+  if (otherRegions.length > 0)
+    await printMessage(
+      invocation.io,
+      oneLine(`Each region has rules of its own. Run the command in ${otherRegions.join(', ')} too.`),
+    );
   if (!yes) throw refusedError(`nothing was changed. To remove ${oneLine(subject)}, add --yes.`);
 }
 

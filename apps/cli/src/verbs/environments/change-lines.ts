@@ -20,7 +20,15 @@ export function changeSummary(change: Change, style: Style): string {
 }
 
 /** Formats a change as lines of a diff. */
-export function changeLines({ variables, labelsBefore, labelsAfter, description }: Change, style: Style): string {
+export function changeLines(
+  {
+    variables,
+    labelsBefore,
+    labelsAfter,
+    description,
+  }: Pick<Change, 'variables' | 'labelsBefore' | 'labelsAfter' | 'description'>,
+  style: Style,
+): string {
   const lines = variables.map((variable) => variableLine(variable, style)).join('');
   const described = description === null ? '' : `${style.yellow('~ description')}: ${oneLine(description) || 'none'}\n`;
   return lines + labelLines(labelsBefore, labelsAfter, style) + described;

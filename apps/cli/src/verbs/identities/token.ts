@@ -7,6 +7,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime } from '../../output/text.ts';
+import { otherRegionsOf } from '../regions/other-regions.ts';
 import { noteIfCertificateRequired } from './issuer-notes.ts';
 
 export interface TokenFlags {
@@ -70,7 +71,13 @@ export async function list(invocation: Invocation, service = ''): Promise<void> 
 
 /** `env-cli token delete ID`. */
 export async function remove(invocation: Invocation, id: string, { why: reason = '' }: TokenFlags): Promise<void> {
-  const isDeleted = await withClient(invocation, (client) => client.identities.deleteToken(id, { reason }));
+  const { others, isDeleted } = await withClient(invocation, async (client) => ({
+    // The caller can delete its own token, so it asks first.
+    others: (await otherRegionsOf(client)).join(', '),
+    isDeleted: await client.identities.deleteToken(id, { reason }),
+  }));
+  if (others !== '')
+    await printMessage(invocation.io, `Each region has tokens of its own. Check 'env-cli token list' in ${cell(others)} too.`);
   if (!isDeleted) throw new CliError(exitCodes.notFound, "there is no such token. To list all tokens, run 'env-cli token list'");
   if (await printAsData(invocation, { deleted: true })) return;
   await printMessage(invocation.io, 'The token was deleted.');

@@ -195,6 +195,23 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   integrity_scrubbed_rows: gauge('Rows that the last scrub read.'),
   integrity_scrub_seconds: gauge('Duration of the last scrub.'),
 
+  region_lag_seconds: gauge('How far the oldest copy in this region is behind its home.', {
+    details:
+      'Only the leader has the gauges `env_cli_region_…`. Copies with a wanted delay or a running fill do not count. The value is the age of the last heartbeat whose revision the copy has reached, so it has a precision of 0.25 s.',
+    labels: { region: 'the name of the home' },
+  }),
+  region_feed_position: gauge('Revision of a home that the oldest copy in this region has reached.', {
+    labels: { region: 'the name of the home' },
+  }),
+  region_silence_seconds: gauge('Time since the last heartbeat of another region, or since this member became the leader.', {
+    labels: { region: 'the name of the other region' },
+  }),
+  region_conflicts: gauge('Lost writes that this region keeps.', { details: 'The count ends at 1,000 conflicts or 16 MiB.' }),
+  region_alarms: gauge('Problems of the federation by kind, without those of the copies in other regions.', {
+    labels: { kind: 'kinds of [alarms](regions.md#alarms)' },
+  }),
+  region_differences_total: counter('Differences that a comparison of a copy with its home found. A fill repairs them.'),
+
   backup_streams: gauge('Backups that this member is creating or sending to clients.'),
   backup_streams_total: counter('Completed backups for clients by outcome.', { labels: { outcome: '`sent`, `failed`' } }),
   backup_scheduled_total: counter('Scheduled backups that this member started as the leader, by outcome.', {

@@ -8,6 +8,7 @@ const rows: readonly (readonly [string, RegExp])[] = [
   ['Storage', /^(log|apply|stor|state|environments|revision|compacted)/],
   ['Mirrors', /^(outbox|sync|mirror)/],
   ['Access and keys', /^(access|secrets|key|issuer|tls)/],
+  ['Regions', /^region/],
   ['Audit log', /^audit/],
   ['Integrity and backups', /^(alarms|integrity|backup)/],
   ['Process and traces', /^/],

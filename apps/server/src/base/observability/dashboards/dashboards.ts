@@ -1,6 +1,7 @@
 import { cataloguePanels } from './catalogue-panels.ts';
 import { overviewPanels } from './overview.ts';
 import type { Panel } from './panel.ts';
+import { regionPanels } from './regions.ts';
 
 const datasource = { type: 'prometheus', uid: '${datasource}' };
 const columns = 24;
@@ -22,6 +23,7 @@ export function dashboardFiles(): ReadonlyMap<string, string> {
   });
   return new Map([
     ['overview.json', dashboardOf('overview', 'Overview', placed(overviewPanels, 1, 0))],
+    ['regions.json', dashboardOf('regions', 'Regions', placed(regionPanels, 1, 0))],
     ['all-metrics.json', dashboardOf('all-metrics', 'All metrics', rows)],
   ]);
 }

@@ -1,20 +1,12 @@
 import { status } from '@grpc/grpc-js';
 
 import { failureCodes } from '../call-counts.ts';
-import { member, type Panel, quantile, rate, series, type Unit } from './panel.ts';
+import { graph, member, type Panel, quantile, rate, series, stat } from './panel.ts';
 
 const failures = failureCodes.map((code) => status[code]).join('|');
 const calls = `sum(${rate('api_requests_total')})`;
 /** 0 while a member reports, so that "no errors" differs from "no data". */
 const zero = `0 * max(${series('raft_term')})`;
-
-function stat(title: string, description: string, unit: Unit, query: string, colours?: Panel['colours']): Panel {
-  return { type: 'stat', title, description, unit, queries: { [title]: query }, ...(colours && { colours }) };
-}
-
-function graph(title: string, description: string, unit: Unit, queries: Panel['queries']): Panel {
-  return { type: 'timeseries', title, description, unit, queries };
-}
 
 function latencies(methods: string): Panel['queries'] {
   const matcher = `method=~"(Environments|Pipeline)/(${methods})"`;

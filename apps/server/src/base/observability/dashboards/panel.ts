@@ -32,3 +32,11 @@ export function rate(name: string, ...matchers: readonly string[]): string {
 export function quantile(share: number, by: readonly string[], name: string, ...matchers: readonly string[]): string {
   return `histogram_quantile(${share}, sum by (${['le', ...by].join(', ')}) (${rate(`${name}_bucket`, ...matchers)}))`;
 }
+
+export function stat(title: string, description: string, unit: Unit, query: string, colours?: Panel['colours']): Panel {
+  return { type: 'stat', title, description, unit, queries: { [title]: query }, ...(colours && { colours }) };
+}
+
+export function graph(title: string, description: string, unit: Unit, queries: Panel['queries']): Panel {
+  return { type: 'timeseries', title, description, unit, queries };
+}

@@ -1,5 +1,6 @@
 import { activeFederation, addRegion, regionNamed, rejoin, removeRegion } from '@env-cli/federation';
 import { type Federation, FederationReader, otherRegions, regionLimits } from '@env-cli/regions';
+import { shellWord } from '@env-cli/support';
 import {
   Regions,
   type RegionsAddRequest,
@@ -83,6 +84,11 @@ export class RegionsController {
   add(request: RegionsAddRequest, context: CallContext): Promise<Encoded> {
     return this.operations.run(context, method.add.output, async (operation) => {
       requireAddresses(request.addresses);
+      const known = (await operation.local.federation('strong'))?.regions.some(
+        ({ name, isRemoved }) => name === request.name && !isRemoved,
+      );
+      if (!known && request.addresses.length === 0)
+        throw invalid('addresses', `a new region needs one. Run \`env-cli region add ${shellWord(request.name)} HOST:PORT\``);
       await addRegion(operation, request);
       return {
         pendingHomes:

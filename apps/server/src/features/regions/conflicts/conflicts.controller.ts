@@ -11,6 +11,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../../../calls/cursors/page-token.ts';
+import { reasonOf } from '../../../calls/errors/error-reason.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { headerOf, issuerOf } from '../../../calls/reads/snapshot.ts';
@@ -89,7 +90,11 @@ export class ConflictsController {
       snapshot.rights.require((mirrors) => demandsOfWrite(write, mirrors));
       return { conflict, write };
     });
-    const { changed } = await this.writes.write(context, taken.write);
+    const { changed } = await this.writes.write(context, taken.write).catch((error: unknown) => {
+      // Only a write that removes something needs the environment.
+      if (reasonOf(error) === 'ENVIRONMENT_NOT_FOUND') return { changed: false };
+      throw error;
+    });
     return responseOf(method.takeConflict.output, await this.#dismiss(context, namespace, [taken.conflict]), { changed });
   }
 

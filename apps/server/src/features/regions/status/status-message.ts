@@ -52,7 +52,11 @@ function copyMessage(federation: Federation, placement: Placement, view: RegionV
     ...(point !== null && { source: nameOf(federation, placement, point.source), position: BigInt(point.position) }),
     ...(fill !== null && { takenCount: BigInt(fill.takenCount) }),
     ...(typeof fill?.totalCount === 'number' && { totalCount: BigInt(fill.totalCount) }),
-    ...(former !== null && { heldFrom: timestampFromMs(former.fromMs), heldUntil: timestampFromMs(former.untilMs) }),
+    ...(former !== null && {
+      heldFrom: timestampFromMs(former.fromMs),
+      heldUntil: timestampFromMs(former.untilMs),
+      erased: former.isErased,
+    }),
   });
 }
 

@@ -1,0 +1,58 @@
+import type { Command } from 'commander';
+
+import { addExamples, addOutputOption, addRevealOption } from '../../arguments/command-options.ts';
+import { setAction, type ProgramState } from '../../verb-action.ts';
+
+const conflictText = 'NAME, or NAME@REVISION if the environment has several conflicts';
+
+/** Registers `env-cli conflicts …`. */
+export function addConflictVerbs(program: Command, state: ProgramState): void {
+  const conflicts = program.command('conflicts').description('Settle the writes that a region lost by a forced move');
+
+  const list = conflicts
+    .command('list')
+    .argument('[prefix]', 'start of the names')
+    .description('List the conflicts of this region, and name the other regions that have some');
+  addExamples(addOutputOption(list), ['env-cli conflicts list', 'env-cli conflicts list payments/']);
+  setAction(list, state, async (invocation, { optional }) => (await import('./conflicts.ts')).list(invocation, optional(0)), {
+    paged: true,
+  });
+
+  const show = conflicts
+    .command('show')
+    .argument('<environment>', conflictText)
+    .description('Show the changes from the present state to the lost one');
+  addExamples(addRevealOption(addOutputOption(show)), ['env-cli conflicts show payments/prod']);
+  setAction(show, state, async (invocation, { one }) => (await import('./conflicts.ts')).show(invocation, one(0)), {
+    paged: true,
+  });
+
+  const take = conflicts
+    .command('take')
+    .argument('<environment>', conflictText)
+    .argument('[names...]', 'take only these variables, and discard the rest (default: the whole state)')
+    .option('--reason <text>', 'reason for the change, shown in the history')
+    .description('Write the lost state again, and dismiss the conflict');
+  addExamples(addOutputOption(take), [
+    'env-cli conflicts take payments/prod',
+    'env-cli conflicts take payments/prod@14 LOG_LEVEL',
+  ]);
+  setAction<{ reason?: string }>(take, state, async (invocation, { one, many }, { reason = '' }) =>
+    (await import('./conflicts.ts')).take(invocation, one(0), many(1), reason),
+  );
+
+  const dismiss = conflicts
+    .command('dismiss')
+    .argument('[environment]', conflictText)
+    .option('--prefix <prefix>', 'dismiss the conflicts of all names with this start')
+    .description('Keep the present state, and delete the lost one');
+  addExamples(addOutputOption(dismiss), [
+    'env-cli conflicts dismiss payments/prod',
+    'env-cli conflicts dismiss --prefix payments/',
+  ]);
+  setAction<{ prefix?: string }>(dismiss, state, async (invocation, { optional }, { prefix }) => {
+    const name = optional(0);
+    if ((name === undefined) === (prefix === undefined)) dismiss.error('error: give either an environment or --prefix');
+    await (await import('./conflicts.ts')).dismiss(invocation, prefix === undefined ? { name: name! } : { prefix });
+  });
+}

@@ -1,0 +1,103 @@
+import { parseDurationMs } from '@env-cli/support';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+
+import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { usageError } from '../../errors/cli-error.ts';
+import { setAction, type ProgramState } from '../../verb-action.ts';
+import type { MoveFlags, SetFlags } from './placements.ts';
+
+/** Registers `env-cli placement …`. */
+export function addPlacementVerbs(program: Command, state: ProgramState): void {
+  const placement = program.command('placement').description('Choose the home and the copies of environments in a federation');
+  const verb = (name: string, description: string): Command =>
+    addOutputOption(
+      placement
+        .command(name)
+        .argument('<prefix>', 'start of the names, with / at the end', prefixArgument)
+        .description(description),
+    );
+
+  const list = placement.command('list').description('List the placements of all namespaces');
+  addExamples(addOutputOption(list), ['env-cli placement list']);
+  setAction(list, state, async (invocation) => (await import('./placements.ts')).list(invocation), { paged: true });
+
+  defineSet(verb('set', 'Create a placement or change the given settings, and wait for fills and recalls'), state);
+
+  const remove = verb('remove', 'Remove a placement; the home keeps the environments, and the copies are deleted');
+  addExamples(remove, ['env-cli placement remove payments/']);
+  setAction(remove, state, async (invocation, { one }) => (await import('./placements.ts')).remove(invocation, one(0)));
+
+  const move = verb('move', 'Move the home to another region')
+    .requiredOption('--to <region>', 'the new home')
+    .option('--force <reason>', 'move without the present home; writes that no reachable copy has become conflicts')
+    .option('--accept-incomplete', 'with --force: move even if the new home has no complete copy');
+  addExamples(
+    move,
+    ['env-cli placement move payments/ --to us', "env-cli placement move payments/ --to us --force 'eu is lost'"],
+    'Before a forced move, cut the old home off from its clients. See docs/regions-runbook.md.',
+  );
+  setAction<MoveFlags>(move, state, async (invocation, { one }, flags) =>
+    (await import('./placements.ts')).move(invocation, one(0), flags),
+  );
+
+  const catchUp = verb('catch-up', 'Let the delayed copies take all changes up to now');
+  addExamples(catchUp, ['env-cli placement catch-up payments/']);
+  setAction(catchUp, state, async (invocation, { one }) => (await import('./placements.ts')).catchUp(invocation, one(0)));
+
+  const adopt = verb('adopt', 'Replace the environments of this region that block a placement, and keep them as conflicts');
+  addExamples(adopt, ['env-cli placement adopt payments/']);
+  setAction(adopt, state, async (invocation, { one }) => (await import('./placements.ts')).adopt(invocation, one(0)));
+}
+
+function defineSet(set: Command, state: ProgramState): void {
+  set
+    .option('--home <region>', 'region that accepts the writes of a new placement (default: this one)')
+    .option('--copies <regions>', 'all, none, or names with commas (for a new placement: all)', listArgument)
+    .option('--stay <jurisdictions>', 'keep the environments in these jurisdictions, and recall other copies', listArgument)
+    .option('--no-stay', 'allow all jurisdictions again')
+    .addOption(
+      new Option('--outside <rule>', 'what other jurisdictions do with calls (for a new placement: refuse)').choices([
+        'refuse',
+        'forward',
+        'hide',
+      ]),
+    )
+    .option('--follow-after <region=duration>', 'delay a copy on purpose; 0s ends the delay; repeatable', delayArgument)
+    .option('--force', 'create it although a region does not respond, or has environments with the prefix')
+    .option('--no-wait', 'return when the settings are stored');
+  addExamples(
+    set,
+    [
+      'env-cli placement set payments/ --home eu --copies all',
+      'env-cli placement set customers/ --home eu --stay eu',
+      'env-cli placement set payments/ --follow-after ap=10m',
+    ],
+    'The settings stay if the wait fails. To wait again, repeat the command without options.',
+  );
+  // Both flags set the same value, so `conflicts` cannot distinguish them.
+  const given = new Set<string>();
+  for (const flag of ['stay', 'no-stay']) set.on(`option:${flag}`, () => given.add(flag));
+  setAction<SetFlags>(set, state, async (invocation, { one }, flags) => {
+    if (given.size > 1) throw usageError('--stay cannot be used with --no-stay. Remove one of them');
+    await (await import('./placements.ts')).set(invocation, one(0), flags);
+  });
+}
+
+function prefixArgument(text: string): string {
+  if (!text.endsWith('/')) throw new InvalidArgumentError('Write the start of the names with / at the end, such as payments/.');
+  return text;
+}
+
+/** Adds names to those of earlier options. An empty name is refused, because it comes from an unset variable of a shell. */
+function listArgument(text: string, before: readonly string[] | false | undefined): readonly string[] {
+  const names = text.split(',').map((name) => name.trim());
+  if (names.includes('')) throw new InvalidArgumentError('Write one or more names with commas, such as eu,ch.');
+  return [...(before || []), ...names];
+}
+
+function delayArgument(text: string, before: Readonly<Record<string, number>> = {}): Record<string, number> {
+  const equals = text.indexOf('=');
+  const ms = parseDurationMs(text.slice(equals + 1));
+  if (equals < 1 || ms === null) throw new InvalidArgumentError('Write a region and a duration, such as ap=10m or ap=0s.');
+  return { ...before, [text.slice(0, equals)]: ms };
+}

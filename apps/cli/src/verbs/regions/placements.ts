@@ -1,0 +1,177 @@
+import { type CopyStatus, EnvCliError, type FederationStatus, type Placement, type PlacementOptions } from '@env-cli/client';
+
+import { requireFilled } from '../../arguments/filled-argument.ts';
+import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { withClient, type Invocation } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatDuration } from '../../output/progress.ts';
+import { cell, type Column, formatTable } from '../../output/table.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
+import { changeOptions, placementWords, printChange } from './federation-change.ts';
+import { waitForPlacement } from './placement-wait.ts';
+import { copiesMessage, formatSilence } from './status-tables.ts';
+
+export interface SetFlags {
+  readonly home?: string;
+  readonly copies?: readonly string[];
+  /** False: `--no-stay`. */
+  readonly stay?: readonly string[] | false;
+  readonly outside?: Placement['outside'];
+  readonly followAfter?: Readonly<Record<string, number>>;
+  readonly force?: true;
+  readonly wait: boolean;
+}
+
+export interface MoveFlags {
+  readonly to: string;
+  readonly force?: string;
+  readonly acceptIncomplete?: true;
+}
+
+const columns: readonly Column[] = [
+  { title: 'NAMESPACE' },
+  { title: 'PLACEMENT' },
+  { title: 'HOME' },
+  { title: 'COPIES', wraps: true },
+  { title: 'STAY', optional: true },
+  { title: 'OUTSIDE', optional: true },
+  { title: 'FOLLOW AFTER', optional: true, wraps: true },
+];
+const attempt = { checkCommand: 'env-cli region status', fields: { force_reason: '--force' } } as const;
+
+/** `env-cli placement list`. */
+export async function list(invocation: Invocation): Promise<void> {
+  const response = await withClient(invocation, (client) => client.regions.placements());
+  if (await printAsData(invocation, response)) return;
+  const rows = response.placements.map(({ namespace, prefix, home, copies, copiesToAll, stay, outside, followAfterMs }) => {
+    const delays = Object.entries(followAfterMs).map(([region, ms]) => `${region} ${formatDuration(ms / 1000)}`);
+    const holders = `${copies.join(',') || 'none'}${copiesToAll ? ' (all allowed)' : ''}`;
+    return [namespace, prefix, home, holders, stay.join(','), stay.length === 0 ? '' : outside, delays.join(', ')].map(cell);
+  });
+  if (rows.length === 0)
+    await printMessage(invocation.io, "There are no placements. To create one, run 'env-cli placement set PREFIX'.");
+  else await printData(invocation.io, formatTable(columns, rows, invocation));
+}
+
+/** `env-cli placement set PREFIX`. */
+export async function set(invocation: Invocation, prefix: string, flags: SetFlags): Promise<void> {
+  const options = { ...changeOptions(invocation), ...settingsOf(flags) };
+  invocation.attempt = attempt;
+  await withClient(invocation, async ({ regions }) => {
+    const response = await regions.setPlacement(prefix, options);
+    const { placement } = response;
+    const copies = flags.wait
+      ? await waitForPlacement(invocation, regions, placement, { skipsBlocked: flags.force ?? false })
+      : [];
+    const lines = [described(placement)];
+    if (!flags.wait)
+      lines.push(`Fills and recalls continue. To wait for them, run 'env-cli placement set ${placementWords(placement)}'.`);
+    lines.push(...copies.flatMap((copy) => recalled(copy, invocation.io.now())));
+    await printChange(invocation, { ...response, copies }, lines.map(oneLine).join('\n'));
+  });
+}
+
+function settingsOf({ home, copies, stay, outside, followAfter = {}, force }: SetFlags): PlacementOptions {
+  requireFilled('--home', home, 'Name a region, or omit the option');
+  const word = copies?.find((name) => name === 'all' || name === 'none');
+  if (word !== undefined && copies!.length > 1) throw usageError(`--copies ${word} cannot be combined with other names`);
+  return {
+    ...(home !== undefined && { home }),
+    ...(copies !== undefined && { copies: word === 'none' ? [] : (word ?? copies) }),
+    ...(stay !== undefined && { stay: stay || [] }),
+    ...(outside !== undefined && { outside }),
+    followAfterMs: followAfter,
+    force: force ?? false,
+  };
+}
+
+/** A backup contains the history, so the copy is in backups until its history is erased. That has happened by now, or not at all. */
+function recalled({ region, held }: CopyStatus, now: Date): string[] {
+  if (held === null) return [];
+  const deleted = `${region} deleted its copy at ${formatTime(held.until)}`;
+  if (!held.isErased) return [`${deleted}. Its history, and its backups since ${formatTime(held.from)}, still contain the data.`];
+  return [
+    `${deleted}, and has erased its history. Its backups from ${formatTime(held.from)} to ${formatTime(now)} can still contain the data.`,
+  ];
+}
+
+function described({ prefix, home, copies, stay }: Placement): string {
+  const limit = stay.length === 0 ? '' : ` It must stay in the jurisdiction ${stay.join(' or ')}.`;
+  return oneLine(
+    `The home of ${prefix} is ${home}, ${copies.length === 0 ? 'without copies' : `with copies in ${copies.join(', ')}`}.${limit}`,
+  );
+}
+
+/** `env-cli placement remove PREFIX`. */
+export async function remove(invocation: Invocation, prefix: string): Promise<void> {
+  invocation.attempt = attempt;
+  const response = await withClient(invocation, (client) => client.regions.removePlacement(prefix, changeOptions(invocation)));
+  await printChange(
+    invocation,
+    response,
+    `The placement ${prefix} was removed. Its home keeps the environments, and the other regions delete their copies.`,
+  );
+}
+
+/** `env-cli placement move PREFIX --to REGION`. */
+export async function move(invocation: Invocation, prefix: string, { to, force, acceptIncomplete }: MoveFlags): Promise<void> {
+  requireFilled('--to', to, 'Name the new home');
+  requireFilled('--force', force, "State the reason for the audit log, such as --force 'eu is lost'");
+  if (force?.startsWith('-')) throw usageError("--force needs a reason, such as --force 'eu is lost'");
+  if (acceptIncomplete && force === undefined) throw usageError('--accept-incomplete needs --force');
+  invocation.attempt = attempt;
+  await withClient(invocation, async ({ regions }) => {
+    if (force === undefined) {
+      const response = await regions.movePlacement(prefix, to, changeOptions(invocation)).catch(proposeForce);
+      await printChange(invocation, response, described(response.placement));
+      return;
+    }
+    await printPositions(invocation, await regions.status({ prefix }));
+    const response = await regions.movePlacement(prefix, to, {
+      ...changeOptions(invocation),
+      force,
+      acceptIncomplete: acceptIncomplete ?? false,
+    });
+    const next = `If the old home returns, 'env-cli conflicts list ${placementWords(response.placement)}' there shows the writes that did not leave it.`;
+    await printChange(invocation, response, `${described(response.placement)}\n${next}`);
+  });
+}
+
+function proposeForce(error: unknown): never {
+  if (!(error instanceof EnvCliError) || error.reason !== 'REGION_UNREACHED') throw error;
+  const next = 'If the home is lost, add --force REASON (docs/regions-runbook.md).';
+  throw new CliError(exitCodes.unavailable, `${oneLine(error.message).replace(/\.$/, '')}. ${next}`);
+}
+
+async function printPositions(invocation: Invocation, status: FederationStatus): Promise<void> {
+  const { io } = invocation;
+  await printMessage(io, copiesMessage(status, invocation));
+  const home = status.regions.find(({ name }) => name === status.placements[0]!.placement.home);
+  if (home === undefined || home.reached) return;
+  const since = home.silentMs === null ? '' : `, since ${formatTime(new Date(io.now().getTime() - home.silentMs))}`;
+  await printMessage(io, oneLine(`Seen from ${status.region}, the home ${home.name} has been ${formatSilence(home)}${since}.`));
+}
+
+/** `env-cli placement catch-up PREFIX`. */
+export async function catchUp(invocation: Invocation, prefix: string): Promise<void> {
+  invocation.attempt = attempt;
+  const response = await withClient(invocation, (client) => client.regions.catchUp(prefix, changeOptions(invocation)));
+  const delayed = oneLine(Object.keys(response.placement.followAfterMs).join(', '));
+  const message =
+    delayed === ''
+      ? `No copy of ${prefix} has a delay.`
+      : `All changes of ${prefix} up to now go to ${delayed}. Later changes are delayed again.`;
+  await printChange(invocation, response, message);
+}
+
+/** `env-cli placement adopt PREFIX`. */
+export async function adopt(invocation: Invocation, prefix: string): Promise<void> {
+  invocation.attempt = attempt;
+  await withClient(invocation, async ({ regions }) => {
+    const response = await regions.adopt(prefix, changeOptions(invocation));
+    await waitForPlacement(invocation, regions, response.placement, { skipsBlocked: true });
+    const next = `'env-cli conflicts list ${placementWords(response.placement)}' shows the replaced environments.`;
+    await printChange(invocation, response, `This region follows the home of ${prefix}. ${next}`);
+  });
+}
