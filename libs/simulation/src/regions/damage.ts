@@ -2,6 +2,7 @@ import type { TakenChange } from '@env-cli/environments';
 import { placedAt, storedOrigin } from '@env-cli/regions';
 
 import { namespace } from './commands.ts';
+import { damageBound } from './invariants.ts';
 import type { World } from './world.ts';
 import { liveIn } from './write-record.ts';
 
@@ -23,7 +24,7 @@ export function damage(world: World, region: string, name: string, kind: 'delete
   const change: TakenChange = { placement: id, name, kind, origin, replaces: null, version: 1, principal: 'damage', ...content };
   world.record.damaged.add(cluster);
   // Only a fill can replace a state.
-  cluster.commit({ kind: 'change-regions', event: { kind: 'repair', id, range: { after: '', upTo: name } } });
+  cluster.commit({ kind: 'change-regions', event: { kind: 'repair', id, range: { after: '', upTo: damageBound } } });
   const placements = [{ id, token: cluster.federation!.version }];
   cluster.commit({ kind: 'take-changes', placements, token: copy.token, reaches: { name: null }, rows: 2, changes: [change] });
 }

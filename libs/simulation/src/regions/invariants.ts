@@ -2,19 +2,22 @@ import { allPlaced, type Copy, type Holding, type KnownPlacement, type Placed } 
 
 import { Violation } from '../checks.ts';
 import type { Applied, Cluster } from './cluster.ts';
+import { ConflictChecks } from './conflict-checks.ts';
 import { isAllowed } from './residency-checks.ts';
 import type { Scheduler } from './scheduler.ts';
-import { conflictsOf, type Step, type WriteRecord } from './write-record.ts';
+import type { Step, WriteRecord } from './write-record.ts';
 
 /** The time after which no batch of a feed with an earlier delay is on its way. */
 const delayEffectMs = 3_000;
+
+/** The end of the range of the fill that damages a copy. It does not count as a repair. */
+export const damageBound = '0';
 
 /** The rules that hold after each command in each region. */
 export class Invariants {
   /** `ID REGION` for each placement that a region has stored. */
   readonly holders = new Set<string>();
-  /** The run had a forced move, an adoption or a restore. */
-  mayHaveConflicts = false;
+  readonly #conflicts: ConflictChecks;
   readonly #scheduler: Scheduler;
   readonly #record: WriteRecord;
   readonly #numbered = new Map<number, Cluster>();
@@ -25,6 +28,7 @@ export class Invariants {
   constructor(scheduler: Scheduler, record: WriteRecord) {
     this.#scheduler = scheduler;
     this.#record = record;
+    this.#conflicts = new ConflictChecks(scheduler, record);
   }
 
   check(applied: Applied): void {
@@ -35,8 +39,7 @@ export class Invariants {
     if (federation === null) return;
     const event = body.kind === 'change-regions' ? body.event.kind : null;
     if (event !== null) this.#scheduler.count(`event ${event}`);
-    this.mayHaveConflicts ||= event === 'take-home' || event === 'adopt' || event === 'rejoin';
-    if (!this.mayHaveConflicts) demand(conflictsOf(cluster).length === 0, 'a conflict has a cause', cluster.name);
+    this.#conflicts.check(applied, steps);
     if (federation.restoredRevision === null) {
       demand((this.#numbered.get(federation.number) ?? cluster) === cluster, 'a number names one log', cluster.name);
       this.#numbered.set(federation.number, cluster);
@@ -118,7 +121,8 @@ export class Invariants {
     if (after.problem !== null && after.problem !== before.problem) this.#scheduler.count(`stopped: ${after.problem}`);
     if (after.fill === null || after.fill.version === before.fill?.version) return;
     if (body.kind !== 'change-regions' || body.event.kind !== 'fill') {
-      this.#scheduler.count(body.kind === 'take-changes' ? 'repair by a feed' : 'repair by a comparison');
+      if (after.fill.range.upTo !== damageBound)
+        this.#scheduler.count(body.kind === 'take-changes' ? 'repair by a feed' : 'repair by a comparison');
       demand(this.#record.damaged.has(cluster), 'a repair has a cause', what);
     } else if (after.fill.relay !== null) this.#scheduler.count('fill from a relay');
     else if (after.epoch === before.epoch && !before.fill?.relay) {

@@ -13,6 +13,10 @@ import { isHomeOf, prefixes, Writers } from './writers.ts';
 
 /** The time in which faults begin. */
 const faultsMs = 20_000;
+/** Half of the runs have these too, because most bugs need several of them in a row. */
+const faultsOfHomes = ['planned move', 'planned move', 'interrupted move', 'forced move', 'new copies', 'new copies', 'restore'];
+/** Writes that take about 70 s, so that a comparison meets them. */
+const writesDuringComparison = 200;
 
 export interface RegionSeeds {
   runs: number;
@@ -68,6 +72,12 @@ async function play(world: World): Promise<void> {
   const hasDamage = scheduler.random.chance(0.1);
   if (hasDamage) damageCopies(world);
   for (let left = 20; left > 0; left--) writers.writeAny();
+  if (!hasDamage && scheduler.random.chance(0.06)) {
+    for (let left = writesDuringComparison; left > 0; left--) {
+      await scheduler.sleep(350);
+      writers.writeAny();
+    }
+  }
   await world.rest(() => recover(world));
 }
 
@@ -92,7 +102,8 @@ async function injectFaults(world: World): Promise<void> {
   const { scheduler } = world;
   const { random } = scheduler;
   const kinds = Array.from({ length: random.between(2, 12) }, () => random.pick(Object.keys(faults)));
-  const pauseMsMax = random.pick([1_000, 3_000, 5_000]);
+  if (random.chance(0.5)) kinds.push(...faultsOfHomes.filter(() => random.chance(0.7)));
+  const pauseMsMax = random.pick([500, 1_500, 4_000]);
   const running: Promise<unknown>[] = [];
   for (const endMs = scheduler.nowMs + faultsMs; scheduler.nowMs < endMs;) {
     await scheduler.sleep(random.below(pauseMsMax));

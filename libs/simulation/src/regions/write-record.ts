@@ -29,6 +29,8 @@ export interface Step {
   readonly revision: number;
   readonly write: Write | null;
   readonly before: Write | null;
+  /** A client of this region made the change. */
+  readonly isOwn: boolean;
   readonly wallMs: number;
 }
 
@@ -91,7 +93,7 @@ export class WriteRecord {
         });
       } else if (live?.modifyRevision === revision && !this.damaged.has(cluster)) this.writeOf(cluster, live);
       const write = kind === 'deleted' ? null : (this.writes.get(`${name} ${principal}`) ?? null);
-      const step = { name, revision, write, before, wallMs: cluster.progress.peopleTimeMs };
+      const step = { name, revision, write, before, isOwn: body.kind === 'write', wallMs: cluster.progress.peopleTimeMs };
       history.steps.set(name, [...(history.steps.get(name) ?? []), step]);
       return step;
     });
