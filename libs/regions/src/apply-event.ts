@@ -65,9 +65,6 @@ function rejoined(federation: Federation, { region }: EventOf<'rejoin'>): Federa
   if (federation.restoredRevision === null || region.name !== federation.name) return null;
   const last = { region: federation.number, revision: federation.restoredRevision };
   const kept = allPlaced(federation).flatMap(({ placement, holding }): Placed[] => {
-    // This region removed the placement after the backup, so no other one has the environments. A copy would be deleted.
-    if (holding.kind === 'home' && placement.settings.isRemoved && placement.tenure.homeName === federation.name)
-      return [{ placement, holding: { kind: 'ended' } }];
     if (holding.kind === 'home') return [{ placement, holding: copyOfHome(holding, last, federation.version + 1) }];
     if (holding.kind !== 'reserved') return [{ placement, holding }];
     // Other regions can have reported that the reservation was confirmed after the backup.

@@ -28,6 +28,8 @@ export class BatchProposer {
   readonly failure = new AbortController();
   /** The placements of a batch that the quota refused. */
   withoutSpace: readonly number[] = [];
+  /** The token of the last batch that was applied. */
+  appliedToken: number | null = null;
   readonly #local: LocalRegion;
   readonly #namespaces: ReadonlyMap<number, string>;
   readonly #pending: { readonly rows: number; readonly done: Promise<void> }[] = [];
@@ -105,6 +107,7 @@ export class BatchProposer {
       if (result.kind === 'refused' && result.refusal.code === 'no-space')
         this.withoutSpace = body.changes.map(({ placement }) => placement);
       requireAccepted(result);
+      this.appliedToken = body.token;
     } catch (error) {
       this.failure.abort(error);
     }

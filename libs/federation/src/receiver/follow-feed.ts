@@ -51,7 +51,7 @@ export async function followFeed(local: LocalRegion, feed: Feed, signal: AbortSi
   } finally {
     signal.removeEventListener('abort', abort);
     await proposer.settled();
-    for (const id of new Set(proposer.withoutSpace)) await recordProblem(local, feed, id, 'no-space');
+    for (const id of new Set(proposer.withoutSpace)) await recordProblem(local, feed, proposer, id, 'no-space');
   }
   proposer.failure.signal.throwIfAborted();
 }
@@ -79,7 +79,7 @@ async function takeMessages(local: LocalRegion, feed: Feed, proposer: BatchPropo
   for await (const { body } of callRegion(local, destination, 'feed', request, proposer.failure.signal)) {
     if (body.kind === 'stop') {
       await proposer.settled();
-      await recordProblem(local, feed, body.id, body.problem);
+      await recordProblem(local, feed, proposer, body.id, body.problem);
       throw new RegionError('not-ready', `the region ${source.name} stopped the feed: ${body.problem}`);
     }
     if (body.kind === 'changes') {
@@ -96,9 +96,16 @@ async function takeMessages(local: LocalRegion, feed: Feed, proposer: BatchPropo
   }
 }
 
-async function recordProblem(local: LocalRegion, { copies }: Feed, id: number, problem: CopyProblem): Promise<void> {
+/** The problem of an outdated feed does not count, because another manager has continued the copy. */
+async function recordProblem(
+  local: LocalRegion,
+  { copies }: Feed,
+  { appliedToken }: BatchProposer,
+  id: number,
+  problem: CopyProblem,
+): Promise<void> {
   const followed = copies.find(({ placement }) => placement.id === id)?.copy;
   const copy = (await local.federation('any'))?.holdings.get(id);
-  if (copy?.kind === 'copy' && copy.epoch === followed?.epoch && copy.problem !== problem)
+  if (copy?.kind === 'copy' && copy.token === (appliedToken ?? followed?.token) && copy.problem !== problem)
     await local.change({ kind: 'stopped', id, token: copy.token, problem });
 }

@@ -1,5 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { adoptPlacement, catchUp, removePlacement, removeRegion } from '@env-cli/federation';
+import {
+  adoptPlacement,
+  catchUp,
+  removePlacement,
+  removeRegion,
+  LocalRegion,
+  type RegionNetwork,
+  ReplicationManager,
+} from '@env-cli/federation';
 
 import { setOf } from './commands.ts';
 import { damage } from './damage.ts';
@@ -207,5 +215,25 @@ test(
     const results = await Promise.allSettled(['us', 'ap'].map((name) => world.place(name, { prefix: 'shop/' })));
     expect(results).toContainEqual({ status: 'rejected', reason: expect.objectContaining({ code: 'overlap' }) });
     await world.rest();
+  }),
+);
+
+test(
+  'the late feed of a second manager causes no fill',
+  scenario(async (world) => {
+    const { ports } = world.cluster('us').first.local;
+    const network: RegionNetwork = {
+      async *call(...call) {
+        await world.pass(3);
+        yield* ports.network.call(...call);
+      },
+    };
+    world.scheduler.spawn(new ReplicationManager(new LocalRegion({ ...ports, network })).run(new AbortController().signal));
+    await world.pass(1);
+    world.set('eu', 'pay/a', '2');
+    await world.pass(1);
+    world.compact('eu');
+    await world.pass(3);
+    expect(world.scheduler.counts.has('stopped: compacted')).toBe(false);
   }),
 );

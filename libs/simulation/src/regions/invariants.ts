@@ -1,4 +1,4 @@
-import { allPlaced, type Copy, type Holding, type KnownPlacement, type Placed } from '@env-cli/regions';
+import { allPlaced, type Copy, type Holding, type KnownPlacement, type Placed, standingOf } from '@env-cli/regions';
 
 import { Violation } from '../checks.ts';
 import type { Applied, Cluster } from './cluster.ts';
@@ -40,7 +40,7 @@ export class Invariants {
     const event = body.kind === 'change-regions' ? body.event.kind : null;
     if (event !== null) this.#scheduler.count(`event ${event}`);
     this.#conflicts.check(applied, steps);
-    if (federation.restoredRevision === null) {
+    if (standingOf(federation) === 'active') {
       demand((this.#numbered.get(federation.number) ?? cluster) === cluster, 'a number names one log', cluster.name);
       this.#numbered.set(federation.number, cluster);
     }

@@ -111,7 +111,7 @@ const cases: readonly Case[] = [
 
 for (const [code, text, request, ...steps] of cases) {
   test(
-    `a refusal changes no directory: ${code} ${text}`,
+    `the refusal '${text || code}' changes no directory`,
     scenario(async (world) => {
       for (const step of steps) await step(world);
       const directories = (): string =>

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { rejoin, removePlacement } from '@env-cli/federation';
+import { rejoin, removePlacement, removeRegion } from '@env-cli/federation';
 
 import { pay, scenario } from './scenario.ts';
 
@@ -89,5 +89,17 @@ test(
     await rejoin(world.admin('eu'), { alone: false });
     await world.rest();
     expect(world.holding('eu')?.kind).toBe('copy');
+  }),
+);
+
+test(
+  'a region that is restored from a backup after its removal gets copies again',
+  scenario(async (world) => {
+    await removeRegion(world.admin('eu'), 'us');
+    await world.pass(2);
+    world.restore(world.backup('us'));
+    await world.add('eu', 'us');
+    await world.rest();
+    expect(world.get('us', 'pay/a')).toBe('1');
   }),
 );

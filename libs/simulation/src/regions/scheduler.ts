@@ -2,6 +2,9 @@ import { Violation } from '../checks.ts';
 import { Random } from '../random.ts';
 import { Timeline } from '../timeline.ts';
 
+/** The virtual time after which work counts as stuck. */
+const runMsMax = 900_000;
+
 /** Virtual time for code that uses promises. All promises that an event resolves continue before the next event. */
 export class Scheduler {
   readonly random: Random;
@@ -61,5 +64,3 @@ export class Scheduler {
     }
   }
 }
-
-const runMsMax = 900_000;

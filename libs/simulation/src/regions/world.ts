@@ -111,7 +111,10 @@ export class World {
     if (lost !== undefined) {
       lost.stop();
       const kept = new Set(this.clusters.flatMap((each) => record.keptIn(each)));
-      for (const write of record.keptIn(lost)) write.destroyed = kept.has(write) ? 'some' : 'all';
+      // Other regions rely on the conflicts of this one.
+      for (const write of record.keptIn(lost))
+        if (write.destroyed !== 'all')
+          write.destroyed = kept.has(write) && record.of(lost).at(write.name) === write ? 'some' : 'all';
     }
     cluster.elect();
     return cluster;

@@ -21,6 +21,11 @@ export class Writers {
 
   constructor(world: World) {
     this.#world = world;
+    // A move is too short for random writes to meet it often.
+    world.observers.add(({ cluster, body }) => {
+      if (body.kind === 'change-regions' && body.event.kind === 'hand-home')
+        world.scheduler.after(1, () => cluster.isRunning && world.write(cluster.name, this.#operationsOn(cluster, 'pay/a')));
+    });
   }
 
   /** Mostly at a region that is the home. The others refuse the write, or keep the names local. */
