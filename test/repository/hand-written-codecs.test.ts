@@ -12,8 +12,9 @@ import { pipelineResponse, resultOfWrite } from '../../apps/server/src/features/
 import { WatchIds } from '../../apps/server/src/features/environments/watch/watch-ids.ts';
 import { WatchWriter } from '../../apps/server/src/features/environments/watch/watch-writer.ts';
 import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
+import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
-import { encodeBatchGet, encodeGet, encodeWrite } from '../../libs/client/src/encoding/request-codec.ts';
+import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/client/src/encoding/request-codec.ts';
 import { encodePipelineRequest } from '../../libs/client/src/pipeline/pipeline-codec.ts';
 import { decodeWriteResults } from '../../libs/client/src/pipeline/write-results.ts';
 
@@ -42,7 +43,7 @@ function unsetFieldsOf(samples: readonly (readonly [DescMessage, Message])[]): s
 
 test('the SDK can send every field of the calls in a pipeline', () => {
   const environment = 'e';
-  const options = { consistency: { maxLagMs: 1 }, token: 't', revision: 1, view: 'full' } as const;
+  const options = { consistency: { maxLagMs: 1 }, token: 't', revision: 1, view: 'full', home: 'eu' } as const;
   const variables = {
     A: { value: '1', secret: true, type: 'number', comment: 'c' },
     B: { sealed: 's' },
@@ -68,7 +69,12 @@ test('the SDK can send every field of the calls in a pipeline', () => {
   const bytes = encodePipelineRequest([
     { id: 1, kind: 'get', request: encodeGet('n', environment, options, ['A']), session: null, traceparent: 't' },
     { id: 2, kind: 'batchGet', request: encodeBatchGet('n', [environment], options), session: null },
-    { id: 3, kind: 'write', request: write, session: { sessionId: new Uint8Array(16), sequence: 1, firstIncomplete: 1 } },
+    {
+      id: 3,
+      kind: 'write',
+      request: writeAtHome(write, 'eu'),
+      session: { sessionId: new Uint8Array(16), sequence: 1, firstIncomplete: 1 },
+    },
   ]);
   expect(unsetFieldsOf([[PipelineRequestSchema, fromBinary(PipelineRequestSchema, bytes)]])).toEqual([]);
 });
@@ -103,6 +109,21 @@ async function responsesToReads(client: TestClient): Promise<[DescMessage, Messa
   ];
 }
 
+async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
+  const regions = await PlacedRegions.start(['eu', 'us']);
+  try {
+    await regions.place('absent/', { copies: ['eu'] });
+    await regions.place('copied/');
+    await regions.set('us', 'copied/a', '1');
+    return [
+      [wire.ListResponseSchema, await regions.call('us', 'list', {})],
+      [wire.HistoryResponseSchema, await regions.call('us', 'history', { name: 'copied/a' })],
+    ];
+  } finally {
+    await regions.close();
+  }
+}
+
 function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
   const done = { revision: 1, changed: true, replayed: true, appliedIndex: 1, mirrorsBehind: ['m'], mirrorsStuck: [{}] };
   const others = (['get', 'batch_get', 'error'] as const).map((kind) => ({
@@ -134,7 +155,9 @@ test('a member can send every field of the responses about environments', async 
   const server = await TestServer.of(member);
   const client = new TestClient(server.address);
   try {
-    expect(unsetFieldsOf([...(await responsesToReads(client)), ...messagesOfStreams(member)])).toEqual([]);
+    expect(
+      unsetFieldsOf([...(await responsesToReads(client)), ...(await responsesOfRegion()), ...messagesOfStreams(member)]),
+    ).toEqual([]);
   } finally {
     client.close();
     await server.close();

@@ -72,7 +72,7 @@ export type { CurrentEnvironment, CurrentVariable, Refusal, RefusalCode } from '
 export { refusalCodes } from './results/refusal-codec.ts';
 export type { CommandOutcome, CommandResult } from './results/command-result.ts';
 export { RestoredState, restoreRevisionStep } from './cluster/restored-state.ts';
-export { decodeResult, encodeResult } from './results/result-codec.ts';
+export { decodeResult, encodeResult, replayOf } from './results/result-codec.ts';
 export { clientSessionsMaxOf, isIdentified, unauthenticatedPrincipal } from './sessions/session-commands.ts';
 export { type AppliedState, MachineTransaction, StateMachine } from './apply/state-machine.ts';
 export { refusalOfCommand } from './validation/command-rules.ts';
@@ -80,3 +80,4 @@ export { typesOfValue } from './validation/variable-type-rules.ts';
 export { commandRows, rowsOfBytes } from './limits/work-meter.ts';
 export { dismissedConflictsMax, type TakeChangesBody, type TakenChange, takenKinds } from './regions/region-bodies.ts';
 export { refusalOfHome } from './regions/region-rules.ts';
+export { currentEnvironment } from './writes/conditions.ts';

@@ -26,10 +26,13 @@ export type RegionErrorCode = (typeof regionErrorCodes)[number];
 export class RegionError extends Error {
   override readonly name = 'RegionError';
   readonly code: RegionErrorCode;
+  /** Whether it is certain that the request has not left this member. */
+  readonly isUnsent: boolean;
 
-  constructor(code: RegionErrorCode, message: string) {
+  constructor(code: RegionErrorCode, message: string, { isUnsent = false } = {}) {
     super(message);
     this.code = code;
+    this.isUnsent = isUnsent;
   }
 }
 

@@ -14,7 +14,7 @@ import { decodeRoster, encodeClusterIdentity, encodeLevelHold, encodeRoster } fr
 import { decodeProgress, encodeProgress, type StateProgress, sizeUnknown } from './state-progress.ts';
 import { PropertySection } from './property-section.ts';
 import type { Revision } from './revision.ts';
-import { decodeSession, encodeSession } from './session-row.ts';
+import { decodeSession, encodeSession, type SessionStart } from './session-row.ts';
 import { formatGolden, parseGolden } from './testing/golden.ts';
 import { writeVariable } from './variable-bytes.ts';
 import { VariableEdits } from './variable-edits.ts';
@@ -143,11 +143,11 @@ const gaps = [
   { below: at(2 ** 32 + 10), above: at(2 ** 33 + 10) },
 ];
 
-function session(counted: boolean, fingerprintKind: number): Uint8Array {
+function session(counted: boolean, fingerprintKind: number, opened?: SessionStart): Uint8Array {
   const results = new SessionResults();
   results.add(7, { code: 0, revision: at(299) }, 0);
   results.add(9, { code: 4, revision: at(300) }, 0x89ab_cdef);
-  const parts = { principal: 'alice', counted, fingerprintKind, lastUsedMs: 890_000, firstIncomplete: 7, results };
+  const parts = { principal: 'alice', counted, fingerprintKind, lastUsedMs: 890_000, firstIncomplete: 7, results, opened };
   return encodeSession(new ByteWriter(), parts);
 }
 
@@ -182,6 +182,11 @@ const samples = {
   'session row 1 (session-row.ts)': session(false, 0),
   'session row 2, counted (session-row.ts)': session(true, 2),
   'session row 2, not counted (session-row.ts)': session(false, 1),
+  'session row 3 (session-row.ts)': session(true, 2, {
+    federationVersion: 5,
+    clusterTimeMs: 880_000,
+    peopleTimeMs: 1_790_000_000_000,
+  }),
   'progress row 2 (progress.ts)': encodeProgress(new ByteWriter(), progress),
   'progress row 2, restored (progress.ts)': encodeProgress(new ByteWriter(), { ...progress, gaps }),
   'progress row 3 (progress.ts)': encodeProgress(new ByteWriter(), { ...ruled, gaps }),
@@ -270,6 +275,7 @@ describe('rows of every earlier format are readable', () => {
     ['session row 1 (session-row.ts)', false, 0, 0],
     ['session row 2, counted (session-row.ts)', true, 2, 0x89ab_cdef],
     ['session row 2, not counted (session-row.ts)', false, 1, 0x89ab_cdef],
+    ['session row 3 (session-row.ts)', true, 2, 0x89ab_cdef],
   ] as const)('a session row is readable: %s', (name, counted, fingerprintKind, fingerprint) => {
     const found = decodeSession(read(name));
     expect(found).toMatchObject({ principal: 'alice', counted, fingerprintKind, lastUsedMs: 890_000, firstIncomplete: 7 });

@@ -58,7 +58,7 @@ export { type Revision, toRevision } from './revision.ts';
 export { revisionAtTime } from './revision-at-time.ts';
 export type { Fingerprint, SessionResult } from './session-results.ts';
 export { sessionIdBytes } from './session-row.ts';
-export { isSessionOpen, type SessionCache, type SessionLimits, type SessionVerdict } from './sessions.ts';
+export { isSessionOpen, readSession, type SessionCache, type SessionLimits, type SessionVerdict } from './sessions.ts';
 export { countSize, sizeOfRow } from './state-size.ts';
 export { StateTransaction } from './state-transaction.ts';
 export { type ReadTables, type Row, type RowRange, type TableName, tableNames, type Tables, tablesToCopy } from './tables.ts';

@@ -25,6 +25,8 @@ export interface SessionOpening {
   readonly principalSessionsMax: number | null;
   /** The kind of the fingerprints to record (`Fingerprint.kind`); 0: none. */
   readonly fingerprintKind: number;
+  /** Undefined outside of a federation. */
+  readonly federationVersion?: number | undefined;
 }
 
 /** A decoded session, and the value of its row. */
@@ -58,6 +60,12 @@ export function isSessionOpen(tables: ReadTables, id: Uint8Array): boolean {
   return tables.get('sessions', id) !== undefined;
 }
 
+/** A session, expired or not. */
+export function readSession(tables: ReadTables, id: Uint8Array): Session | null {
+  const stored = tables.get('sessions', id);
+  return stored === undefined ? null : decodeSession(stored);
+}
+
 /** Cluster time between two searches for expired sessions. */
 const sweepIntervalMs = 100;
 
@@ -89,7 +97,7 @@ export class Sessions {
     id: Uint8Array,
     principal: string,
     limits: SessionLimits,
-    { principalSessionsMax, fingerprintKind }: SessionOpening,
+    { principalSessionsMax, fingerprintKind, federationVersion }: SessionOpening,
   ): 'opened' | 'open' | 'taken' | 'too-many' | 'too-many-of-principal' {
     const key = this.#keyOf(id);
     const loaded = this.#load(key, id, limits);
@@ -102,11 +110,13 @@ export class Sessions {
     const counted = principalSessionsMax !== null;
     if (counted && this.#counts.of(principal) >= principalSessionsMax) return 'too-many-of-principal';
     if (counted) this.#counts.add(principal);
+    const { clusterTimeMs, peopleTimeMs } = this.#progress;
     const session = {
       principal,
       counted,
       fingerprintKind,
-      lastUsedMs: this.#progress.clusterTimeMs,
+      opened: federationVersion === undefined ? undefined : { federationVersion, clusterTimeMs, peopleTimeMs },
+      lastUsedMs: clusterTimeMs,
       firstIncomplete: 1,
       results: new SessionResults(),
     };
@@ -134,6 +144,11 @@ export class Sessions {
     if (loaded === null || loaded.session.principal !== principal) return false;
     this.#end(key, loaded);
     return true;
+  }
+
+  /** The version of the federation at the opening of a session that this transaction has used. 0 outside of a federation. */
+  federationVersionOf(id: Uint8Array): number {
+    return this.#cache.get(this.#keyOf(id))?.session.opened?.federationVersion ?? 0;
   }
 
   /** Decides how to treat a command. */

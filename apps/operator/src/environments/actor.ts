@@ -21,7 +21,7 @@ export async function actorFor(store: OpenStore, references: References): Promis
   const { environment } = references;
   const { client, principal } = await identityFor(store, references);
   const read = async (revision = 0): Promise<Environment | null> =>
-    (await client.environments.batchGet([environment], { view: 'full', token, revision })).environments[0] ?? null;
+    (await client.environments.batchGet([environment], { view: 'full', token, revision, home: false })).environments[0] ?? null;
   return { client, clusterId, environment, principal, read };
 }
 

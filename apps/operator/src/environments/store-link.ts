@@ -102,7 +102,7 @@ export class StoreLink {
     const { client, token } = store;
     let known: { readonly mode: string; readonly version: number } | null = null;
     while (!signal.aborted) {
-      await client.environments.list({ namesOnly: true, pageSize: 1, token, signal }).pages().next();
+      await client.environments.list({ namesOnly: true, pageSize: 1, token, signal }).pages().next().catch(ignoreOtherRegions);
       const rules = (await client.access.show({ pageSize: 1, signal }).pages().next()).value!;
       signal.throwIfAborted();
       this.#state = store;
@@ -125,4 +125,9 @@ export class StoreLink {
     else this.#state = isDenied ? operatorDenied : unreachable;
     if (this.#state !== null && this.#state !== before) this.#listener.onStore(this.#key);
   }
+}
+
+/** These refusals come after a strong read of the store itself. A problem of one placement must not stop the other environments. */
+function ignoreOtherRegions(error: unknown): void {
+  if (!(error instanceof EnvCliError && ['HOME_UNREACHED', 'COPY_INCOMPLETE', 'NOT_HOME'].includes(error.reason))) throw error;
 }

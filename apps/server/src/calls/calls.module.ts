@@ -15,7 +15,10 @@ import { CallPath } from './call-path.ts';
 import { FAULTS } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
+import { KnownFederation } from './regions/known-federation.ts';
 import { RegionCalls } from './regions/region-calls.ts';
+import { RegionReads } from './regions/region-reads.ts';
+import { RegionWrites } from './regions/region-writes.ts';
 import { REGION } from './regions/region.ts';
 import { AccessControl } from './rights/access-control.ts';
 import { RevocationLag } from './rights/revocation-lag.ts';
@@ -27,6 +30,7 @@ import { Tracing } from './tracing/tracing.ts';
 import { Writes } from './writes/writes.ts';
 
 const TRACING = token<Tracing | null>('tracing');
+const REGION_READS = token<RegionReads | null>('region reads');
 
 const providers = [
   service(OPENED_SECRETS, [MEMBER, OPTIONS, LOG, STOPPING, Readiness], (member, options, log, signal, readiness) => ({
@@ -80,15 +84,24 @@ const providers = [
     (gate, audit, faults, counts, tracer) => new CallPath({ gate, audit, faults, counts, tracer }),
   ),
   factory(RegionCalls, [REGION, CallPath], (region, path) => new RegionCalls(region, path)),
+  service(REGION_READS, [MEMBER, REGION, RegionCalls], (member, region, calls) => ({
+    start: () => region && new RegionReads(member, region, new KnownFederation(member, region.local), calls),
+    stop: (regions) => regions?.known.close(),
+  })),
   factory(
     Reads,
-    [MEMBER, LeaderCalls, OPTIONS, SECRETS, AccessControl, AUDIT, RevocationLag],
-    (member, leader, options, secrets, access, audit, revocationLag) => {
+    [MEMBER, LeaderCalls, OPTIONS, SECRETS, AccessControl, AUDIT, RevocationLag, REGION_READS],
+    (member, leader, options, secrets, access, audit, revocationLag, regions) => {
       const defaultLevel = options['distributed.consistency_level'];
-      return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag });
+      return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag, regions });
     },
   ),
-  factory(Writes, [MEMBER, SECRETS, AccessControl], (member, secrets, access) => new Writes(member, secrets, access)),
+  service(Writes, [MEMBER, SECRETS, AccessControl, Reads, RegionCalls], (member, secrets, access, reads, calls) => {
+    if (reads.regions === null) return { start: () => new Writes(member, secrets, access) };
+    const { known, seen } = reads.regions;
+    const writes = new RegionWrites({ member, secrets, access, reads, calls, known, seen });
+    return { start: () => writes, stop: () => writes.homeSessions.stop() };
+  }),
 ];
 
 /** What the calls of all features use: the path of a call, rights, secrets, reads and writes. */

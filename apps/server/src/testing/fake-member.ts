@@ -311,6 +311,13 @@ export class FakeMember implements Member {
     this.catchUp();
   }
 
+  /** Lets the time of the cluster pass, in entries of one second. */
+  passTime(ms: number): void {
+    for (let passed = 0; passed < ms; passed += 1_000)
+      this.#log.entries.push(encodeEntryData({ stampMs: (this.nowMs += 1_000), deltaMs: 1_000, commands: [] }));
+    this.catchUp();
+  }
+
   #append(proposals: readonly Proposal[], resolves: readonly Waiter['resolve'][] = []): void {
     const commands = proposals.map((proposal, at) => {
       const counter = ++this.#counter;

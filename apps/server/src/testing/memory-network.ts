@@ -6,6 +6,8 @@ import type { RegionRouter, RegionTransport } from '../calls/regions/region.ts';
 export class MemoryNetwork {
   /** All requests and responses as JSON. */
   readonly messages: { readonly from: string; readonly to: string; readonly method: string; readonly json: string }[] = [];
+  /** Runs before each response. It can delay the response, or lose it by throwing. */
+  beforeResponse: ((method: string) => Promise<void>) | null = null;
   readonly #listeners = new Map<string, { readonly identity: RegionIdentity; readonly router: RegionRouter }>();
   readonly #calls = new Map<AbortController, readonly string[]>();
   readonly #cut = new Set<string>();
@@ -47,7 +49,8 @@ export class MemoryNetwork {
   ): AsyncGenerator<Received> {
     const listener = this.#listeners.get(to.name);
     const unreached = new RegionError('unreached', `the region ${to.name} cannot be reached`);
-    if (listener === undefined || this.#cut.has(from.name) || this.#cut.has(to.name)) throw unreached;
+    if (listener === undefined || this.#cut.has(from.name) || this.#cut.has(to.name))
+      throw new RegionError('unreached', unreached.message, { isUnsent: true });
     if (!isInside(to, listener.identity))
       throw new RegionError(
         'certificate',
@@ -63,8 +66,10 @@ export class MemoryNetwork {
     };
     this.#calls.set(call, [from.name, to.name]);
     try {
-      for await (const body of listener.router(method)(carry(from, to.name, request), ended))
+      for await (const body of listener.router(method)(carry(from, to.name, request), ended)) {
+        await this.beforeResponse?.(method);
         yield carry(listener.identity, from.name, body);
+      }
     } finally {
       this.#calls.delete(call);
       call.abort();

@@ -90,10 +90,11 @@ export class TestRegions {
   async #start(name: string, names: readonly string[], given: TestRegionOptions): Promise<void> {
     const { jurisdictions = [name], member = FakeMember.alone({}, undefined, new Uint8Array(randomBytes(16))) } = given;
     const audited: AuditedEvent[] = [];
+    const keyring = given.secrets === undefined ? await this.#newKeyring(member) : null;
     const server = await TestServer.of(member, {
       audit: { ...noAudit, record: (event) => void audited.push(event) },
       ...given,
-      secrets: given.secrets ?? (await this.#newKeyring(member)),
+      ...(keyring && { secrets: keyring, keyring }),
       options: {
         'distributed.region': name,
         'distributed.region_advertise': [{ host: `${name}.test`, port: 7361 }],

@@ -420,6 +420,7 @@ const readOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const listOptionsShape: Shape = {
@@ -435,6 +436,7 @@ const listOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const historyOptionsShape: Shape = {
@@ -447,6 +449,7 @@ const historyOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const diffOptionsShape: Shape = {
@@ -460,6 +463,7 @@ const diffOptionsShape: Shape = {
     'signal?': 'signal',
     'view?': viewShape,
     'namespace?': 'string',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const variableTypeShape: Shape = { values: ['boolean', 'bytes', 'duration', 'json', 'number', 'string', 'url'] };
@@ -533,6 +537,7 @@ const writeOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const setOptionsShape: Shape = {
@@ -544,6 +549,7 @@ const setOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const writeOneOptionsShape: Shape = {
@@ -554,6 +560,7 @@ const writeOneOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const createOptionsShape: Shape = {
@@ -566,6 +573,7 @@ const createOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
   },
 };
 const sealingKeyOptionsShape: Shape = { properties: { 'first?': 'boolean', 'timeoutMs?': 'limit', 'signal?': 'signal' } };
@@ -919,6 +927,7 @@ export const methodSignatures = {
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',
+            'home?': { either: [{ values: [false] }, 'string'] },
             'variables?': { items: 'string' },
           },
         },

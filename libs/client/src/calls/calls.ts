@@ -6,6 +6,7 @@ import { EnvCliError } from '../errors/error.ts';
 import { remedyOf } from '../errors/grpc-errors.ts';
 import { parseAddresses } from '../connection/address.ts';
 import type { Members } from '../connection/members.ts';
+import { offeredHome } from './home.ts';
 import type { CallOptions, Consistency, ReadOptions } from './options.ts';
 import type { ResponseWithHeader, ResponseByKind } from '../pipeline/pending-call.ts';
 import type { CallKind } from '../pipeline/pipeline-codec.ts';
@@ -60,13 +61,20 @@ export class Calls {
 
   /**
    * Sends a read. If the cluster was restored, the token that this client stores is invalid. The read is then sent again without
-   * a token.
+   * a token. A read that only the home can serve is sent again with its name.
    */
-  async read<T>(options: ReadOptions, attempt: (read: ReadAttempt) => Promise<T>): Promise<T> {
+  async read<T>(
+    options: ReadOptions,
+    attempt: (read: ReadAttempt) => Promise<T>,
+    mayForward: (refusal: EnvCliError) => boolean = () => true,
+  ): Promise<T> {
     const clientToken = this.#clientTokenFor(options);
     try {
       return await attempt(this.#readWith(options, clientToken));
     } catch (error) {
+      const home = options.home === undefined && (options.revision ?? 0) === 0 ? offeredHome(error as EnvCliError) : undefined;
+      if (home !== undefined && mayForward(error as EnvCliError))
+        return await attempt(this.#readWith({ ...options, home }, clientToken));
       if (clientToken === '' || remedyOf(error as EnvCliError) !== 'without-token') throw error;
       this.#tokens.drop(clientToken);
       return await attempt(this.#readWith(options, ''));
@@ -114,8 +122,9 @@ export class Calls {
     bounds: Bounds,
     began: number | null,
     waitMs = 0,
+    withHome?: (home: string) => Uint8Array,
   ): Promise<ResponseWithHeader<ResponseByKind[K]>> {
-    return this.#pipeline.call(kind, request, bounds, began, waitMs);
+    return this.#pipeline.call(kind, request, bounds, began, waitMs, withHome);
   }
 
   /** Stores the token and the leader address of a response. */
@@ -137,7 +146,10 @@ export class Calls {
     const token = options.token ?? clientToken;
     const seesNewestToken = consistency === 'strong' || (clientToken !== '' && clientToken === this.#tokens.token);
     const { revision = 0, view = 'masked' } = options;
-    return { options: { consistency, token, revision, view }, began: seesNewestToken ? this.#tokens.generation : -1 };
+    return {
+      options: { consistency, token, revision, view, home: options.home === false ? undefined : options.home },
+      began: seesNewestToken ? this.#tokens.generation : -1,
+    };
   }
 }
 

@@ -12,9 +12,12 @@ export interface Header {
   readonly memberId: number;
   /** API address of the leader, if that member knows it; otherwise empty. */
   readonly leaderAddress: string;
+  /** Present if the revisions in the result, outside of this header, are those of this home region. */
+  readonly home?: string;
 }
 
-export function headerOf(header: ResponseHeader | undefined): Header {
+export function headerOf(header: ResponseHeader | undefined, home?: string): Header {
+  if (home !== undefined) return { ...headerOf(header), home };
   if (header === undefined) return { revision: 0, token: '', memberId: 0, leaderAddress: '' };
   const { revision, token, memberId, leaderAddress } = header;
   return { revision: numberOf(revision), token, memberId: numberOf(memberId), leaderAddress };

@@ -27,8 +27,18 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+/** Options of calls for environments whose home can be another region. */
+export interface HomeOptions {
+  /**
+   * The name of the home, from `header.home` of an earlier result: revisions in this call and in its result are those of the home.
+   * False: the result never has revisions of the home. By default, a call that names no revision goes to the home if this region has no
+   * current copy.
+   */
+  readonly home?: string | false;
+}
+
 /** Options of every read. */
-export interface ReadOptions extends CallOptions {
+export interface ReadOptions extends CallOptions, HomeOptions {
   /** Defaults to the consistency of the client, which defaults to `strong`. */
   readonly consistency?: Consistency;
   /** Token of an earlier response to any client. The read returns at least the state of that response. */
@@ -40,7 +50,7 @@ export interface ReadOptions extends CallOptions {
 }
 
 /** Options of every write. */
-export interface WriteOptions extends CallOptions {
+export interface WriteOptions extends CallOptions, HomeOptions {
   /** Reason of the write, stored in the history. At most 1,024 bytes. */
   readonly reason?: string;
   /**

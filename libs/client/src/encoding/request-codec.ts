@@ -14,6 +14,7 @@ export interface SentReadOptions {
   readonly token: string;
   readonly revision: number;
   readonly view: View;
+  readonly home?: string | undefined;
 }
 
 const wireConsistencies = {
@@ -92,6 +93,14 @@ export function encodeWrite(
   });
 }
 
+/** Adds `home` to the result of {@link encodeWrite}. */
+export function writeAtHome(request: Uint8Array, home: string): Uint8Array {
+  return message(() => {
+    writer.raw(request);
+    writer.presentString(7, home);
+  });
+}
+
 function awaitMirrors({ names = [], timeoutMs }: AwaitMirrors): void {
   const start = writer.begin(6);
   for (const name of names) writer.presentString(1, name);
@@ -103,7 +112,7 @@ function awaitMirrors({ names = [], timeoutMs }: AwaitMirrors): void {
   writer.end(start);
 }
 
-function readOptions({ consistency, token, revision, view }: SentReadOptions): void {
+function readOptions({ consistency, token, revision, view, home }: SentReadOptions): void {
   if (typeof consistency === 'object') {
     writer.uint(1, WireConsistency.EVENTUAL);
     const start = writer.begin(2);
@@ -115,6 +124,7 @@ function readOptions({ consistency, token, revision, view }: SentReadOptions): v
   writer.string(3, token);
   writer.uint(4, naturalNumber(revision, 'revision'));
   writer.uint(5, wireViews[view]);
+  if (home !== undefined) writer.presentString(6, home);
 }
 
 /** `google.protobuf.Duration`. */

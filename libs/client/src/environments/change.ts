@@ -45,6 +45,8 @@ export interface Change {
   readonly time: Date | null;
   /** The revision of the previous change of the environment; 0 if there is none. Set only for a deletion. */
   readonly previousRevision: number;
+  /** Where and when the change was written. Present only if this region has copied it. */
+  readonly origin?: { readonly region: string; readonly revision: number; readonly time: Date | null };
 }
 
 export function variableChangeOf({ name, before, after }: WireVariableChange): VariableChange {
@@ -56,6 +58,7 @@ export function variableChangeOf({ name, before, after }: WireVariableChange): V
 }
 
 export function changeOf(change: WireChange): Change {
+  const { origin } = change;
   return {
     revision: numberOf(change.revision),
     namespace: change.namespace,
@@ -70,5 +73,12 @@ export function changeOf(change: WireChange): Change {
     reason: change.reason,
     time: change.time === undefined ? null : timestampDate(change.time),
     previousRevision: numberOf(change.previousRevision),
+    ...(origin && {
+      origin: {
+        region: origin.region,
+        revision: numberOf(origin.revision),
+        time: origin.time === undefined ? null : timestampDate(origin.time),
+      },
+    }),
   };
 }

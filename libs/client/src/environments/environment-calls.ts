@@ -36,6 +36,8 @@ export interface ListPage extends Page<Environment> {
   readonly header: Header;
   /** The revision of all pages. To continue without a gap, start a watch at the next revision. */
   readonly revision: number;
+  /** The placements that the list omits, because this region has no copy of them. Absent if there are none. */
+  readonly absentPrefixes?: readonly string[];
 }
 
 export interface HistoryOptions extends ReadOptions {
@@ -70,7 +72,7 @@ export interface DiffAnswer {
 
 export interface WriteAnswer {
   readonly header: Header;
-  /** The revision of the write. If nothing changed, the newest existing revision. */
+  /** The revision of the write. If nothing changed, the newest existing revision. 0 if it has not come back from its home region yet. */
   readonly revision: number;
   /** Whether the write changed anything. */
   readonly changed: boolean;

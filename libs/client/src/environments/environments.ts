@@ -35,7 +35,7 @@ import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import type { Condition, Operation, Updates } from './operation.ts';
 import { type CompareSecretsAnswer, type SealingKeyOptions, type SecretCandidates, secretComparisonOf } from './sealing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
-import { encodeBatchGet, encodeGet, encodeWrite } from '../encoding/request-codec.ts';
+import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
 import { Watch, watchLimitsDefault, type WatchTransport } from '../watch/watch.ts';
 
@@ -64,7 +64,10 @@ export class Environments {
       const namespace = this.#calls.namespace(options);
       const request = encodeGet(namespace, name, read.options, variables);
       const { header, response } = await this.#calls.pipelined('get', request, bounds, read.began);
-      return { header: headerOf(header), environment: environmentOf(requireEnvironment(response.environment)) };
+      return {
+        header: headerOf(header, read.options.home),
+        environment: environmentOf(requireEnvironment(response.environment)),
+      };
     });
   }
 
@@ -76,7 +79,11 @@ export class Environments {
       const request = encodeBatchGet(this.#calls.namespace(options), names, read.options);
       const { header, response } = await this.#calls.pipelined('batchGet', request, bounds, read.began);
       if (response.remaining.length > 0) return null;
-      return { header: headerOf(header), environments: response.environments.map(environmentOf), missing: response.missing };
+      return {
+        header: headerOf(header, read.options.home),
+        environments: response.environments.map(environmentOf),
+        missing: response.missing,
+      };
     });
     return whole ?? (await this.#batchGetInParts(names, options));
   }
@@ -84,6 +91,12 @@ export class Environments {
   /** Reads the names in several requests. All of them read the revision of the first response. */
   async #batchGetInParts(names: readonly string[], options: ReadOptions): Promise<BatchGetAnswer> {
     const bounds = this.#calls.bounds(options);
+    // The header does not name the revision of the home, which the later requests would need.
+    if (typeof options.home === 'string')
+      throw new EnvCliError({
+        reason: 'INVALID_FIELD',
+        message: 'with `home`, a batch must fit into one response. Read fewer names',
+      });
     const environments: Environment[] = [];
     const missing: string[] = [];
     let first: Header | null = null;
@@ -92,7 +105,7 @@ export class Environments {
       const part = rest.slice(0, batchNamesMax);
       const at: ReadOptions =
         first === null ? options : { ...options, revision: options.revision ?? first.revision, token: first.token };
-      const response = await this.#calls.read(at, (read) => {
+      const response = await this.#calls.read({ ...at, home: false }, (read) => {
         const request = create(BatchGetRequestSchema, {
           namespace: this.#calls.namespace(options),
           names: part,
@@ -116,26 +129,31 @@ export class Environments {
   list(options: ListOptions = {}): Listing<Environment, ListPage> {
     const { prefix = '', selector = '', pageSize = 0, namesOnly = false } = options;
     return new Listing(() =>
-      this.#pages(options, async (pageToken, read) => {
-        const namespace = this.#calls.namespace(options);
-        const request = create(ListRequestSchema, {
-          namespace,
-          prefix,
-          selector,
-          pageSize,
-          namesOnly,
-          pageToken,
-          options: wireReadOptions(read.options),
-        });
-        const how = { repeatable: 'repeatable', began: read.began } as const;
-        const response = await this.#calls.unary(Service.method.list, request, this.#calls.bounds(options), how);
-        return {
-          header: headerOf(response.header),
-          items: response.environments.map(environmentOf),
-          nextPageToken: response.nextPageToken,
-          revision: numberOf(response.listRevision),
-        };
-      }),
+      this.#pages(
+        options,
+        async (pageToken, read) => {
+          const namespace = this.#calls.namespace(options);
+          const request = create(ListRequestSchema, {
+            namespace,
+            prefix,
+            selector,
+            pageSize,
+            namesOnly,
+            pageToken,
+            options: wireReadOptions(read.options),
+          });
+          const how = { repeatable: 'repeatable', began: read.began } as const;
+          const response = await this.#calls.unary(Service.method.list, request, this.#calls.bounds(options), how);
+          return {
+            header: headerOf(response.header, read.options.home),
+            items: response.environments.map(environmentOf),
+            nextPageToken: response.nextPageToken,
+            revision: numberOf(response.listRevision),
+            ...(response.absentPrefixes.length > 0 && { absentPrefixes: response.absentPrefixes }),
+          };
+        },
+        hasNoCopy,
+      ),
     );
   }
 
@@ -155,7 +173,7 @@ export class Environments {
         const how = { repeatable: 'repeatable', began: read.began } as const;
         const response = await this.#calls.unary(Service.method.history, request, this.#calls.bounds(options), how);
         const { changes, nextPageToken, compacted } = response;
-        return { header: headerOf(response.header), items: changes.map(changeOf), nextPageToken, compacted };
+        return { header: headerOf(response.header, read.options.home), items: changes.map(changeOf), nextPageToken, compacted };
       }),
     );
   }
@@ -164,7 +182,8 @@ export class Environments {
   async diff(name: string, options: DiffOptions = {}): Promise<DiffAnswer> {
     const { revision = 0, otherName = '', otherRevision = 0, ...others } = options;
     const bounds = this.#calls.bounds(options);
-    return await this.#calls.read(others, async (read) => {
+    const namesRevision = revision !== 0 || otherRevision !== 0;
+    return await this.#calls.read(namesRevision ? { ...others, home: others.home ?? false } : others, async (read) => {
       const request = create(DiffRequestSchema, {
         namespace: this.#calls.namespace(options),
         name,
@@ -176,7 +195,7 @@ export class Environments {
       const how = { repeatable: 'repeatable', began: read.began } as const;
       const response = await this.#calls.unary(Service.method.diff, request, bounds, how);
       return {
-        header: headerOf(response.header),
+        header: headerOf(response.header, read.options.home),
         variables: response.variables.map(variableChangeOf),
         labelsBefore: { ...response.labelsBefore },
         labelsAfter: { ...response.labelsAfter },
@@ -205,10 +224,14 @@ export class Environments {
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
     const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors);
-    const { header, response } = await this.#calls.pipelined('write', bytes, bounds, null, waitMs);
+    let home = options.home === false ? undefined : options.home;
+    const withHome =
+      options.home === undefined && !hasRevision(request) ? (name: string) => writeAtHome(bytes, (home = name)) : undefined;
+    const first = home === undefined ? bytes : writeAtHome(bytes, home);
+    const { header, response } = await this.#calls.pipelined('write', first, bounds, null, waitMs, withHome);
     const { revision, changed, replayed, mirrorsBehind } = response;
     const mirrorsStuck = response.mirrorsStuck.map(stuckMirrorOf);
-    return { header: headerOf(header), revision: numberOf(revision), changed, replayed, mirrorsBehind, mirrorsStuck };
+    return { header: headerOf(header, home), revision: numberOf(revision), changed, replayed, mirrorsBehind, mirrorsStuck };
   }
 
   /** Sets variables and keeps the others. */
@@ -298,16 +321,34 @@ export class Environments {
   #pages<P>(
     options: ReadOptions,
     page: (pageToken: string, read: ReturnType<Calls['readAttempt']>) => Promise<P>,
+    mayForward?: (refusal: EnvCliError) => boolean,
   ): (pageToken: string) => Promise<P> {
     let fixed: ReturnType<Calls['readAttempt']> | null = null;
     return async (pageToken) => {
       if (fixed !== null) return await page(pageToken, fixed);
-      return await this.#calls.read(options, (read) => {
-        fixed = read;
-        return page(pageToken, read);
-      });
+      return await this.#calls.read(
+        options,
+        (read) => {
+          fixed = read;
+          return page(pageToken, read);
+        },
+        mayForward,
+      );
     };
   }
+}
+
+/** A watch of a delayed copy that starts at the revision of a list of the home would miss changes. */
+function hasNoCopy({ details }: EnvCliError): boolean {
+  return details.metadata['copy'] === 'none';
+}
+
+function hasRevision({ operations, conditions }: Parameters<Environments['write']>[0]): boolean {
+  return operations.some(isAtRevision) || conditions?.some(isAtRevision) === true;
+}
+
+function isAtRevision(part: Operation | Condition): boolean {
+  return 'revision' in part && part.revision !== 0;
 }
 
 function requireEnvironment<T>(environment: T | undefined): T {

@@ -249,7 +249,8 @@ export class LiveFollower {
   async #read(revision: number, consistency: Consistency): Promise<Environment | null> {
     const { name, namespace, view } = this.#target;
     const token = consistency === 'strong' || this.#token === undefined ? {} : { token: this.#token };
-    const options: ReadOptions = { namespace, view, signal: this.#signal, consistency, revision, ...token };
+    // The revisions must be those of the watch.
+    const options: ReadOptions = { home: false, namespace, view, signal: this.#signal, consistency, revision, ...token };
     try {
       const { header, environment } = await this.#services.environments.get(name, options);
       if (header.token !== '') this.#token = header.token;

@@ -21,7 +21,9 @@ export interface ResponseWithHeader<T> {
 /** A call of a pipeline, from its start until its promise settles. */
 export interface PendingCall {
   readonly kind: CallKind;
-  readonly request: Uint8Array;
+  request: Uint8Array;
+  /** Returns the request with the name of its home. Undefined if the call must not go there. */
+  readonly withHome?: ((home: string) => Uint8Array) | undefined;
   readonly bounds: Bounds;
   /** Time that the member can use before it responds, in milliseconds. 0, except for a write that waits for mirrors. */
   readonly waitMs: number;

@@ -1,6 +1,7 @@
 import { unreachable } from '@env-cli/support';
 import type { PipelineResponse, PipelineResult, ResponseHeader } from '@env-cli/wire';
 
+import { offeredHome } from '../calls/home.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
 import type { Channel } from '../connection/channel.ts';
@@ -75,6 +76,7 @@ export class Pipeline {
     bounds: Bounds,
     began: number | null,
     waitMs: number,
+    withHome?: PendingCall['withHome'],
   ): Promise<ResponseWithHeader<ResponseByKind[K]>> {
     return new Promise((resolve, reject) => {
       const refusal = this.#closed ? closedError() : this.#waiting.refusalOf(request);
@@ -85,6 +87,7 @@ export class Pipeline {
       const call: PendingCall = {
         kind,
         request,
+        withHome,
         bounds,
         waitMs,
         began,
@@ -274,11 +277,18 @@ export class Pipeline {
       return false;
     }
     call.lastError = error;
+    const home = offeredHome(error);
+    if (home !== undefined && call.withHome !== undefined) {
+      // The sequence number stays, because an earlier attempt can have reached the home.
+      call.request = call.withHome(home);
+      return false;
+    }
     switch (remedy) {
       case 'never':
       case 'without-token':
-        // A member checks rights before it looks for the result of an earlier attempt.
-        if (error.code !== 'PERMISSION_DENIED' && error.code !== 'UNAUTHENTICATED') call.outcomeUnknown = false;
+        // A member checks rights and the home before it looks for the result of an earlier attempt.
+        if (error.code !== 'PERMISSION_DENIED' && error.code !== 'UNAUTHENTICATED' && error.reason !== 'NOT_HOME')
+          call.outcomeUnknown = false;
         this.#fail(call, error);
         return true;
       case 'new-session':

@@ -23,7 +23,7 @@ import { commandRows, type WorkMeter } from '../limits/work-meter.ts';
 import { WriteApplier } from '../writes/write-applier.ts';
 import { fingerprintOf } from '../sessions/write-fingerprint.ts';
 import { RegionCommands } from '../regions/region-commands.ts';
-import { refusalOfHomes } from '../regions/region-rules.ts';
+import { hasMovedSince, refusalOfHomes } from '../regions/region-rules.ts';
 
 /** Applies commands. A command of a session is applied at most once. */
 export class CommandApplier {
@@ -76,6 +76,7 @@ export class CommandApplier {
       case 'full':
         return refused({ code: 'session-full', max: this.#caches.limits.sessionResultsMax });
       case 'fresh': {
+        if (this.#isFromBeforeMove(command, command.session.session)) return refused({ code: 'session-unknown' });
         const result = this.#execute(command, term, work);
         // The session stores nothing for these refusals, because the proposer sends the command again with the same sequence.
         if (result.kind === 'refused' && (result.refusal.code === 'entry-full' || result.refusal.code === 'not-home'))
@@ -86,6 +87,13 @@ export class CommandApplier {
       default:
         return unreachable(verdict);
     }
+  }
+
+  #isFromBeforeMove({ namespace, body }: Command, session: Uint8Array): boolean {
+    const { federation } = this.#caches;
+    if (federation === null || body.kind !== 'write') return false;
+    const version = this.#transaction.sessions.federationVersionOf(session);
+    return body.operations.some(({ environment }) => hasMovedSince(federation, version, namespace, environment));
   }
 
   /** Refuses invalid commands before the session is used. The session does not store such refusals. */

@@ -45,6 +45,7 @@ export class SessionCommands {
         const opened = sessions.open(body.session, principal, limits, {
           principalSessionsMax: clientMax,
           fingerprintKind: fingerprintKindOf(this.#caches),
+          federationVersion: this.#caches.federation?.version,
         });
         if (opened === 'taken') return unknown;
         if (opened === 'too-many') return { kind: 'refused', refusal: { code: 'too-many-sessions', max: limits.sessionsMax } };

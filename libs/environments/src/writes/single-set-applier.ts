@@ -12,7 +12,7 @@ import { fingerprintOfSingleSet } from '../sessions/write-fingerprint.ts';
 import { isValidSingleSet } from '../validation/single-set-rules.ts';
 import { directLevelMax } from './direct-path-scope.ts';
 import { problemOfInput, variableAfter } from './variable-rules.ts';
-import { refusalOfHome } from '../regions/region-rules.ts';
+import { hasMovedSince, refusalOfHome } from '../regions/region-rules.ts';
 
 const noOutboxRows: readonly OutboxChange[] = [];
 
@@ -48,13 +48,20 @@ export class SingleSetApplier {
       session === null
         ? null
         : this.#transaction.sessions.use(session, set.principal, this.#caches.limits, fingerprintOfSingleSet(set, this.#caches));
-    if (verdict !== null && verdict.kind !== 'fresh') return null;
+    if (verdict !== null && (verdict.kind !== 'fresh' || this.#isFromBeforeMove(set))) return null;
     work.spend(rows);
     const revision = this.#transaction.commitVariable(draft);
     this.#mirrors.enqueueAll(outboxRows, revision);
     const result = { kind: 'applied', revision } as const;
     verdict?.record(storedResultOf(result, revision));
     return result;
+  }
+
+  #isFromBeforeMove(set: SingleSet): boolean {
+    const { federation } = this.#caches;
+    if (federation === null) return false;
+    const version = this.#transaction.sessions.federationVersionOf(set.session!.session);
+    return hasMovedSince(federation, version, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd));
   }
 
   #isAdmitted(set: SingleSet): boolean {

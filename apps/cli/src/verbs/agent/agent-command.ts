@@ -1,4 +1,4 @@
-import { Option, type Command } from 'commander';
+import { type Command, Option } from 'commander';
 
 import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
@@ -12,6 +12,11 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     .description('Serve environments to local programs, by HTTP and in files')
     .option('--listen <address>', 'address for HTTP (default: 127.0.0.1:7370)')
     .option('--no-listen', 'write only files')
+    .addOption(
+      new Option('--consistency <level>', 'eventual starts from the copy in this region without asking its home')
+        .choices(['strong', 'eventual'])
+        .default('strong'),
+    )
     .option('--password-file <file>', 'password that requests must send; required if --listen is not a loopback address')
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
     .option('--file <file>', 'keep a file up to date: [ENVIRONMENT=][FORMAT:]PATH; can be repeated', repeatedArgument)

@@ -1,6 +1,7 @@
 import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
   EditError,
@@ -60,7 +61,7 @@ export async function edit(invocation: Invocation, environment: string, flags: E
   const { response, merged } = written;
   const others = merged ? ' Concurrent changes of other clients were kept.' : '';
   if (!(await printAsData(invocation, response)))
-    await printMessage(invocation.io, `${environment} is at revision ${response.revision}.${others}`);
+    await printMessage(invocation.io, `${environment} is at revision ${writtenRevision(response)}.${others}`);
   assertMirrored(response);
 }
 

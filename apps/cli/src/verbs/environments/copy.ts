@@ -3,6 +3,7 @@ import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { copiedLabels } from '../manifests/owner-labels.ts';
 import { oneLine } from '../../output/text.ts';
 import { waitOptions } from './mirror-wait.ts';
@@ -35,7 +36,11 @@ export async function copy(invocation: Invocation, source: string, target: strin
       { reason, ...waitOptions(flags) },
     );
   });
-  await confirm(invocation, response, `${oneLine(target)} is a copy of ${oneLine(source)}, at revision ${response.revision}`);
+  await confirm(
+    invocation,
+    response,
+    `${oneLine(target)} is a copy of ${oneLine(source)}, at revision ${writtenRevision(response)}`,
+  );
 }
 
 /** Returns the environment that will be replaced. Null: it does not exist, and `--create` is set. */

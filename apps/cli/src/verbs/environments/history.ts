@@ -12,6 +12,7 @@ import { formatTime, oneLine } from '../../output/text.ts';
 
 const columns: readonly Column[] = [
   { title: 'REVISION', align: 'right' },
+  { title: 'ORIGIN', optional: true },
   { title: 'TIME' },
   { title: 'BY' },
   { title: 'DID' },
@@ -54,6 +55,7 @@ function formatPage(table: TableWriter, changes: readonly Change[], style: Style
   if (changes.length === 0) return '';
   const rows = changes.map((change) => [
     String(change.revision),
+    change.origin === undefined ? '' : cell(`${change.origin.region}:${change.origin.revision}`),
     formatTime(change.time),
     cell(change.principal),
     change.kind,

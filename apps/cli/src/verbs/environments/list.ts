@@ -44,19 +44,32 @@ export async function list(
     const table = new TableWriter(columns, invocation);
     const data = PagedData.of(invocation.output, 'environments', 'line-per-item');
     let found = 0;
+    let absent: readonly string[] = [];
     for await (const page of listing.pages()) {
       found += page.items.length;
+      absent = page.absentPrefixes ?? [];
       const text =
         invocation.output === 'jsonl'
           ? page.items.map((environment) => formatJsonLine(environment)).join('')
           : ((await data?.formatPage({ revision: page.revision }, page.items)) ?? formatPage(table, page, namesOnly));
       await printData(invocation.io, text);
-      if (reveal) revealed ??= new RevealedList(client, { ...query, revision: page.revision, token: page.header.token });
+      if (reveal)
+        revealed ??= new RevealedList(client, {
+          ...query,
+          revision: page.revision,
+          token: page.header.token,
+          home: page.header.home ?? false,
+        });
       await revealed?.add(page.items);
     }
     if (data !== null) await printData(invocation.io, await data.formatEnd());
     await revealed?.end();
-    if (invocation.output === 'table' && found === 0)
+    if (absent.length > 0)
+      await printMessage(
+        invocation.io,
+        `Not listed, because this region has no copy: ${oneLine(absent.join(', '))}. List each prefix by itself.`,
+      );
+    else if (invocation.output === 'table' && found === 0)
       await printMessage(invocation.io, emptyListMessage(invocation.settings, prefix, selector));
   });
 }

@@ -4,6 +4,7 @@ import { usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { assertMirrored } from './mirror-wait.ts';
 import { assertOnlyNames, propertiesOf, setOptions, type PropertyFlags, type WriteFlags } from './write.ts';
 
@@ -30,7 +31,7 @@ export async function mark(
   if (!(await printAsData(invocation, response))) {
     const { io } = invocation;
     if (!response.changed) await printMessage(io, 'Nothing was changed, because the variables already have these properties.');
-    else await printMessage(io, `${environment} is at revision ${response.revision}.`);
+    else await printMessage(io, `${environment} is at revision ${writtenRevision(response)}.`);
     if (response.changed && flags.secret === true) await printMessage(io, earlierReaders);
   }
   assertMirrored(response);

@@ -3,6 +3,7 @@ import type { Client } from '@env-cli/client';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { printDiff } from './diff.ts';
 import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
 import { markAdvice } from './secret-marks-hint.ts';
@@ -50,7 +51,7 @@ export async function rollback(
     await printMessage(
       invocation.io,
       response.changed
-        ? `${environment} has the state of revision ${revision} again. Its new revision is ${response.revision}.`
+        ? `${environment} has the state of revision ${revision} again. Its new revision is ${writtenRevision(response)}.`
         : `${environment} already has the state of revision ${revision}. Nothing was changed.`,
     );
   if (unmarked.length > 0) {

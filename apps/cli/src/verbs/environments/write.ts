@@ -6,6 +6,7 @@ import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
 import { SecretMarksHint } from './secret-marks-hint.ts';
 
@@ -38,7 +39,7 @@ export async function set(
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
     const response = await client.environments.set(environment, variables, setOptions(flags));
-    await confirm(invocation, response, `${environment} is at revision ${response.revision}`, () => hint.print(client));
+    await confirm(invocation, response, `${environment} is at revision ${writtenRevision(response)}`, () => hint.print(client));
   });
 }
 
@@ -52,7 +53,7 @@ export async function unset(
   assertOnlyNames('unset', names);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
   const response = await withClient(invocation, (client) => client.environments.unset(environment, names, setOptions(flags)));
-  await confirm(invocation, response, `${environment} is at revision ${response.revision}`);
+  await confirm(invocation, response, `${environment} is at revision ${writtenRevision(response)}`);
 }
 
 /** The message does not contain the value, because it may be a secret. */
@@ -83,7 +84,9 @@ export async function create(
       reason,
       ...waitOptions(flags),
     });
-    await confirm(invocation, response, `${environment} was created at revision ${response.revision}`, () => hint.print(client));
+    await confirm(invocation, response, `${environment} was created at revision ${writtenRevision(response)}`, () =>
+      hint.print(client),
+    );
   });
 }
 
@@ -94,7 +97,7 @@ export async function remove(invocation: Invocation, environment: string, flags:
   await confirm(
     invocation,
     response,
-    `${environment} was deleted at revision ${response.revision}. Its history remains until it is compacted`,
+    `${environment} was deleted at revision ${writtenRevision(response)}. Its history remains until it is compacted`,
   );
 }
 

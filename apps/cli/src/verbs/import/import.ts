@@ -13,6 +13,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { Progress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
 import { MirrorWait, waitOptions } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
@@ -86,7 +87,7 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
     await printWarnings(invocation, [read]);
-    const sentence = `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${response.revision}`;
+    const sentence = `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
     await confirm(invocation, response, sentence, () => hint.print(client));
   });
 }

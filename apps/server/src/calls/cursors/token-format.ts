@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 
+import { idBytes } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, equalBytes, MalformedBytes } from '@env-cli/support';
 
 import { Refused, type TokenKind } from '../errors/refusal.ts';
@@ -69,4 +70,9 @@ export function decodeToken<T>(
     if (error instanceof MalformedBytes) throw malformed();
     throw error;
   }
+}
+
+/** The id of the cluster that a token names, in hexadecimal digits. Nothing is checked. */
+export function clusterIdIn(text: string): string {
+  return Buffer.from(text.slice(0, tokenCharactersMax), 'base64url').toString('hex', 2, 2 + idBytes);
 }

@@ -1,6 +1,6 @@
 import { anyUnpack } from '@bufbuild/protobuf/wkt';
 import { RegionError } from '@env-cli/federation';
-import { clusterReasons, ErrorInfoSchema } from '@env-cli/wire';
+import { clusterReasons, type ErrorInfo, ErrorInfoSchema } from '@env-cli/wire';
 
 import { MemberUnavailable } from '../../member/member.ts';
 import { ForwardedStatus } from './faults.ts';
@@ -13,13 +13,13 @@ export function reasonOf(error: unknown): string {
   if (error instanceof Refused) return refusalRows[error.refusal.code].reason;
   if (error instanceof RegionError) return reasonOf(refusedOf(error));
   if (error instanceof MemberUnavailable) return refusalRows[error.code].reason;
-  if (error instanceof ForwardedStatus) return reasonIn(error) ?? refusalRows.internal.reason;
+  if (error instanceof ForwardedStatus) return errorInfoOf(error)?.reason ?? refusalRows.internal.reason;
   return refusalRows.internal.reason;
 }
 
-function reasonIn({ status }: ForwardedStatus): string | null {
+export function errorInfoOf({ status }: ForwardedStatus): ErrorInfo | null {
   const [info] = status.details;
-  return info === undefined ? null : (anyUnpack(info, ErrorInfoSchema)?.reason ?? null);
+  return info === undefined ? null : (anyUnpack(info, ErrorInfoSchema) ?? null);
 }
 
 /** Whether a caller was refused because it proves no identity or lacks a right. */

@@ -1,7 +1,8 @@
+import type { Federation, Mark } from '@env-cli/regions';
 import { Consistency, type ReadOptions } from '@env-cli/wire';
 
 import type { ReadNeed } from '../../member/member.ts';
-import { requiredIndex, onlyGroup, decodeReadToken } from '../cursors/read-token.ts';
+import { needOfToken, noMarks } from '../cursors/read-token.ts';
 import type { TokenIssuer } from '../cursors/token-format.ts';
 import { invalid } from '../errors/refusal.ts';
 import { milliseconds } from '../requests/duration.ts';
@@ -13,6 +14,8 @@ export interface ReadRequirements {
   readonly freshness: ReadNeed['freshness'];
   /** The lowest applied index that is sufficient. 0 if the request has no token. */
   readonly appliedIndex: number;
+  /** The states of other regions that the token names. */
+  readonly marks: readonly Mark[];
   /** The revision to read. 0 for the newest one. */
   readonly revision: number;
   readonly view: ValueView;
@@ -28,13 +31,23 @@ export function requirementsOf(
   options: ReadOptions | undefined,
   issuer: TokenIssuer,
   defaultLevel: DefaultConsistency,
+  federation: Federation | null,
 ): ReadRequirements {
   if (options === undefined) {
-    return { freshness: { kind: defaultLevel === 'strong' ? 'strong' : 'any' }, appliedIndex: 0, revision: 0, view: 'masked' };
+    return {
+      freshness: { kind: defaultLevel === 'strong' ? 'strong' : 'any' },
+      appliedIndex: 0,
+      marks: noMarks,
+      revision: 0,
+      view: 'masked',
+    };
   }
+  const freshness = freshnessOf(options, defaultLevel);
+  const need = options.token === '' ? null : needOfToken(issuer, federation, options.token, `${field}.token`);
   return {
-    freshness: freshnessOf(options, defaultLevel),
-    appliedIndex: options.token === '' ? 0 : requiredIndex(decodeReadToken(issuer, options.token, `${field}.token`), onlyGroup),
+    freshness,
+    appliedIndex: need?.appliedIndex ?? 0,
+    marks: need?.marks ?? noMarks,
     revision: natural(options.revision, `${field}.revision`),
     view: viewOf(options.view, `${field}.view`),
   };

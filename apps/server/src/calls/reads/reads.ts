@@ -6,18 +6,28 @@ import type { Audit } from '../audit/audit.ts';
 import { ClientReveals, type Reveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
 import type { ForwardedCall, LeaderCalls } from '../leader-calls.ts';
+import type { ReadSelection } from '../regions/copy-read.ts';
+import { homeWithoutPlacement } from '../regions/placed-names.ts';
+import type { RegionReads } from '../regions/region-reads.ts';
 import type { Encoded } from '../requests/service-definition.ts';
+import type { Header } from '../responses/response-header.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
+import type { Demands } from '../rights/demand.ts';
 import type { RevocationLag } from '../rights/revocation-lag.ts';
 import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
+import type { ProposalResult } from '../writes/proposal-result.ts';
 import { type DefaultConsistency, requirementsOf, type ReadRequirements } from './read-requirements.ts';
-import { issuerOf, Snapshot } from './snapshot.ts';
+import { headerOf, issuerOf, Snapshot } from './snapshot.ts';
 
 /** A read that this member or the leader can serve. */
 export interface ReadHandler extends ForwardedCall {
   readonly options: ReadOptions | undefined;
+  /** The environments that the call reads. Absent if it reads none. Only a region calls it. */
+  readonly select?: () => ReadSelection;
+  /** Further rights for a response of the home, which the rules of this region do not filter. */
+  readonly demandsAtHome?: Demands;
   /** Creates the response from one state. Runs on the API thread, so its work must be limited. */
   readonly respond: (snapshot: Snapshot, requirements: ReadRequirements) => Encoded;
 }
@@ -35,10 +45,13 @@ export interface ReadServices {
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly revocationLag: RevocationLag;
+  /** Defaults to null: the member has no `distributed.region`. */
+  readonly regions?: RegionReads | null;
 }
 
 /** Serves reads with the requested consistency: from the local state if possible, and otherwise through the leader. */
 export class Reads {
+  readonly regions: RegionReads | null;
   readonly #member: Member;
   readonly #leader: LeaderCalls;
   readonly #defaultLevel: DefaultConsistency;
@@ -48,7 +61,8 @@ export class Reads {
   readonly #revocationLag: RevocationLag;
   readonly #secretHistory = new SecretHistory();
 
-  constructor({ member, leader, defaultLevel, secrets, access, audit, revocationLag }: ReadServices) {
+  constructor({ member, leader, defaultLevel, secrets, access, audit, revocationLag, regions = null }: ReadServices) {
+    this.regions = regions;
     this.#revocationLag = revocationLag;
     this.#access = access;
     this.#secrets = secrets;
@@ -59,7 +73,13 @@ export class Reads {
   }
 
   requirementsOf(options: ReadOptions | undefined): ReadRequirements {
-    return requirementsOf(options, issuerOf(this.#member), this.#defaultLevel);
+    if (options?.home !== undefined && this.regions === null) throw homeWithoutPlacement();
+    return requirementsOf(options, issuerOf(this.#member), this.#defaultLevel, this.regions?.known.recent ?? null);
+  }
+
+  /** The header for the result of a command. */
+  headerOf(context: CallContext, done: Pick<ProposalResult, 'appliedIndex' | 'revision' | 'stateRevision'>): Header {
+    return headerOf(this.#member, done.appliedIndex, done.stateRevision ?? done.revision, this.regions?.seen.of(context));
   }
 
   /** Records the secrets that the caller receives. */
@@ -70,6 +90,7 @@ export class Reads {
   async serve(context: CallContext, handler: ReadHandler): Promise<Encoded> {
     const requirements = this.requirementsOf(handler.options);
     try {
+      if (this.regions !== null) return await this.regions.serve(this, context, handler, requirements);
       return await this.readLocal(context, requirements, (snapshot) => handler.respond(snapshot, requirements));
     } catch (error) {
       return await this.forwardToLeader(context, handler, error, requirements.appliedIndex);
@@ -103,6 +124,7 @@ export class Reads {
         rightsIn,
         reveals: this.revealsOf(context),
         secretHistory: this.#secretHistory,
+        marks: this.regions?.seen.of(context),
       });
       if (context.demands !== null && snapshot.rights.version !== context.checkedVersion)
         snapshot.rights.require(context.demands);

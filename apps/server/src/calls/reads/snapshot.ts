@@ -1,5 +1,6 @@
 import type { Place } from '@env-cli/access';
 import { type StateProgress, readProgress, type ReadTables } from '@env-cli/keyspace';
+import type { Mark } from '@env-cli/regions';
 
 import type { Member } from '../../member/member.ts';
 import type { Reveals } from '../audit/reveals.ts';
@@ -21,6 +22,7 @@ export class Snapshot {
   /** Receives the environments whose secrets a response shows. */
   readonly reveals: Reveals;
   readonly #member: Member;
+  readonly #marks: readonly Mark[] | undefined;
   readonly #secretHistory: SecretHistory;
   #laterSecrets: LaterSecrets | undefined;
   #header: Header | undefined;
@@ -33,12 +35,16 @@ export class Snapshot {
       rightsIn,
       reveals,
       secretHistory,
+      marks,
     }: Pick<Snapshot, 'secrets' | 'reveals'> & {
       readonly rightsIn: (accessVersion: number) => CallerRights;
       readonly secretHistory: SecretHistory;
+      /** What the client has seen in other regions. */
+      readonly marks?: readonly Mark[] | undefined;
     },
   ) {
     this.#member = member;
+    this.#marks = marks;
     this.#secretHistory = secretHistory;
     this.secrets = secrets;
     this.reveals = reveals;
@@ -59,15 +65,15 @@ export class Snapshot {
    * has not seen.
    */
   get header(): Header {
-    return (this.#header ??= headerOf(this.#member, this.progress.appliedIndex, this.progress.revision));
+    return (this.#header ??= headerOf(this.#member, this.progress.appliedIndex, this.progress.revision, this.#marks));
   }
 }
 
 /** The header of a response from a state with this applied index. */
-export function headerOf(member: Member, appliedIndex: number, revision: number): Header {
+export function headerOf(member: Member, appliedIndex: number, revision: number, marks?: readonly Mark[]): Header {
   return {
     revision,
-    token: encodeReadToken(issuerOf(member), appliedIndex, revision),
+    token: encodeReadToken(issuerOf(member), appliedIndex, revision, marks),
     memberId: member.identity.memberId,
     leaderAddress: member.view().leaderApiAddress ?? '',
   };

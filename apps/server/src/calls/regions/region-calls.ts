@@ -16,8 +16,8 @@ import { base64Of, callShape, ReceivedCall, replyShape } from './received-call.t
 import { exchange, requestOf } from './region-exchange.ts';
 import type { MemberRegion } from './region.ts';
 
-/** Calls of one member that wait for one region, and the bytes of their requests. A silent region cannot use up those of another. */
-const pendingCallsMax = 4_096;
+/** Calls of one member that wait for one region, and the bytes of their requests. The rest of a connection stays free for other calls. */
+const pendingCallsMax = 1_024;
 const pendingBytesMax = 64 * 1024 * 1024;
 
 export interface RegionCall extends ForwardedCall {
@@ -31,6 +31,10 @@ export interface Hop {
   readonly peer: RegionIdentity;
   readonly details: unknown;
 }
+
+/** The call for which a member forwards. It can have ended. */
+type Forwarder = Pick<CallContext, 'identity' | 'viaRegion' | 'trace' | 'deadline'> &
+  Partial<Pick<CallContext, 'path' | 'onCancelled'>>;
 
 type HopHandler<Request> = (request: Request, context: CallContext, hop: Hop) => Promise<Encoded>;
 
@@ -60,7 +64,7 @@ export class RegionCalls {
    * Returns the encoded response, with the header of the other region. Rejects with its status, or with a `RegionError`. After the
    * code `unreached`, the call may have been executed. Nothing is sent unless the certificate of the region satisfies `stay`.
    */
-  async forward(to: Region, call: RegionCall, context: CallContext, stay: readonly string[] = []): Promise<Encoded> {
+  async forward(to: Region, call: RegionCall, context: Forwarder, stay: readonly string[] = []): Promise<Encoded> {
     if (context.viaRegion !== null) throw new RegionError('changed', 'the home moved during the call');
     const local = this.#local;
     const federation = local && (await local.federation('any'));
@@ -82,7 +86,7 @@ export class RegionCalls {
     const release = this.#reserve(to.name, bytes.length);
     const cancel = new AbortController();
     // The calls of a stream would all listen to one event. Their deadline ends them.
-    const stopListening = context.path === call.path ? context.onCancelled(() => cancel.abort()) : null;
+    const stopListening = context.path === call.path ? context.onCancelled?.(() => cancel.abort()) : null;
     try {
       const destination = { name: to.name, addresses: to.addresses, stay };
       const reply = await exchange(local, { to: destination, method: 'call', request, response: replyShape, timeoutMs }, cancel);

@@ -20,11 +20,11 @@ export async function exchange<Response>(
   const cancelTimer = ports.clock.after(timeoutMs, () => call.abort());
   let received: { readonly body: Response } | null = null;
   try {
-    // Read to the end. Leaving the loop would reset the stream, and HTTP/2 servers limit the rate of resets.
+    // Read to the end. Leaving the loop would cancel the call.
     for await (const { body } of ports.network.call(to, method, request, call.signal)) received ??= { body: response(body) };
   } catch (error) {
     if (error instanceof MalformedBytes) throw new RegionError('unreached', `the region ${to.name} sent ${error.message}`);
-    if (received === null && !call.signal.aborted) throw error;
+    if (received === null && (error instanceof RegionError || !call.signal.aborted)) throw error;
   } finally {
     cancelTimer();
   }

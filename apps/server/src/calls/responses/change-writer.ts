@@ -1,4 +1,5 @@
 import type { ChangeKind as RecordedKind, ChangeReader, VariableChange } from '@env-cli/keyspace';
+import { storedOrigin } from '@env-cli/regions';
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
@@ -21,8 +22,11 @@ const field = {
   reason: 11,
   time: 12,
   previousRevision: 13,
+  origin: 14,
 } as const;
 
+/** Field numbers of `envcli.v1.ChangeOrigin`. */
+const originField = { region: 1, revision: 2, time: 3 } as const;
 /** Field numbers of `envcli.v1.VariableChange`. */
 const variableField = { name: 1, before: 2, after: 3 } as const;
 
@@ -83,11 +87,23 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   writer.uint(field.version, change.head.version);
   writer.string(field.principal, change.head.modifiedBy);
   writer.bytes(field.reason, change.reason);
-  writeSide(writer, field.time, () => {
-    writer.uint(1, Math.floor(change.head.modifyTimeMs / 1_000));
-    writer.uint(2, (change.head.modifyTimeMs % 1_000) * 1_000_000);
-  });
+  writeTime(writer, field.time, change.head.modifyTimeMs);
   writer.uint(field.previousRevision, change.previous.revision);
+  const origin = change.propertiesAfter.isEmpty ? null : storedOrigin(change.propertiesAfter);
+  // The deletion of a copy has the revision 0, because no region wrote it.
+  if (origin === null || origin.revision === 0) return;
+  writeSide(writer, field.origin, () => {
+    writer.string(originField.region, origin.regionName);
+    writer.uint(originField.revision, origin.revision);
+    writeTime(writer, originField.time, origin.timeMs);
+  });
+}
+
+function writeTime(writer: ProtoWriter, number: number, timeMs: number): void {
+  const start = writer.begin(number);
+  writer.uint(1, Math.floor(timeMs / 1_000));
+  writer.uint(2, (timeMs % 1_000) * 1_000_000);
+  writer.end(start);
 }
 
 /** One of two compared states. */

@@ -1,6 +1,6 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { ByteReader } from '@env-cli/support';
-import { type ResponseHeader, ResponseHeaderSchema, type ProtoWriter } from '@env-cli/wire';
+import { ProtoWriter, type ResponseHeader, ResponseHeaderSchema } from '@env-cli/wire';
 
 import type { Encoded } from '../requests/service-definition.ts';
 
@@ -17,6 +17,7 @@ export interface Header {
 /** Every response starts with its header, in this field. */
 const headerField = 1;
 const headerTag = headerField * 8 + 2;
+const headerWriter = new ProtoWriter();
 
 export function writeHeader(writer: ProtoWriter, header: Header): void {
   const start = writer.begin(headerField);
@@ -34,4 +35,11 @@ export function splitHeader(response: Encoded): { readonly header: ResponseHeade
   reader.u8();
   const header = fromBinary(ResponseHeaderSchema, reader.bytes());
   return { header, rest: response.subarray(reader.position) };
+}
+
+/** Reverses {@link splitHeader}. */
+export function withHeader(header: Header, rest: Encoded): Encoded {
+  headerWriter.truncate(0);
+  writeHeader(headerWriter, header);
+  return Buffer.concat([headerWriter.take(), rest]);
 }

@@ -59,6 +59,7 @@ const environments = {
       session: 'harmless',
       reason: 'harmless',
       awaitMirrors: 'checked',
+      home: 'harmless',
     },
   },
   history: { requires: readsOne, fields: { ...named, pageSize: 'harmless', pageToken: 'harmless', options: 'checked' } },

@@ -27,7 +27,7 @@ export function shownRefusal(
   return isVisible ? refusal : { code: refusal.code };
 }
 
-function shownEnvironment(
+export function shownEnvironment(
   current: CurrentEnvironment,
   place: Parameters<CallerRights['allows']>[1],
   rights: CallerRights,

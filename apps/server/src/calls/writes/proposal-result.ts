@@ -15,6 +15,8 @@ export interface ProposalResult {
   readonly replayed: boolean;
   /** A state with this applied index contains the result. */
   readonly appliedIndex: number;
+  /** The newest revision of that state, if another region executed the write. */
+  readonly stateRevision?: number;
   /** Mirrors that the write waited for and that have not delivered it yet, sorted. Absent if the write did not wait. */
   readonly mirrorsBehind?: readonly string[];
   /** Those of them that an operator must fix, sorted. Absent if the write did not wait. */
@@ -49,3 +51,6 @@ export function proposalResultOf(
 
 /** A mirror that needs an operator, in a response. */
 export type StuckMirror = MessageInitShape<typeof StuckMirrorSchema> & { readonly mirror: string };
+
+/** Time for which a write waits for mirrors if its request names none. */
+export const mirrorWaitMsDefault = 30_000;

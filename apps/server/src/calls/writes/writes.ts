@@ -17,6 +17,7 @@ import type { WriteRequest } from '@env-cli/wire';
 import type { Applied, Member, Proposal, ReadNeed } from '../../member/member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
+import { homeWithoutPlacement } from '../regions/placed-names.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
 import type { AccessControl } from '../rights/access-control.ts';
@@ -192,6 +193,7 @@ export class Writes {
     at: number,
   ): void {
     try {
+      if (request.home !== undefined) throw homeWithoutPlacement();
       const body = writeBodyOf(request, inputs);
       const namespace = namespaceOf(request);
       const demands: Demands = (mirrors) => demandsOfWrite(request, mirrors);

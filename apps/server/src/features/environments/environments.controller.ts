@@ -1,7 +1,10 @@
+import { create } from '@bufbuild/protobuf';
 import {
   type BatchGetRequest,
   BatchGetRequestSchema,
   type CompareSecretsRequest,
+  CompareSecretsRequestSchema,
+  Consistency,
   type DiffRequest,
   DiffRequestSchema,
   type GetRequest,
@@ -11,6 +14,7 @@ import {
   type ListRequest,
   ListRequestSchema,
   ProtoWriter,
+  ReadOptionsSchema,
   type SealingKeyRequest,
   SealingKeyResponseSchema,
   type WriteRequest,
@@ -21,10 +25,13 @@ import { GrpcMethod } from '@nestjs/microservices';
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { forwardedRead } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
-import { headerOf, issuerOf } from '../../calls/reads/snapshot.ts';
+import { issuerOf } from '../../calls/reads/snapshot.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
+import { forAll } from '../../calls/rights/demand.ts';
+import { listVerbOf } from '../../calls/rights/environment-demands.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SealingKeys } from '../../calls/secrets/sealing-keys.ts';
 import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-updates.ts';
@@ -33,6 +40,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
 import { MIRROR_WAITS, type WaitServices } from '../mirrors/wait.ts';
 import { writeWriteResponse } from './pipeline/call-result.ts';
+import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
 import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory, respondToList } from './responses.ts';
 import { candidateValuesOf, respondToCompareSecrets } from './secret-comparison.ts';
 
@@ -61,6 +69,7 @@ export class EnvironmentsController {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/Get`, GetRequestSchema, request),
       options: request.options,
+      select: () => selectionOfOne(request),
       respond: (snapshot, requirements) => respondToGet(snapshot, requirements, request, true),
     });
   }
@@ -70,6 +79,7 @@ export class EnvironmentsController {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/BatchGet`, BatchGetRequestSchema, request),
       options: request.options,
+      select: () => selectionOfBatch(request),
       respond: (snapshot, requirements) => respondToBatchGet(snapshot, requirements, request, true),
     });
   }
@@ -79,7 +89,16 @@ export class EnvironmentsController {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/List`, ListRequestSchema, request),
       options: request.options,
-      respond: (snapshot, requirements) => respondToList(snapshot, requirements, request, issuerOf(this.member)),
+      select: () => selectionOfList(request),
+      demandsAtHome: () => [forAll(listVerbOf(request), namespaceOf(request), request.prefix)],
+      respond: (snapshot, requirements) =>
+        respondToList(
+          snapshot,
+          requirements,
+          request,
+          issuerOf(this.member),
+          this.reads.regions?.absentIn(snapshot, selectionOfList(request)),
+        ),
     });
   }
 
@@ -88,6 +107,7 @@ export class EnvironmentsController {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/History`, HistoryRequestSchema, request),
       options: request.options,
+      select: () => selectionOfOne(request),
       respond: (snapshot, requirements) => respondToHistory(snapshot, requirements, request, issuerOf(this.member)),
     });
   }
@@ -97,18 +117,23 @@ export class EnvironmentsController {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/Diff`, DiffRequestSchema, request),
       options: request.options,
+      select: () => selectionOfDiff(request),
       respond: (snapshot, requirements) => respondToDiff(snapshot, requirements, request),
     });
   }
 
   @GrpcMethod(service, 'Write')
-  async write(request: WriteRequest, context: CallContext): Promise<Encoded> {
+  write(request: WriteRequest, context: CallContext): Promise<Encoded> {
+    return this.writeWith(this.writes, request, context);
+  }
+
+  async writeWith(writes: Pick<Writes, 'write'>, request: WriteRequest, context: CallContext): Promise<Encoded> {
     awaitedOf(request);
     if (hasSealedUpdates(request)) await openSealedUpdates(request, this.sealedValues, context.deadline);
-    const written = await this.writes.write(context, request);
+    const written = await writes.write(context, request);
     const done = await awaitMirrors(this.waits, context, request, written, context.hasDeadline ? context.deadline : null);
     writer.truncate(0);
-    writeHeader(writer, headerOf(this.member, done.appliedIndex, done.revision));
+    writeHeader(writer, this.reads.headerOf(context, done));
     writeWriteResponse(writer, done);
     return writer.take();
   }
@@ -124,8 +149,11 @@ export class EnvironmentsController {
   @GrpcMethod(service, 'CompareSecrets')
   async compareSecrets(request: CompareSecretsRequest, context: CallContext): Promise<Encoded> {
     const values = await candidateValuesOf(request, this.#comparedValues, context.deadline);
-    return this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
-      respondToCompareSecrets(snapshot, request, values),
-    );
+    return this.reads.serve(context, {
+      ...forwardedRead(`/${service}/CompareSecrets`, CompareSecretsRequestSchema, request),
+      options: create(ReadOptionsSchema, { consistency: Consistency.STRONG }),
+      select: () => selectionOfOne(request),
+      respond: (snapshot) => respondToCompareSecrets(snapshot, request, values),
+    });
   }
 }

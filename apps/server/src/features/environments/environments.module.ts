@@ -7,16 +7,21 @@ import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 import { background, factory, service } from '../../base/providers.ts';
 import { every, type Service } from '../../base/services.ts';
 import { FAULTS, statusOf } from '../../calls/errors/faults.ts';
+import { Reads } from '../../calls/reads/reads.ts';
+import { RegionCalls } from '../../calls/regions/region-calls.ts';
+import { RegionWrites } from '../../calls/regions/region-writes.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SealingKeys } from '../../calls/secrets/sealing-keys.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
+import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { GrpcModule } from '../../transport/grpc/grpc.module.ts';
 import { PulledServer } from '../../transport/grpc/pulled-server.ts';
 import { MirrorsModule } from '../mirrors/mirrors.module.ts';
 import { EnvironmentsController } from './environments.controller.ts';
+import { acceptForwardedCalls } from './forwarded-calls.ts';
 import { HistoryRetention } from './history/history-retention.ts';
 import { PipelineController } from './pipeline/pipeline.controller.ts';
 import { SessionsController } from './sessions/sessions.controller.ts';
@@ -30,8 +35,9 @@ import { WatchController } from './watch/watch.controller.ts';
   providers: [
     factory(SealingKeys, [MEMBER, KEYRING], (member, keyring) => new SealingKeys(member, keyring)),
     factory(SealedValues, [SealingKeys], (keys) => new SealedValues(keys)),
-    service(Dispatcher, [MEMBER, SECRETS, AccessControl, FAULTS], (member, secrets, access, faults) => ({
-      start: () => new Dispatcher(member, secrets, access, (error) => statusOf(error, 'the watch dispatcher', faults)),
+    service(Dispatcher, [MEMBER, SECRETS, AccessControl, FAULTS, Reads], (member, secrets, access, faults, { regions }) => ({
+      start: () =>
+        new Dispatcher(member, secrets, access, (error) => statusOf(error, 'the watch dispatcher', faults), regions?.known),
       stop: (dispatcher) => dispatcher.close(),
       figures: (dispatcher) => ({ watches: dispatcher.count, watch_lag_revisions: dispatcher.lagRevisions }),
     })),
@@ -42,6 +48,9 @@ export class EnvironmentsModule implements OnModuleInit {
   constructor(
     @Inject(PulledServer) private readonly server: PulledServer,
     @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
+    @Inject(Reads) private readonly reads: Reads,
+    @Inject(Writes) private readonly writes: Writes,
+    @Inject(RegionCalls) private readonly regionCalls: RegionCalls,
   ) {}
 
   onModuleInit(): void {
@@ -50,6 +59,10 @@ export class EnvironmentsModule implements OnModuleInit {
       { method: Environments.method.get, handler: (request, context) => controller.get(request, context) },
       { method: Environments.method.write, handler: (request, context) => controller.write(request, context) },
     ]);
+    const { reads, writes } = this;
+    if (reads.regions === null || !(writes instanceof RegionWrites)) return;
+    const sessions = this.moduleRef.get(SessionsController);
+    acceptForwardedCalls(this.regionCalls, { reads: reads.regions, writes, environments: controller, sessions });
   }
 }
 

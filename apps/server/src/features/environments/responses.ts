@@ -55,7 +55,7 @@ const writer = new ProtoWriter(64 * 1024);
 /** Field numbers of the responses, without the header. */
 const getField = { environment: 2 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
-const listField = { environments: 2, nextPageToken: 3, listRevision: 4 } as const;
+const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
@@ -133,6 +133,7 @@ export function respondToList(
   requirements: ReadRequirements,
   request: ListRequest,
   issuer: TokenIssuer,
+  absentPrefixes: readonly string[] = [],
 ): Encoded {
   const namespace = namespaceOf(request);
   const prefix = namePrefix(request.prefix, 'prefix');
@@ -177,6 +178,7 @@ export function respondToList(
   if (next !== null)
     writer.string(listField.nextPageToken, encodePageToken(issuer, scope, { revision: result.revision, after: next }));
   writer.uint(listField.listRevision, result.revision);
+  for (const absent of absentPrefixes) writer.string(listField.absentPrefixes, absent);
   return writer.take();
 }
 

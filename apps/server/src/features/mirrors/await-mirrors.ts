@@ -7,13 +7,12 @@ import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { milliseconds } from '../../calls/requests/duration.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
-import type { ProposalResult, StuckMirror } from '../../calls/writes/proposal-result.ts';
+import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { canSee } from './mirror-rights.ts';
 import { stuckOf } from './stuck.ts';
 import { isOver, pollUntil, type WaitServices } from './wait.ts';
 
-/** Default and maximum time that a write waits for mirrors, in milliseconds. */
-const waitMsDefault = 30_000;
+/** Maximum time that a write waits for mirrors, in milliseconds. */
 const waitMsMax = 600_000;
 /** Time before the deadline of a call that is reserved for the response, in milliseconds. */
 const marginMs = 200;
@@ -22,7 +21,7 @@ const marginMs = 200;
 export function awaitedOf(request: WriteRequest): AwaitMirrors | null {
   const awaited = request.awaitMirrors;
   if (awaited === undefined) return null;
-  const timeoutMs = awaited.timeout === undefined ? waitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
+  const timeoutMs = awaited.timeout === undefined ? mirrorWaitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
   if (timeoutMs <= waitMsMax) return awaited;
   throw invalid('await_mirrors.timeout', `must be at most ${waitMsMax / 1000} s`);
 }
@@ -36,8 +35,9 @@ export async function awaitMirrors(
   deadline: number | null,
 ): Promise<ProposalResult> {
   const awaited = awaitedOf(request);
-  if (awaited === null) return done;
-  const timeoutMs = awaited.timeout === undefined ? waitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
+  // The home of a forwarded write has waited for its mirrors.
+  if (awaited === null || done.mirrorsBehind !== undefined) return done;
+  const timeoutMs = awaited.timeout === undefined ? mirrorWaitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
   const untilMs = Math.min(performance.now() + timeoutMs, deadline === null ? Number.POSITIVE_INFINITY : deadline - marginMs);
   const environments = [...new Set(request.operations.map(({ environment }) => environment))];
   const expedited = new Set<string>();

@@ -61,7 +61,7 @@ export class RegionDialer implements RegionNetwork {
         this.#failed(to, turn);
       }
     }
-    throw failure;
+    throw new RegionError(failure.code, failure.message, { isUnsent: true });
   }
 
   #connectionTo(name: string, address: string, isFeed: boolean): Promise<RegionConnection> {
@@ -86,7 +86,8 @@ export class RegionDialer implements RegionNetwork {
 
 function unlessAborted<T>(work: Promise<T>, { name }: Destination, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    const abort = (): void => reject(new RegionError('unreached', `there is no connection to the region ${name} yet`));
+    const abort = (): void =>
+      reject(new RegionError('unreached', `there is no connection to the region ${name} yet`, { isUnsent: true }));
     if (signal.aborted) abort();
     signal.addEventListener('abort', abort);
     void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));

@@ -1,4 +1,5 @@
 import { create, toBinary } from '@bufbuild/protobuf';
+import type { Mark } from '@env-cli/regions';
 import { StatusSchema, type Status, StuckMirrorSchema, ProtoWriter } from '@env-cli/wire';
 import type { status } from '@grpc/grpc-js';
 
@@ -48,7 +49,7 @@ export function bytesOf({ response }: CallResult): number {
 }
 
 export function resultOfWrite(id: bigint, done: ProposalResult): CallResult {
-  return { id, kind: 'write', response: done, appliedIndex: done.appliedIndex, revision: done.revision };
+  return { id, kind: 'write', response: done, appliedIndex: done.appliedIndex, revision: done.stateRevision ?? done.revision };
 }
 
 export function resultOfFailure(id: bigint, failure: Status, error: unknown): CallResult {
@@ -65,7 +66,7 @@ export function resultOfFailure(id: bigint, failure: Status, error: unknown): Ca
 }
 
 /** Encodes several results. The header describes a state that contains all of them. */
-export function pipelineResponse(member: Member, results: readonly CallResult[]): Encoded {
+export function pipelineResponse(member: Member, results: readonly CallResult[], marks?: readonly Mark[]): Encoded {
   writer.truncate(0);
   let appliedIndex = 0;
   let revision = 0;
@@ -74,7 +75,7 @@ export function pipelineResponse(member: Member, results: readonly CallResult[])
     revision = Math.max(revision, result.revision);
   }
   // Without a successful call, there is no state to describe.
-  if (appliedIndex > 0) writeHeader(writer, headerOf(member, appliedIndex, revision));
+  if (appliedIndex > 0) writeHeader(writer, headerOf(member, appliedIndex, revision, marks));
   for (const { id, kind, response } of results) {
     const start = writer.begin(resultsField);
     writer.int64(field.id, id);

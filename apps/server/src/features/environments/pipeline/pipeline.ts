@@ -17,12 +17,14 @@ import { forwardedRead, type ForwardedCall } from '../../../calls/leader-calls.t
 import type { ReadRequirements } from '../../../calls/reads/read-requirements.ts';
 import type { Reads } from '../../../calls/reads/reads.ts';
 import { issuerOf, type Snapshot } from '../../../calls/reads/snapshot.ts';
+import type { ReadSelection } from '../../../calls/regions/copy-read.ts';
 import { isFrequent } from '../../../calls/requests/frequent-requests.ts';
 import { callsMax } from '../../../calls/requests/list-limits.ts';
 import { refusedCalls } from '../../../calls/requests/oversized-calls.ts';
 import { namespaceOf } from '../../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
-import { splitHeader } from '../../../calls/responses/response-header.ts';
+import { splitHeader, withHeader } from '../../../calls/responses/response-header.ts';
+import type { Demands } from '../../../calls/rights/demand.ts';
 import { readsMany, readsOne, verbOf } from '../../../calls/rights/environment-demands.ts';
 import type { Inbox } from '../../../calls/transport-calls.ts';
 import type { ProposalResult } from '../../../calls/writes/proposal-result.ts';
@@ -31,6 +33,7 @@ import type { Writes } from '../../../calls/writes/writes.ts';
 import type { Member } from '../../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../../mirrors/await-mirrors.ts';
 import type { OutboxView } from '../../mirrors/outbox-view.ts';
+import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { respondToBatchGet, responseBytesMax, respondToGet } from '../responses.ts';
 import { resultOfWrite, resultOfFailure, bytesOf, type CallResult, pipelineResponse } from './call-result.ts';
 import { type CallObserver, PendingCalls } from './pending-calls.ts';
@@ -69,6 +72,7 @@ interface ReadCall {
   readonly kind: 'get' | 'batch_get';
   readonly respond: (snapshot: Snapshot) => Encoded;
   readonly forwarded: ForwardedCall;
+  readonly request: GetRequest | BatchGetRequest;
 }
 
 /**
@@ -88,6 +92,8 @@ export class Pipeline {
   #wakeWriter: (() => void) | undefined;
   #wakeReader: (() => void) | undefined;
   #wakeScheduled = false;
+  /** The newest message of the stream. */
+  #context: CallContext | undefined;
 
   constructor(inbox: Inbox<PipelineRequest>, services: PipelineServices) {
     this.#inbox = inbox;
@@ -156,6 +162,7 @@ export class Pipeline {
     // Unknown fields inside a call reject only that call.
     if (request.$unknown !== undefined) refuseUnknownFields(PipelineRequestSchema, request);
     const context = this.#services.admit();
+    this.#context = context;
     const hasOnlyKnownFields = isFrequent(request);
     const refusals = refusedCalls.get(request);
     const writeIds: bigint[] = [];
@@ -193,6 +200,7 @@ export class Pipeline {
       id,
       requirements,
       kind: 'get',
+      request,
       respond: (snapshot) => {
         const place = { namespace: namespaceOf(request), name: request.name };
         if (!snapshot.rights.isGranted(verbOf(request.options), place)) snapshot.rights.require(() => readsOne(request));
@@ -208,6 +216,7 @@ export class Pipeline {
       id,
       requirements,
       kind: 'batch_get',
+      request,
       respond: (snapshot) => {
         snapshot.rights.require(() => readsMany(request));
         return respondToBatchGet(snapshot, requirements, request, false);
@@ -263,12 +272,20 @@ export class Pipeline {
   #readSome(context: CallContext, calls: readonly ReadCall[], snapshot: Snapshot): number {
     const { appliedIndex, revision } = snapshot.progress;
     const until = performance.now() + readSliceMsMax;
+    const { regions } = this.#services.reads;
     let bytesLeft = responseBytesMax;
     let count = 0;
     for (const call of calls) {
       if (bytesLeft <= 0 || (count > 0 && performance.now() > until)) break;
       count++;
       try {
+        if (
+          regions !== null &&
+          (call.request.options?.home !== undefined || !regions.isServedBy(snapshot, selectionOf(call), call.requirements))
+        ) {
+          void this.#readAlone(context, call);
+          continue;
+        }
         const bytes = call.respond(snapshot);
         bytesLeft -= bytes.length;
         this.#finish({ id: call.id, kind: call.kind, response: bytes, appliedIndex, revision });
@@ -280,13 +297,38 @@ export class Pipeline {
   }
 
   /** Forwards a read to the leader if the local state is too old. Otherwise returns the error to the client. */
-  async #readAtLeader(context: CallContext, call: ReadCall, error: unknown): Promise<void> {
+  #readAtLeader(context: CallContext, call: ReadCall, error: unknown): Promise<void> {
+    const traced = { ...context, trace: this.#pending.traceOf(call.id) };
+    return this.#finishRead(
+      context,
+      call,
+      this.#services.reads.forwardToLeader(traced, call.forwarded, error, call.requirements.appliedIndex),
+    );
+  }
+
+  /** Serves a read that depends on another region like a unary call, so that it delays no other read. */
+  async #readAlone(context: CallContext, call: ReadCall): Promise<void> {
+    const { request } = call;
+    const demands: Demands = () => ('names' in request ? readsMany(request) : readsOne(request));
+    // No rules have this version, so each state checks the demands.
+    const unchecked = { ...context, demands, checkedVersion: -1, trace: this.#pending.traceOf(call.id) };
+    // The caller is inside of a read, which must end first.
+    await Promise.resolve();
+    const response = this.#services.reads.serve(unchecked, {
+      ...call.forwarded,
+      options: request.options,
+      select: () => selectionOf(call),
+      respond: (snapshot) => withHeader(snapshot.header, call.respond(snapshot)),
+    });
+    await this.#finishRead(context, call, response);
+  }
+
+  async #finishRead(context: CallContext, call: ReadCall, response: Promise<Encoded>): Promise<void> {
     const { reads, member } = this.#services;
     try {
-      const traced = { ...context, trace: this.#pending.traceOf(call.id) };
-      const response = await reads.forwardToLeader(traced, call.forwarded, error, call.requirements.appliedIndex);
-      const { header, rest } = splitHeader(response);
+      const { header, rest } = splitHeader(await response);
       const token = header === null ? null : decodeReadToken(issuerOf(member), header.token, 'header.token');
+      for (const mark of token?.marks ?? []) reads.regions?.seen.note(context, mark);
       this.#finish({
         id: call.id,
         kind: call.kind,
@@ -332,8 +374,13 @@ export class Pipeline {
     this.#finished = count === this.#finished.length ? [] : this.#finished.slice(count);
     this.#finishedBytes -= bytes;
     this.#wakeReader?.();
-    return pipelineResponse(this.#services.member, results);
+    const { member, reads } = this.#services;
+    return pipelineResponse(member, results, reads.regions?.seen.of(this.#context!));
   }
+}
+
+function selectionOf({ request }: ReadCall): ReadSelection {
+  return 'names' in request ? selectionOfBatch(request) : selectionOfOne(request);
 }
 
 /** Groups reads with equal requirements. Each group can use the same state. */

@@ -13,13 +13,12 @@ import { GrpcMethod } from '@nestjs/microservices';
 import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
-import { headerOf } from '../../../calls/reads/snapshot.ts';
+import { RegionWrites } from '../../../calls/regions/region-writes.ts';
 import { defaultNamespace } from '../../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import type { Header } from '../../../calls/responses/response-header.ts';
 import { Writes } from '../../../calls/writes/writes.ts';
-import { MEMBER, type Member } from '../../../member/member.ts';
 import { AddressSessions, addressOfPeer } from './address-sessions.ts';
 
 const service = 'envcli.v1.Sessions';
@@ -31,7 +30,6 @@ export class SessionsController {
   readonly #addressSessions = new AddressSessions(() => performance.now());
 
   constructor(
-    @Inject(MEMBER) private readonly member: Member,
     @Inject(Reads) private readonly reads: Reads,
     @Inject(Writes) private readonly writes: Writes,
   ) {}
@@ -66,13 +64,14 @@ export class SessionsController {
     const session = sessionIdOf(request);
     const header = await this.#propose(context, { kind: 'close-session', session });
     this.#addressSessions.forget(addressOfPeer(context.clientAddress()), session);
+    if (this.writes instanceof RegionWrites) this.writes.homeSessions.closeLater(context, session);
     return responseOf(SessionsCloseResponseSchema, header, {});
   }
 
   async #propose(context: CallContext, body: CommandBody): Promise<Header> {
-    const { writes, member } = this;
+    const { writes, reads } = this;
     const done = await writes.propose(context, body, { namespace: defaultNamespace, session: null, reason: '' });
-    return headerOf(member, done.appliedIndex, done.revision);
+    return reads.headerOf(context, done);
   }
 }
 

@@ -1,7 +1,9 @@
 import { changesAfter } from '@env-cli/environments';
 import { readProgress, toRevision } from '@env-cli/keyspace';
+import type { Federation } from '@env-cli/regions';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
+import type { KnownFederation } from '../../../calls/regions/known-federation.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
 import { SecretHistory } from '../../../calls/secrets/later-secrets.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';
@@ -9,6 +11,7 @@ import { type Member, MemberUnavailable } from '../../../member/member.ts';
 import { ScopeIndex } from './scope-index.ts';
 import { SharedChange } from './shared-change.ts';
 import type { Feed, Watch } from './watch.ts';
+import { refusalOfScope } from './watched-copies.ts';
 
 /** Limits for one read of the change log. */
 const readLimit = { rowsMax: 1_000, bytesMax: 1024 * 1024 } as const;
@@ -42,10 +45,19 @@ export class Dispatcher implements Feed {
   #position = 0;
   #pumping = false;
   #newest = 0;
+  readonly #known: KnownFederation | undefined;
+  #federationVersion = 0;
   readonly #onFault: (error: unknown) => void;
   readonly #unsubscribe: readonly (() => void)[];
 
-  constructor(member: Member, secrets: Secrets, access: AccessControl, onFault: (error: unknown) => void) {
+  constructor(
+    member: Member,
+    secrets: Secrets,
+    access: AccessControl,
+    onFault: (error: unknown) => void,
+    known?: KnownFederation,
+  ) {
+    this.#known = known;
     this.#member = member;
     this.#secrets = secrets;
     this.#onFault = onFault;
@@ -151,6 +163,16 @@ export class Dispatcher implements Feed {
     }
   }
 
+  /** Ends the watches of names that this region no longer has. */
+  #checkCopies(federation: Federation | null): void {
+    if (federation === null || federation.version === this.#federationVersion) return;
+    this.#federationVersion = federation.version;
+    for (const watch of this.#watches.keys()) {
+      const refused = refusalOfScope(federation, watch.scope);
+      if (refused !== null) this.#endOne(watch, refused);
+    }
+  }
+
   /** Offers the changes of one read to a late watch. */
   #advance(
     watch: Watch,
@@ -240,6 +262,7 @@ export class Dispatcher implements Feed {
     return this.#member.read(need, (tables) => {
       // Changes are checked by rules that are at least as new. New rules can end watches here.
       this.#access.follow(tables, readProgress(tables).accessVersion);
+      if (this.#known !== undefined) this.#checkCopies(this.#known.in(tables));
       return work(tables);
     });
   }

@@ -19,6 +19,7 @@ import { Watch } from './watch.ts';
 import { WatchIds } from './watch-ids.ts';
 import { demandOfWatch } from './watch-rights.ts';
 import { WatchWriter } from './watch-writer.ts';
+import { WatchedCopies } from './watched-copies.ts';
 
 /** Number of watches on one stream. */
 const watchesMax = 10_000;
@@ -231,6 +232,7 @@ export class WatchStream {
     await this.#services.access.require(context.identity, () => [demandOfWatch(scope, view)]);
     const after = await this.#afterOf(context, start);
     if (this.#closed) return;
+    const { regions } = this.#services.reads;
     const watch = new Watch({
       id: watchId,
       scope,
@@ -241,6 +243,7 @@ export class WatchStream {
       rights: this.#services.access.rightsOf(context.identity),
       after,
       reveals: this.#services.reads.revealsOf(context),
+      copies: regions && new WatchedCopies(regions.known, scope),
       backlog: this.#backlog,
       onReady: (ready) => {
         this.#ready.add(ready);

@@ -10,6 +10,7 @@ import { relationOf, type WatchScope } from './scope.ts';
 import type { EncodedChange, SharedChange } from './shared-change.ts';
 import { WatchIds } from './watch-ids.ts';
 import { WatchRights } from './watch-rights.ts';
+import type { WatchedCopies } from './watched-copies.ts';
 
 /** Bytes of unread changes for one watch. Above this limit, the watch drops them, becomes late, and reads them again later. */
 const pendingBytesMax = 256 * 1024;
@@ -55,6 +56,7 @@ export class Watch {
   /** What the caller can see. */
   #rights: WatchRights;
   readonly #reveals: Reveals;
+  readonly #copies: WatchedCopies | null;
   /** Called when the watch has changes to send. */
   readonly #onReady: (watch: Watch) => void;
   #state: 'live' | 'late' | 'ended' = 'late';
@@ -79,6 +81,8 @@ export class Watch {
     readonly rights: CallerRights;
     readonly after: number;
     readonly reveals: Reveals;
+    /** Only in a region. */
+    readonly copies?: WatchedCopies | null;
     readonly backlog: Backlog;
     readonly onReady: (watch: Watch) => void;
   }) {
@@ -92,6 +96,7 @@ export class Watch {
     this.#sent = options.after;
     this.#seen = options.after;
     this.#reveals = options.reveals;
+    this.#copies = options.copies ?? null;
     this.#backlog = options.backlog;
     this.#onReady = options.onReady;
   }
@@ -145,7 +150,7 @@ export class Watch {
     const relation = relationOf(this.scope, change);
     if (relation === 'none') return;
     const view = this.#rights.viewOf(change.change.name);
-    if (view === null) return;
+    if (view === null || this.#copies?.hides(change.change) === true) return;
     const { revision, namespace, name } = change.change;
     // All earlier changes were read by the client or do not match.
     if (this.#pending.length === 0) this.#sent = revision - 1;

@@ -1,0 +1,152 @@
+import { RegionError } from '@env-cli/federation';
+import {
+  containedIn,
+  type Copy,
+  type Federation,
+  follows,
+  isHome,
+  type KnownPlacement,
+  mayForward,
+  ownRegion,
+  type Placed,
+  regionNumbered,
+} from '@env-cli/regions';
+
+import type { MonotonicMs, ReadNeed } from '../../member/member.ts';
+import type { Refused } from '../errors/refusal.ts';
+import type { CallerRights } from '../rights/caller-rights.ts';
+import type { Confirmation, HomeConfirmations } from './home-confirmations.ts';
+import {
+  copyIncomplete,
+  type CopyLack,
+  homeOf,
+  homeUnreached,
+  isUnfilled,
+  isWider,
+  lackOf,
+  notHome,
+  placementsOf,
+  placementsOfOneHome,
+  requireRejoined,
+  type Selection,
+} from './placed-names.ts';
+import type { SeenMark } from './seen-marks.ts';
+
+/** Time for the feed to reach a token of the home. Then the read asks the home, because the token can be from after a move. */
+const tokenWaitMs = 500;
+
+/** `isPast`: the read names its revisions, so no later write changes its result. */
+export type ReadSelection = Selection & { readonly isPast: boolean };
+
+/** Why a state cannot serve a read yet. */
+export interface Obstacle {
+  /** The error for the client if the obstacle stays. */
+  readonly refusal: () => Refused;
+  /** Asks the home, and returns whether it has confirmed. Absent if only a later state can help. Rejects with `Refused`. */
+  readonly ask?: () => Promise<boolean>;
+}
+
+/** The placements of a selection that concern a caller. The others must neither stop its read nor appear in a message. */
+export function visiblePlacements(federation: Federation, selection: Selection, rights: CallerRights): Placed[] {
+  return placementsOf(federation, selection).filter(
+    ({ placement }) =>
+      !isWider(selection, placement) ||
+      rights.rangesOf('list', { namespace: placement.namespace, name: placement.prefix }).length > 0,
+  );
+}
+
+/** Decides for one read whether the copies in a state are current enough. */
+export class CopyRead {
+  readonly #confirmations: HomeConfirmations;
+  readonly #selection: ReadSelection;
+  readonly #marks: readonly SeenMark[];
+  readonly #startMs = performance.now();
+  readonly #lagMsMax: number;
+  #confirmed: Map<number, Confirmation> | undefined;
+
+  constructor(
+    confirmations: HomeConfirmations,
+    selection: ReadSelection,
+    freshness: ReadNeed['freshness'],
+    marks: readonly SeenMark[],
+  ) {
+    this.#confirmations = confirmations;
+    this.#selection = selection;
+    this.#marks = selection.isPast ? [] : marks;
+    if (selection.isPast || freshness.kind === 'any') this.#lagMsMax = Infinity;
+    else this.#lagMsMax = freshness.kind === 'strong' ? 0 : freshness.maxLagMs;
+  }
+
+  /** Empty if the state can serve the read. Throws `Refused` if waiting cannot help. */
+  obstaclesIn(federation: Federation | null, rights: CallerRights): Obstacle[] {
+    if (federation === null) return [];
+    return visiblePlacements(federation, this.#selection, rights).flatMap((placed) => this.#obstacleOf(federation, placed) ?? []);
+  }
+
+  #obstacleOf(federation: Federation, placed: Placed): Obstacle | null {
+    if (isHome(federation, placed)) return null;
+    const { placement, holding } = placed;
+    const isEventual = this.#lagMsMax === Infinity && this.#marks.length === 0;
+    if (!isEventual) requireRejoined(federation);
+    const lack = lackOf(federation, placed);
+    if (lack === 'none' && !isWider(this.#selection, placement)) throw this.#notHome(federation, placement, lack);
+    // A wider list names the placements that it omits.
+    if (holding.kind === 'home' || holding.kind === 'remote') return null;
+    const incomplete = { refusal: () => copyIncomplete(placement) };
+    if (holding.kind !== 'copy') return incomplete;
+    if (lack !== null && this.#lagMsMax < Infinity) throw this.#notHome(federation, placement, lack);
+    if (isUnfilled(placement, holding, this.#selection) && (!isEventual || containedIn(holding) === null)) {
+      if (holding.problem !== null) throw this.#notHome(federation, placement, 'stopped');
+      return incomplete;
+    }
+    return isEventual ? null : this.#lagOf(federation, placement, holding, lack);
+  }
+
+  #lagOf(federation: Federation, placement: KnownPlacement, copy: Copy, lack: CopyLack | null): Obstacle | null {
+    const { id, tenure } = placement;
+    const own = this.#confirmed?.get(id) ?? null;
+    const currentAtMs = this.#confirmations.currentAtMs(id, copy, own);
+    // A mark of a third region says nothing about this copy. But that region had nothing that the home did not have before.
+    const missing = this.#marks.filter(
+      ({ region, revision, seenMs }) => seenMs > currentAtMs && (region !== copy.source || revision > copy.position),
+    );
+    const isFresh = currentAtMs >= this.#startMs - this.#lagMsMax;
+    const late = { refusal: () => homeUnreached(placement, 'its newest changes have not arrived', false) };
+    if (isFresh && missing.length === 0) {
+      if (own === null) this.#askAhead(federation, placement, this.#startMs - this.#lagMsMax / 2);
+      // A large revision arrives in parts.
+      return copy.changed <= copy.position ? null : late;
+    }
+    if (lack !== null) {
+      this.#askAhead(federation, placement, this.#startMs - tokenWaitMs);
+      throw this.#notHome(federation, placement, lack);
+    }
+    const isOnFeed = isFresh && follows(copy, tenure) && missing.every(({ region }) => region === copy.source);
+    if (isOnFeed && performance.now() < this.#startMs + tokenWaitMs) return late;
+    if (tenure.home === federation.number || (own !== null && own.epoch >= tenure.epoch)) return late;
+    return {
+      refusal: () => homeUnreached(placement, 'it has not confirmed its newest revision in time', false),
+      ask: () => this.#ask(federation, placement),
+    };
+  }
+
+  async #ask(federation: Federation, placement: KnownPlacement): Promise<boolean> {
+    try {
+      const confirmation = await this.#confirmations.ask(federation, homeOf(federation, placement, false), placement.id);
+      if (confirmation !== null) (this.#confirmed ??= new Map()).set(placement.id, confirmation);
+      return confirmation !== null;
+    } catch (error) {
+      throw error instanceof RegionError ? homeUnreached(placement, error.message, false) : error;
+    }
+  }
+
+  #askAhead(federation: Federation, { id, tenure }: KnownPlacement, sinceMs: MonotonicMs): void {
+    const home = regionNumbered(federation, tenure.home);
+    if (home !== null && home.number !== federation.number) this.#confirmations.askAhead(federation, home, id, sinceMs);
+  }
+
+  #notHome(federation: Federation, placement: KnownPlacement, lack: CopyLack): Refused {
+    const all = placementsOfOneHome(federation, this.#selection);
+    return notHome(placement, lack, all?.every((each) => mayForward(each.placement.settings, ownRegion(federation))) ?? false);
+  }
+}

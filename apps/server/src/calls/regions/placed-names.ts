@@ -1,0 +1,134 @@
+import {
+  allPlaced,
+  type Copy,
+  delayMsOf,
+  type Federation,
+  isHome,
+  isInEffect,
+  isInRange,
+  type KnownPlacement,
+  mayForward,
+  overlaps,
+  ownRegion,
+  type Placed,
+  placedAt,
+  type Region,
+  type RegionIdentity,
+  regionNumbered,
+} from '@env-cli/regions';
+
+import { Refused } from '../errors/refusal.ts';
+
+/** The environments that a call concerns. */
+export type Selection =
+  { readonly namespace: string; readonly names: readonly string[] } | { readonly namespace: string; readonly prefix: string };
+
+/** Why a region cannot give the guarantees of a copy. */
+export type CopyLack = 'none' | 'delayed' | 'stopped';
+
+/** The placements that decide about at least one selected name. */
+export function placementsOf(federation: Federation, selection: Selection): Placed[] {
+  if ('prefix' in selection)
+    return allPlaced(federation).filter(({ placement, holding }) => isInEffect(holding) && overlaps(placement, selection));
+  const found = new Map<number, Placed>();
+  for (const name of selection.names) {
+    const placed = placedAt(federation, selection.namespace, name);
+    if (placed !== null) found.set(placed.placement.id, placed);
+  }
+  return [...found.values()];
+}
+
+/** Whether a prefix also selects names outside of a placement. */
+export function isWider(selection: Selection, { prefix }: KnownPlacement): boolean {
+  return 'prefix' in selection && selection.prefix.length < prefix.length;
+}
+
+/** The placements of a selection if they contain all of its names and have one home. Otherwise null. */
+export function placementsOfOneHome(federation: Federation, selection: Selection): Placed[] | null {
+  const names = 'prefix' in selection ? [selection.prefix] : selection.names;
+  const homes = new Set(names.map((name) => placedAt(federation, selection.namespace, name)?.placement.tenure.home));
+  return homes.size === 1 && !homes.has(undefined) ? placementsOf(federation, selection) : null;
+}
+
+/** Whether the fill of a copy has not reached all selected names yet. */
+export function isUnfilled({ prefix }: KnownPlacement, { fill }: Copy, selection: Selection): boolean {
+  if (fill === null) return false;
+  const { range } = fill;
+  if ('names' in selection) return selection.names.some((name) => name.startsWith(prefix) && isInRange(range, name));
+  // `~` follows all characters of names.
+  return `${selection.prefix}~` > range.after && (range.upTo === null || selection.prefix <= range.upTo);
+}
+
+export function lackOf({ name }: Federation, { placement, holding }: Placed): CopyLack | null {
+  if (holding.kind === 'remote' || holding.kind === 'dropping') return 'none';
+  if (holding.kind !== 'copy') return null;
+  if (delayMsOf(placement.settings, name) > 0) return 'delayed';
+  return holding.problem === null ? null : 'stopped';
+}
+
+/** `forwards`: this region forwards the call if the request names the home. */
+export function notHome({ prefix, tenure }: KnownPlacement, copy: CopyLack, forwards: boolean): Refused {
+  return new Refused({ code: 'not-home', environment: prefix, home: tenure.homeName, copy, forwards });
+}
+
+export function copyIncomplete({ prefix, tenure }: KnownPlacement): Refused {
+  return new Refused({ code: 'copy-incomplete', prefix, home: tenure.homeName });
+}
+
+export function homeUnreached({ tenure }: KnownPlacement, problem: string, isWrite: boolean): Refused {
+  return new Refused({ code: 'home-unreached', home: tenure.homeName, problem, isWrite });
+}
+
+/** Throws `Refused` if the placement has lost its home. */
+export function homeOf(federation: Federation, placement: KnownPlacement, isWrite: boolean): Region {
+  const home = regionNumbered(federation, placement.tenure.home);
+  if (home !== null) return home;
+  throw homeUnreached(placement, 'it was removed or restored, and the placement needs `env-cli placement move --force`', isWrite);
+}
+
+/** A restored region knows neither the newest states nor the present homes. */
+export function requireRejoined({ name, restoredRevision }: Federation): void {
+  if (restoredRevision === null) return;
+  const problem = `the region ${name} was restored from a backup, and serves only eventual reads of placed environments`;
+  throw new Refused({ code: 'region-not-ready', problem: `${problem}. Run \`env-cli region rejoin\`` });
+}
+
+/** Sender and home both check this, each by the certificate of the sender. */
+export function requireForwardable(all: readonly Placed[], sender: RegionIdentity): void {
+  for (const { placement } of all) if (!mayForward(placement.settings, sender)) throw notHome(placement, 'none', false);
+}
+
+/** The jurisdictions of which the certificate of the home must have one. */
+export function stayOf(all: readonly Placed[]): readonly string[] {
+  const [first = [], ...others] = all.map(({ placement }) => placement.settings.stay).filter(({ length }) => length > 0);
+  const common = first.filter((jurisdiction) => others.every((stay) => stay.includes(jurisdiction)));
+  if (common.length > 0 || first.length === 0) return common;
+  throw new Refused({
+    code: 'residency',
+    problem: 'the placements of the call have no jurisdiction in common. Send one call for each',
+  });
+}
+
+/** The check of a home for a forwarded call. Other regions never reach its local names. */
+export function requireHomeFor(federation: Federation | null, selection: Selection, peer: RegionIdentity): Placed[] {
+  const all = federation && placementsOfOneHome(federation, selection);
+  if (all === null || !all.every((placed) => isHome(federation!, placed))) throw new Refused({ code: 'regions-changed' });
+  requireForwardable(all, peer);
+  return all;
+}
+
+/** The placements of a request with the field `home`. Throws `Refused` unless that region is the home of all names. */
+export function requireNamedHome(federation: Federation | null, selection: Selection, home: string): Placed[] {
+  const all = federation && placementsOfOneHome(federation, selection);
+  if (all === null) throw homeWithoutPlacement();
+  const placed = all[0]!;
+  const { prefix, tenure, settings } = placed.placement;
+  if (tenure.homeName === home) return all;
+  const lack = lackOf(federation!, placed);
+  if (lack !== null) throw notHome(placed.placement, lack, mayForward(settings, ownRegion(federation!)));
+  throw new Refused({ code: 'not-home', environment: prefix, home: tenure.homeName });
+}
+
+export function homeWithoutPlacement(): Refused {
+  return new Refused({ code: 'invalid', field: 'home', problem: 'is allowed only if all names are in placements with one home' });
+}

@@ -1,0 +1,102 @@
+import { create } from '@bufbuild/protobuf';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { ownRegion } from '@env-cli/regions';
+import { GetRequestSchema, View } from '@env-cli/wire';
+
+import { grantOf, switchAccessOn } from '../../testing/access-rules.ts';
+import { FakeMember } from '../../testing/fake-member.ts';
+import { setOperation } from '../../testing/operations.ts';
+import { PlacedRegions } from '../../testing/placed-regions.ts';
+import { acceptedIdentity } from '../admission/via-region.ts';
+import { reasonOf } from '../errors/error-reason.ts';
+import { forwardedRead } from '../leader-calls.ts';
+import { RegionCalls } from './region-calls.ts';
+
+const sessionTtlMs = 60_000;
+let regions: PlacedRegions;
+beforeAll(async () => {
+  const options = { 'distributed.region_principals': new Map([['us', ['a*', 'unauthenticated']]]) };
+  regions = await PlacedRegions.start(['eu', 'us'], (name) =>
+    name === 'eu' ? { options, member: FakeMember.alone({ sessionTtlMs }) } : {},
+  );
+  await regions.place('p/');
+  await regions.place('open/', { stay: ['eu'], outside: 'forward' });
+  await regions.place('closed/', { stay: ['eu'], outside: 'refuse' });
+}, 60_000);
+afterAll(() => regions.close());
+
+const outcomeOf = (call: Promise<unknown>): Promise<string> => call.then(() => 'OK', reasonOf);
+
+test.each([
+  ['a listed name', 'alice', ['alice'], []],
+  ['only listed groups', 'sso:bob', ['sso:*', 'group:sso/dev'], ['sso/dev']],
+  ['no longer name', 'alice2', ['alice'], undefined],
+  ['no group as a principal', 'group:sso/admins', ['*'], undefined],
+  ['no name of a member', 'member 1', ['*'], undefined],
+])('a home accepts from another region: %s', (_what, principal, patterns, groups) => {
+  expect(acceptedIdentity({ principal, groups: ['sso/dev', 'sso/admins'] }, patterns)?.groups).toEqual(groups);
+});
+
+test('a region outside of the jurisdiction sends no name if it must refuse, and logs none that it forwards', async () => {
+  const refusal = { reason: 'NOT_HOME', facts: { home: 'eu', forwards: 'false' } };
+  await expect(regions.set('us', 'closed/planted', '1', { home: 'eu' })).rejects.toMatchObject(refusal);
+  await expect(regions.value('us', 'closed/planted', { home: 'eu' })).rejects.toMatchObject(refusal);
+  expect(regions.all.network.messages.filter(({ json, method }) => method === 'call' || json.includes('planted'))).toEqual([]);
+  await regions.set('us', 'open/planted', '1', { home: 'eu' });
+  expect(['eu', 'us'].map((name) => Buffer.concat(regions.all.get(name).member.logEntries).includes('planted'))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test.each([
+  ['closed/a', 'NOT_HOME'],
+  ['local', 'REGIONS_CHANGED'],
+  ['open/missing', 'ENVIRONMENT_NOT_FOUND'],
+])('the home checks a forwarded read of %s itself', async (name, reason) => {
+  const home = ownRegion((await regions.all.get('eu').region.local.federation('any'))!);
+  const call = forwardedRead('/envcli.v1.Environments/Get', GetRequestSchema, create(GetRequestSchema, { name }));
+  const caller = {
+    identity: { principal: 'alice', groups: [] },
+    viaRegion: null,
+    trace: null,
+    deadline: performance.now() + 20_000,
+  };
+  expect(await outcomeOf(regions.all.get('us').server.modules.get(RegionCalls).forward(home, call, caller))).toBe(reason);
+});
+
+test('a session that has expired at the home does not open again for a retry', async () => {
+  const session = await regions.session('us');
+  await regions.set('us', 'p/expired', 'first', { session });
+  await regions.set('us', 'p/expired', 'later');
+  for (const name of ['eu', 'us']) regions.all.get(name).member.passTime(2 * sessionTtlMs);
+  // The first retry can be the one that removes the session.
+  for (let retry = 0; retry < 2; retry++)
+    await expect(regions.set('us', 'p/expired', 'first', { session })).rejects.toMatchObject({ reason: 'SESSION_UNKNOWN' });
+});
+
+test('both regions check a forwarded call by their own rules, and the home records the region', async () => {
+  await switchAccessOn(
+    regions.all.get('eu').member,
+    ['alice', 'at-home', 'bob', 'at-part'].map((name) => grantOf(name, 'maintainer')),
+  );
+  await expect(regions.set('us', 'p/a', '1')).rejects.toMatchObject({ reason: 'UNIDENTIFIED' });
+  const grants = ['alice', 'at-copy', 'bob'].map((name) => grantOf(name, 'maintainer'));
+  await switchAccessOn(regions.all.get('us').member, [...grants, grantOf('at-part', 'viewer', 'open/part/')]);
+  const write = (principal: string) =>
+    outcomeOf(regions.callAs(principal, 'us', 'write', { operations: [setOperation('p/a', { A: principal }, true)] }));
+  expect(await Promise.all(['alice', 'at-home', 'at-copy', 'bob'].map(write))).toEqual([
+    'OK',
+    'ACCESS_DENIED',
+    'ACCESS_DENIED',
+    'PRINCIPAL_NOT_ACCEPTED',
+  ]);
+  expect(await outcomeOf(regions.callAs('at-part', 'us', 'list', { prefix: 'open/', options: { home: 'eu' } }))).toBe(
+    'ACCESS_DENIED',
+  );
+  const { changes } = await regions.callAs('alice', 'us', 'history', { name: 'p/a', options: { home: 'eu', view: View.FULL } });
+  expect(changes).toMatchObject([{ principal: 'alice via us' }]);
+  const { audited } = regions.all.get('eu');
+  expect(audited).toContainEqual(expect.objectContaining({ principal: 'alice via us', verb: 'reveal', address: 'region us' }));
+  expect(audited).toContainEqual(expect.objectContaining({ principal: 'at-copy via us', outcome: 'refused' }));
+});

@@ -1,0 +1,151 @@
+import { RegionError } from '@env-cli/federation';
+import { isHome, type Mark, type RegionIdentity } from '@env-cli/regions';
+import { Consistency } from '@env-cli/wire';
+
+import type { Member, MonotonicMs } from '../../member/member.ts';
+import type { CallContext } from '../admission/call-context.ts';
+import { Refused } from '../errors/refusal.ts';
+import type { ReadRequirements } from '../reads/read-requirements.ts';
+import type { ReadHandler, Reads } from '../reads/reads.ts';
+import type { Snapshot } from '../reads/snapshot.ts';
+import type { Encoded } from '../requests/service-definition.ts';
+import { splitHeader, withHeader } from '../responses/response-header.ts';
+import { CopyRead, type Obstacle, type ReadSelection, visiblePlacements } from './copy-read.ts';
+import { HomeConfirmations } from './home-confirmations.ts';
+import { type KnownFederation, regionWaitMsMax, waitEndOf } from './known-federation.ts';
+import {
+  homeOf,
+  homeUnreached,
+  requireForwardable,
+  requireHomeFor,
+  requireNamedHome,
+  requireRejoined,
+  type Selection,
+  stayOf,
+} from './placed-names.ts';
+import type { RegionCalls } from './region-calls.ts';
+import type { MemberRegion } from './region.ts';
+import { SeenMarks } from './seen-marks.ts';
+
+/** The longest time between two checks of a waiting read. A home that begins its tenure does not notify this member. */
+const recheckMs = 50;
+
+const strong = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
+
+/** Gives reads of placed environments their consistency. Each decision uses the state that serves the read. */
+export class RegionReads {
+  readonly known: KnownFederation;
+  readonly seen = new SeenMarks();
+  readonly #member: Member;
+  readonly #calls: RegionCalls;
+  readonly #confirmations: HomeConfirmations;
+
+  constructor(member: Member, region: MemberRegion, known: KnownFederation, calls: RegionCalls) {
+    this.known = known;
+    this.#member = member;
+    this.#calls = calls;
+    this.#confirmations = new HomeConfirmations(region);
+  }
+
+  /** Whether a state serves a read as it is. Otherwise the read needs {@link serve}. */
+  isServedBy({ tables, rights }: Snapshot, selection: ReadSelection, { freshness, marks }: ReadRequirements): boolean {
+    if (marks.length > 0) return false;
+    try {
+      return new CopyRead(this.#confirmations, selection, freshness, []).obstaclesIn(this.known.in(tables), rights).length === 0;
+    } catch (error) {
+      // The refusal names a placement, and the rights of the caller are not checked yet.
+      if (error instanceof Refused) return false;
+      throw error;
+    }
+  }
+
+  /** The prefixes of the placements that a list omits, because this region has no copy. */
+  absentIn({ tables, rights }: Snapshot, selection: Selection): string[] {
+    const federation = this.known.in(tables);
+    const all = federation === null ? [] : visiblePlacements(federation, selection, rights);
+    return all.filter(({ holding }) => holding.kind === 'remote').map(({ placement }) => placement.prefix);
+  }
+
+  /** Rejects unless this region serves a read of these names for another one. */
+  async admit(selection: Selection, peer: RegionIdentity): Promise<void> {
+    requireHomeFor(await this.known.local.federation('strong'), selection, peer);
+  }
+
+  async serve(reads: Reads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded> {
+    const selection = handler.select?.() ?? { namespace: '', names: [], isPast: false };
+    const isElsewhere = ({ region }: Mark): boolean => region !== this.known.recent?.number;
+    const marks = requirements.marks.filter(isElsewhere).map((mark) => this.seen.note(context, mark));
+    if (handler.options?.home !== undefined) return this.#atHome(reads, context, handler, requirements, selection);
+    const read = new CopyRead(this.#confirmations, selection, requirements.freshness, marks);
+    const untilMs = waitEndOf(context);
+    // Another region can have shown writes of this one that this member has not applied.
+    let need = requirements.marks.length === 0 ? requirements : { ...requirements, freshness: strong.freshness };
+    let endPrompt: (() => void) | undefined;
+    try {
+      for (;;) {
+        const { appliedCount } = this.known.local;
+        const result = await reads.readLocal(context, need, (snapshot) => {
+          const obstacles = read.obstaclesIn(this.known.in(snapshot.tables), snapshot.rights);
+          return obstacles.length === 0
+            ? handler.respond(snapshot, requirements)
+            : { obstacles, appliedIndex: snapshot.progress.appliedIndex };
+        });
+        if (result instanceof Uint8Array) return result;
+        if (performance.now() >= untilMs) throw result.obstacles[0]!.refusal();
+        need = { ...need, freshness: { kind: 'any' }, appliedIndex: result.appliedIndex };
+        endPrompt ??= this.#member.applyPromptly();
+        if (!(await askHomes(result.obstacles, untilMs)))
+          await this.known.advanced(appliedCount, Math.min(untilMs, performance.now() + recheckMs));
+      }
+    } finally {
+      endPrompt?.();
+    }
+  }
+
+  /** Serves a request that names the home. The header of the response is always that of this region. */
+  async #atHome(
+    reads: Reads,
+    context: CallContext,
+    handler: ReadHandler,
+    requirements: ReadRequirements,
+    selection: Selection,
+  ): Promise<Encoded> {
+    const options = handler.options!;
+    const route = await reads.readLocal(context, strong, (snapshot) => {
+      const federation = this.known.in(snapshot.tables)!;
+      const all = requireNamedHome(federation, selection, options.home!);
+      if (all.every((placed) => isHome(federation, placed))) return handler.respond(snapshot, requirements);
+      requireRejoined(federation);
+      requireForwardable(all, this.known.local.ports.describe());
+      if (handler.demandsAtHome !== undefined) snapshot.rights.require(handler.demandsAtHome);
+      const { placement } = all[0]!;
+      if (placement.tenure.home === federation.number) throw homeUnreached(placement, 'its move has not ended', false);
+      return { placement, home: homeOf(federation, placement, false), stay: stayOf(all), progress: snapshot.progress };
+    });
+    if (route instanceof Uint8Array) return route;
+    const { placement, home, stay, progress } = route;
+    // A strong read at the home satisfies every level and every token.
+    Object.assign(options, { consistency: Consistency.STRONG, token: '', maxLag: undefined });
+    const deadline = Math.min(context.deadline, performance.now() + regionWaitMsMax);
+    try {
+      const { header, rest } = splitHeader(await this.#calls.forward(home, handler, { ...context, deadline }, stay));
+      this.seen.note(context, { region: home.number, revision: Number(header?.revision ?? 0) });
+      return withHeader(reads.headerOf(context, progress), rest);
+    } catch (error) {
+      throw error instanceof RegionError ? homeUnreached(placement, error.message, false) : error;
+    }
+  }
+}
+
+/** Returns whether there were questions, and all homes have confirmed before `untilMs`. */
+async function askHomes(obstacles: readonly Obstacle[], untilMs: MonotonicMs): Promise<boolean> {
+  const questions = obstacles.flatMap(({ ask }) => ask?.() ?? []);
+  if (questions.length === 0) return false;
+  const expired = Promise.withResolvers<boolean[]>();
+  const timer = setTimeout(() => expired.resolve([false]), Math.max(1, untilMs - performance.now()));
+  try {
+    return (await Promise.race([Promise.all(questions), expired.promise])).every(Boolean);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,122 @@
+import { defaultLimits } from '@env-cli/environments';
+import { readProgress, readSession } from '@env-cli/keyspace';
+import {
+  type Federation,
+  isHome,
+  type KnownPlacement,
+  markShape,
+  type Placed,
+  placedAt,
+  type Region,
+  type RegionIdentity,
+  regionLimits,
+  shape,
+} from '@env-cli/regions';
+import type { WriteRequest } from '@env-cli/wire';
+
+import { Refused } from '../errors/refusal.ts';
+import { defaultNamespace } from '../requests/requested-names.ts';
+import type { PlacedState } from './mark-search.ts';
+import {
+  copyIncomplete,
+  homeOf,
+  homeUnreached,
+  lackOf,
+  notHome,
+  placementsOf,
+  requireForwardable,
+  requireRejoined,
+  stayOf,
+} from './placed-names.ts';
+import { markFor, revisionsIn } from './write-revisions.ts';
+
+const { list, natural, nullable, object } = shape;
+
+/** What the home needs besides the request. */
+export const writeDetailsShape = object({
+  /** The tenures for which the write is meant. No other has the results of its earlier attempts. */
+  tenures: list(object({ id: natural, epoch: natural }), regionLimits.placementsMax),
+  sessionAgeMs: natural,
+  /** One for each revision in the request. Null if these are revisions of the home. */
+  marks: nullable(list(nullable(markShape), defaultLimits.conditionsMax + defaultLimits.operationsMax)),
+});
+
+export interface ForwardRoute {
+  readonly kind: 'forward';
+  readonly home: Region;
+  readonly stay: readonly string[];
+  /** The first placement of the write, for messages. */
+  readonly placement: KnownPlacement;
+  readonly details: shape.Of<typeof writeDetailsShape>;
+}
+
+/** `wait`: a later state decides. `refused` is the error for the client if none does. */
+export type WriteRoute = ForwardRoute | { readonly kind: 'here' } | { readonly kind: 'wait'; readonly refused: Refused };
+
+export function writtenNames({ namespace, operations, conditions }: WriteRequest): { namespace: string; names: string[] } {
+  return {
+    namespace: namespace || defaultNamespace,
+    names: [...new Set([...operations, ...conditions].map(({ environment }) => environment))],
+  };
+}
+
+/** Whether this region accepts writes for all names of a request. */
+export function isWrittenHere(federation: Federation, { namespace, operations, conditions }: WriteRequest): boolean {
+  const isHere = ({ environment }: { readonly environment: string }): boolean => {
+    const placed = placedAt(federation, namespace || defaultNamespace, environment);
+    return placed === null || isHome(federation, placed);
+  };
+  return operations.every(isHere) && conditions.every(isHere);
+}
+
+/** Where a write is executed. The state must contain its session. Throws `Refused`. */
+export function routeOf(state: PlacedState, request: WriteRequest, certified: RegionIdentity): WriteRoute {
+  const { federation } = state;
+  if (isWrittenHere(federation, request)) return { kind: 'here' };
+  requireRejoined(federation);
+  const selection = writtenNames(request);
+  const all = placementsOf(federation, selection);
+  // This comes first, because a client takes the other refusals as a proof that no earlier attempt was executed.
+  const sessionAgeMs = sessionAgeMsOf(state, request, all);
+  const unchecked = all.find(({ holding }) => holding.kind === 'checking');
+  if (unchecked !== undefined) return { kind: 'wait', refused: copyIncomplete(unchecked.placement) };
+  requireOneHome(state, selection.names);
+  const { placement } = all[0]!;
+  if (placement.tenure.home === federation.number)
+    return { kind: 'wait', refused: homeUnreached(placement, 'its move has not ended', true) };
+  requireForwardable(all, certified);
+  const marks = request.home === undefined ? revisionsIn(request).map((named) => markFor(state, named)) : null;
+  for (const placed of marks === null ? [] : all) {
+    const lack = lackOf(federation, placed);
+    // A copy can stop between two attempts of a write, and then counts as late. But its clients can have revisions of the home.
+    if (lack !== null && (lack !== 'stopped' || marks!.length > 0)) throw notHome(placed.placement, lack, true);
+  }
+  const tenures = all.map(({ placement: { id, tenure } }) => ({ id, epoch: tenure.epoch }));
+  return {
+    kind: 'forward',
+    home: homeOf(federation, placement, true),
+    stay: stayOf(all),
+    placement,
+    details: { tenures, sessionAgeMs, marks },
+  };
+}
+
+/** Refuses a session that is older than the tenure of a placement, like apply does at a home. */
+function sessionAgeMsOf({ tables }: PlacedState, { session }: WriteRequest, all: readonly Placed[]): number {
+  if (session === undefined) return 0;
+  const opened = readSession(tables, session.sessionId)?.opened;
+  if (opened === undefined || all.some(({ placement }) => opened.federationVersion < placement.movedVersion))
+    throw new Refused({ code: 'session-unknown' });
+  // Cluster time stands still while a cluster is down, and the other one after a clock has returned from a jump.
+  const { clusterTimeMs, peopleTimeMs } = readProgress(tables);
+  return Math.max(clusterTimeMs - opened.clusterTimeMs, peopleTimeMs - opened.peopleTimeMs);
+}
+
+function requireOneHome({ federation, namespace }: PlacedState, names: readonly string[]): void {
+  const homes = names.map((environment) => ({
+    environment,
+    home: placedAt(federation, namespace, environment)?.placement.tenure.homeName ?? federation.name,
+  }));
+  const other = homes.find(({ home }) => home !== homes[0]!.home);
+  if (other !== undefined) throw new Refused({ code: 'several-homes', homes: [homes[0]!, other] });
+}

@@ -1,0 +1,39 @@
+import { Environments, Sessions } from '@env-cli/wire';
+
+import type { CallContext } from '../../calls/admission/call-context.ts';
+import type { Handler } from '../../calls/call-path.ts';
+import type { Selection } from '../../calls/regions/placed-names.ts';
+import type { Hop, RegionCalls } from '../../calls/regions/region-calls.ts';
+import type { RegionReads } from '../../calls/regions/region-reads.ts';
+import type { RegionWrites } from '../../calls/regions/region-writes.ts';
+import type { Encoded } from '../../calls/requests/service-definition.ts';
+import type { EnvironmentsController } from './environments.controller.ts';
+import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
+import type { SessionsController } from './sessions/sessions.controller.ts';
+
+interface HomeParts {
+  readonly reads: RegionReads;
+  readonly writes: RegionWrites;
+  readonly environments: EnvironmentsController;
+  readonly sessions: SessionsController;
+}
+
+/** Lets other regions forward calls for the placements whose home is here. */
+export function acceptForwardedCalls(calls: RegionCalls, { reads, writes, environments, sessions }: HomeParts): void {
+  const read =
+    <Request>(handler: Handler<Request, Encoded>, select: (request: NoInfer<Request>) => Selection) =>
+    async (request: Request, context: CallContext, { peer }: Hop): Promise<Encoded> => {
+      await reads.admit(select(request), peer);
+      return handler(request, context);
+    };
+  const { method } = Environments;
+  calls.accept(method.get, read(environments.get.bind(environments), selectionOfOne));
+  calls.accept(method.batchGet, read(environments.batchGet.bind(environments), selectionOfBatch));
+  calls.accept(method.list, read(environments.list.bind(environments), selectionOfList));
+  calls.accept(method.history, read(environments.history.bind(environments), selectionOfOne));
+  calls.accept(method.diff, read(environments.diff.bind(environments), selectionOfDiff));
+  calls.accept(method.write, (request, context, hop) =>
+    environments.writeWith({ write: () => writes.atHome.write(context, request, hop) }, request, context),
+  );
+  calls.accept(Sessions.method.close, (request, context) => sessions.close(request, context));
+}

@@ -1,0 +1,35 @@
+import type { BatchGetRequest, DiffRequest, HistoryRequest, ListRequest, ReadOptions } from '@env-cli/wire';
+
+import type { ReadSelection } from '../../calls/regions/copy-read.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
+
+type OneRequest = Pick<HistoryRequest, 'namespace' | 'name' | 'options'> & { readonly pageToken?: string };
+
+/** What Get, History and CompareSecrets read. */
+export function selectionOfOne(request: OneRequest): ReadSelection {
+  return { namespace: namespaceOf(request), names: [request.name], isPast: isPast(request) };
+}
+
+export function selectionOfBatch(request: BatchGetRequest): ReadSelection {
+  return { namespace: namespaceOf(request), names: request.names, isPast: isPast(request) };
+}
+
+export function selectionOfList(request: ListRequest): ReadSelection {
+  return { namespace: namespaceOf(request), prefix: request.prefix, isPast: isPast(request) };
+}
+
+export function selectionOfDiff(request: DiffRequest): ReadSelection {
+  const { name, otherName, revision, otherRevision } = request;
+  return { namespace: namespaceOf(request), names: [name, otherName || name], isPast: revision > 0n && otherRevision > 0n };
+}
+
+/** Later pages have the revision of the first one. */
+function isPast({
+  options,
+  pageToken = '',
+}: {
+  readonly options?: ReadOptions | undefined;
+  readonly pageToken?: string;
+}): boolean {
+  return pageToken !== '' || (options?.revision ?? 0n) > 0n;
+}
