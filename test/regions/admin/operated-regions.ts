@@ -1,4 +1,3 @@
-import { expect } from '@jest/globals';
 import type { FederationStatus } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 
@@ -23,7 +22,7 @@ export class OperatedRegions {
   /** Runs a command that must succeed. Returns its data and its messages, with single spaces between columns. */
   async run(region: string, command: string): Promise<string> {
     const result = await this.attempt(region, command);
-    expect(result.exitCode === 0 ? null : { command, ...result }).toBeNull();
+    if (result.exitCode !== 0) throw new Error(`${command}: ${result.stderr}`);
     return (result.stdout + result.stderr).replaceAll(/ +/g, ' ');
   }
 

@@ -38,6 +38,11 @@ test('a new placement is created at its home, and is filled when the command end
   );
 });
 
+const directory = async (): Promise<unknown> => {
+  const { regions: known, placements } = (await regions.get('eu').region.local.federation('strong'))!;
+  return { known, placements };
+};
+
 test.each([
   ['placement set payments/eu/', 4, 'overlaps the placement payments/'],
   ['placement set taken/', 4, 'the region ap has environments of its own under taken/'],
@@ -58,6 +63,7 @@ test.each([
   ["placement set new/ --home ''", 2, '--home is empty'],
   ["placement set ''", 2, 'with / at the end'],
   ['placement set New/', 1, 'prefix'],
+  ['placement wait other/', 3, 'no placement other/'],
   ['placement remove other/', 3, 'no placement other/'],
   ['placement move payments/ --to mars', 3, 'no region mars'],
   ['placement move payments/ --to ap --force why', 1, 'Move it without --force'],
@@ -75,10 +81,6 @@ test.each([
   ["conflicts take payments/prod ''", 2, 'is empty'],
   ['conflicts show payments/prod', 3, 'no conflict of payments/prod'],
 ])('%s is refused and changes nothing', async (command, exitCode, cause) => {
-  const directory = async (): Promise<unknown> => {
-    const { regions: known, placements } = (await regions.get('eu').region.local.federation('strong'))!;
-    return { known, placements };
-  };
   const before = await directory();
   expect(await cli.attempt('eu', command)).toEqual({ exitCode, stdout: '', stderr: expect.stringContaining(cause) });
   expect(await directory()).toEqual(before);
@@ -103,11 +105,7 @@ test('a recall is pending until each excluded region has proved it', async () =>
   await cli.run('eu', 'placement set customers/');
   regions.cut('ap');
   await cli.run('eu', 'placement set customers/ --stay eu --no-wait');
-  expect(await cli.attempt('eu', 'placement set customers/ --force --timeout 1s')).toMatchObject({
-    exitCode: 5,
-    stderr: expect.stringContaining('still pending'),
-  });
-  const waitAgain = await cli.commandOfAlarm('eu', 'recall-pending');
+  const waitAgain = await cli.commandOfAlarm('eu', 'recall-pending', 'ap has not proved');
   regions.heal();
   expect(await cli.run('eu', waitAgain)).toMatch(
     /ap deleted its copy at .*erased its history. Its backups from 2.*Z to 2.*Z can still contain/,

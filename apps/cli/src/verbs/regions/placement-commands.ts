@@ -23,6 +23,10 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
 
   defineSet(verb('set', 'Create a placement or change the given settings, and wait for fills and recalls'), state);
 
+  const wait = verb('wait', 'Wait until each region has filled its copy, or has proved its recall');
+  addExamples(wait, ['env-cli placement wait payments/']);
+  setAction(wait, state, async (invocation, { one }) => (await import('./placements.ts')).wait(invocation, one(0)));
+
   const remove = verb('remove', 'Remove a placement; the home keeps the environments, and the copies are deleted');
   addExamples(remove, ['env-cli placement remove payments/']);
   setAction(remove, state, async (invocation, { one }) => (await import('./placements.ts')).remove(invocation, one(0)));
@@ -72,7 +76,7 @@ function defineSet(set: Command, state: ProgramState): void {
       'env-cli placement set customers/ --home eu --stay eu',
       'env-cli placement set payments/ --follow-after ap=10m',
     ],
-    'The settings stay if the wait fails. To wait again, repeat the command without options.',
+    "The settings stay if the wait fails. To wait again, run 'env-cli placement wait'.",
   );
   // Both flags set the same value, so `conflicts` cannot distinguish them.
   const given = new Set<string>();

@@ -20,7 +20,7 @@ const stalledMsMax = 300_000;
  */
 export async function waitForPlacement(
   invocation: Invocation,
-  regions: Regions,
+  regions: Pick<Regions, 'status'>,
   placement: Placement,
   { skipsBlocked }: { readonly skipsBlocked: boolean },
 ): Promise<readonly CopyStatus[]> {
@@ -58,7 +58,7 @@ export async function waitForPlacement(
   }
 }
 
-async function statusOf(regions: Regions, placement: Placement): Promise<FederationStatus> {
+async function statusOf(regions: Pick<Regions, 'status'>, placement: Placement): Promise<FederationStatus> {
   try {
     return await regions.status({ prefix: placement.prefix });
   } catch (error) {
@@ -97,7 +97,7 @@ function causeOf({ alarms }: FederationStatus, copy: CopyStatus): string {
 }
 
 function pendingError(exitCode: number, placement: Placement, causes: readonly string[]): CliError {
-  const next = `To wait again, run 'env-cli placement set ${placementWords(placement)}'.`;
+  const next = `To wait again, run 'env-cli placement wait ${placementWords(placement)}'.`;
   return new CliError(
     exitCode,
     [`the settings of ${placement.prefix} are stored, but still pending.`, ...causes, next].join('\n'),

@@ -1,4 +1,11 @@
-import { type CopyStatus, EnvCliError, type FederationStatus, type Placement, type PlacementOptions } from '@env-cli/client';
+import {
+  type CopyStatus,
+  EnvCliError,
+  type FederationStatus,
+  type Placement,
+  type PlacementAnswer,
+  type PlacementOptions,
+} from '@env-cli/client';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
@@ -61,15 +68,33 @@ export async function set(invocation: Invocation, prefix: string, flags: SetFlag
   await withClient(invocation, async ({ regions }) => {
     const response = await regions.setPlacement(prefix, options);
     const { placement } = response;
-    const copies = flags.wait
-      ? await waitForPlacement(invocation, regions, placement, { skipsBlocked: flags.force ?? false })
-      : [];
-    const lines = [described(placement)];
-    if (!flags.wait)
-      lines.push(`Fills and recalls continue. To wait for them, run 'env-cli placement set ${placementWords(placement)}'.`);
-    lines.push(...copies.flatMap((copy) => recalled(copy, invocation.io.now())));
-    await printChange(invocation, { ...response, copies }, lines.map(oneLine).join('\n'));
+    if (flags.wait)
+      return printSettled(
+        invocation,
+        response,
+        await waitForPlacement(invocation, regions, placement, { skipsBlocked: flags.force ?? false }),
+      );
+    const next = `Fills and recalls continue. To wait for them, run 'env-cli placement wait ${placementWords(placement)}'.`;
+    return printChange(invocation, response, `${described(placement)}\n${next}`);
   });
+}
+
+/** `env-cli placement wait PREFIX`. */
+export async function wait(invocation: Invocation, prefix: string): Promise<void> {
+  await withClient(invocation, async ({ regions }) => {
+    const { header, placements } = await regions.status({ prefix });
+    const { placement } = placements[0]!;
+    await printSettled(
+      invocation,
+      { header, placement },
+      await waitForPlacement(invocation, regions, placement, { skipsBlocked: false }),
+    );
+  });
+}
+
+function printSettled(invocation: Invocation, response: PlacementAnswer, copies: readonly CopyStatus[]): Promise<void> {
+  const lines = [described(response.placement), ...copies.flatMap((copy) => recalled(copy, invocation.io.now()))];
+  return printChange(invocation, { ...response, copies }, lines.map(oneLine).join('\n'));
 }
 
 function settingsOf({ home, copies, stay, outside, followAfter = {}, force }: SetFlags): PlacementOptions {

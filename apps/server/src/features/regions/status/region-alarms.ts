@@ -168,7 +168,7 @@ function* ofCopy(placement: Placement, view: RegionView): Generator<Finding> {
   else if ((view.state !== null || view.error !== null) && pendingOf(placement, view) === 'recall') {
     const next = report?.hasConflicts
       ? `Take or dismiss each line of \`env-cli conflicts list ${words}\` in ${name}`
-      : `Wait for it with \`env-cli placement set ${words}\``;
+      : `Wait for it with \`env-cli placement wait ${words}\``;
     yield { kind: 'recall-pending', problem: `${name} has not proved that it has nothing of ${prefix}`, next };
   }
 }
