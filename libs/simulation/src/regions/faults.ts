@@ -75,10 +75,8 @@ export const faults: Readonly<Record<string, (target: Target) => unknown>> = {
   'planned move': move,
   'interrupted move': async (target) => {
     const { world, random, home, other } = target;
-    const [isHanded] = await Promise.all([
-      next(target, ({ body }) => body.kind === 'change-regions' && body.event.kind === 'hand-home'),
-      world.scheduler.spawn(move(target)),
-    ]);
+    world.scheduler.spawn(move(target));
+    const isHanded = await next(target, ({ body }) => body.kind === 'change-regions' && body.event.kind === 'hand-home');
     if (isHanded)
       await Promise.all([outage(target, random.pick([home, other])), random.chance(0.5) && force(target, target.any)]);
   },

@@ -100,6 +100,13 @@ const cases: readonly Case[] = [
   ['unreached', '', moveToUs, cutUs],
   ['not-ready', 'is blocked by names', (world) => world.move('eu', 'sa'), ...blockedSa],
   ['not-ready', 'is not complete', moveToUs, ...noCopies, fillUs, (world) => world.place('eu', { copies: 'all' }), wait],
+  [
+    'not-ready',
+    'is too far behind',
+    (world) => world.move('ap', 'us'),
+    (world) => (world.cluster('us').commitMsMax = 600_000),
+    (world) => world.move('eu', 'ap'),
+  ],
   ['not-ready', 'takes no changes (no-space)', moveToUs, fillUs, write, wait],
 
   ['not-ready', 'responds. Move it without --force', forceUs],

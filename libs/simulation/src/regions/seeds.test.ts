@@ -1,0 +1,77 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import { expect, test } from '@jest/globals';
+
+import { isFullRun } from '../../../../test/support/full-run.ts';
+import { locateEdit } from '../source-edit.ts';
+import { faults } from './faults.ts';
+import { regionMutants } from './mutants.ts';
+import { runRegionSeeds } from './seeds.ts';
+
+const seedCount = isFullRun ? 300 : 6;
+
+const frequent = [
+  'move: done',
+  'force: done',
+  'rejoin: done',
+  'fill after a move',
+  'conflict of a write',
+  'dropping to remote',
+  'write refused: not-home',
+];
+const rare = [
+  ...Object.keys(faults).map((kind) => `fault ${kind}`),
+  ...['lost', 'late', 'repeated', 'without result'].map((fault) => `proposal ${fault}`),
+  ...['compacted', 'excluded', 'no-master-key', 'no-space'].map((problem) => `stopped: ${problem}`),
+  ...['adopt', 'catch up', 'remove placement', 'remove region', 'add region'].map((request) => `${request}: done`),
+  'conflict of a deletion',
+  'delayed change',
+  'fill after a compaction',
+  'fill from a relay',
+  'fill of several pages',
+  'remote to home',
+  'repair by a comparison',
+  'repair by a feed',
+  'revision in parts',
+  'take-changes refused: regions-changed',
+];
+
+test(`${seedCount} simulated federations break no rule, and reach the expected situations`, async () => {
+  const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
+  expect(failed).toBeNull();
+  expect([...frequent, ...(isFullRun ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+}, 900_000);
+
+async function traceOf(seed: number): Promise<string[]> {
+  const lines: string[] = [];
+  await runRegionSeeds(
+    seed,
+    (runs) => runs < 1,
+    (line) => lines.push(line),
+  );
+  return lines;
+}
+
+test('a seed determines the run of a federation', async () => {
+  const trace = await traceOf(3);
+  expect(trace.length).toBeGreaterThan(50);
+  expect(await traceOf(3)).toEqual(trace);
+}, 120_000);
+
+test('every planted bug of a federation has exactly one place in the sources', () => {
+  for (const edit of regionMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
+});
+
+if (isFullRun)
+  test('the simulation of regions finds every planted bug', async () => {
+    const program = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning', 'libs/simulation/src/main.ts'];
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      ...program,
+      '--regions',
+      '--mutants',
+      '--within',
+      `${seedCount}`,
+    ]);
+    expect(stdout.match(/^seed \d+: /gm)).toHaveLength(regionMutants.length);
+  }, 900_000);
