@@ -31,7 +31,8 @@ import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { RegionCalls } from '../../../calls/regions/region-calls.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
-import { placementMessage, placementRequestOf, scopeOf } from './placement-messages.ts';
+import { placementMessage } from '../status/placement-messages.ts';
+import { placementRequestOf, scopeOf } from './placement-requests.ts';
 import { RegionOperations } from './region-operations.ts';
 
 const { typeName: service, method } = Regions;

@@ -24,7 +24,8 @@ import { forCluster } from '../../../calls/rights/demand.ts';
 import { awaitsAcceptance } from '../status/copy-status.ts';
 import { quickSurvey, viewOf } from '../status/federation-view.ts';
 import { statusMessage } from '../status/status-message.ts';
-import { listedPlacements, listedRegions, placementMessage, scopeOf } from './placement-messages.ts';
+import { listedPlacements, listedRegions, placementMessage } from '../status/placement-messages.ts';
+import { scopeOf } from './placement-requests.ts';
 import { RegionOperations, requireRegion } from './region-operations.ts';
 
 const { typeName: service, method } = Regions;

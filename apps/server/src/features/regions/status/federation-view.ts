@@ -10,7 +10,7 @@ import {
 import { allPlaced, delayMsOf, type Federation, otherRegions, ownRegion, type Region, standingOf } from '@env-cli/regions';
 
 import type { MemberRegion } from '../../../calls/regions/region.ts';
-import { listedRegions } from '../admin/placement-messages.ts';
+import { listedRegions } from './placement-messages.ts';
 
 /** The time that a region has to report its state. It allows a new connection to the other side of the world. */
 const surveyMsMax = 2_000;

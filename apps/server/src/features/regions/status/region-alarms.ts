@@ -9,7 +9,7 @@ import {
   standingOf,
 } from '@env-cli/regions';
 
-import { listedPlacements } from '../admin/placement-messages.ts';
+import { listedPlacements } from './placement-messages.ts';
 import { awaitsAcceptance, pendingOf } from './copy-status.ts';
 import type { FederationView, RegionView } from './federation-view.ts';
 

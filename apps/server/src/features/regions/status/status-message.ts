@@ -4,7 +4,7 @@ import { requirePlacement } from '@env-cli/federation';
 import type { Federation, Placement, Scope } from '@env-cli/regions';
 import { type CopyStatus, CopyStatusSchema, type RegionsStatusResponseSchema } from '@env-cli/wire';
 
-import { listedPlacements, placementMessage } from '../admin/placement-messages.ts';
+import { listedPlacements, placementMessage } from './placement-messages.ts';
 import { pendingOf } from './copy-status.ts';
 import type { FederationView, RegionView } from './federation-view.ts';
 import { alarmsOf } from './region-alarms.ts';

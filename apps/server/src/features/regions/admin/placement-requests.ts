@@ -1,0 +1,28 @@
+import { durationMs } from '@bufbuild/protobuf/wkt';
+import type { PlacementRequest } from '@env-cli/federation';
+import type { Scope } from '@env-cli/regions';
+import type { RegionsSetPlacementRequest } from '@env-cli/wire';
+
+import { invalid } from '../../../calls/errors/refusal.ts';
+import { namePrefix, namespaceOf } from '../../../calls/requests/requested-names.ts';
+
+export function scopeOf(request: Scope): Scope {
+  if (!request.prefix.endsWith('/')) throw invalid('prefix', 'must end with /, such as payments/');
+  return { namespace: namespaceOf(request), prefix: namePrefix(request.prefix, 'prefix') };
+}
+
+export function placementRequestOf(request: RegionsSetPlacementRequest): PlacementRequest {
+  const { copies, copiesToAll, stay, outside, followAfter, force } = request;
+  if (copiesToAll && copies !== undefined) throw invalid('copies', 'must be absent with copies_to_all');
+  if (outside !== '' && outside !== 'refuse' && outside !== 'forward' && outside !== 'hide')
+    throw invalid('outside', 'must be refuse, forward or hide');
+  return {
+    ...scopeOf(request),
+    ...(copiesToAll && { copies: 'all' }),
+    ...(copies && { copies: copies.names }),
+    ...(stay && { stay: stay.names }),
+    ...(outside !== '' && { outside }),
+    delays: Object.entries(followAfter).map(([region, delay]) => ({ region, ms: durationMs(delay) })),
+    force,
+  };
+}
