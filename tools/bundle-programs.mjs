@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { build, transform } from 'esbuild';
 
-import { absentPackages, moduleOptions } from './bundling.mjs';
+import { absentPackages, moduleOptions, packageFoldersOf } from './bundling.mjs';
 import { filesUnder } from './stamps.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
@@ -23,6 +23,12 @@ const unreadProtoFolders = ['google-gax'];
 
 /** `fetch-blob` loads this package only if Node.js has no `ReadableStream`, which all supported versions have. */
 const unusedPolyfills = ['web-streams-polyfill/*'];
+
+/**
+ * `debug` uses this package if it finds it, and only the test tools install it. With it, the names of chunks would depend on the
+ * installed tools, and `npm run pack` would remove files that running members still load.
+ */
+const packagesOfTools = ['supports-color'];
 
 /** Nest loads these packages in a way that esbuild does not see. */
 const hiddenImports = {
@@ -88,7 +94,7 @@ export async function bundlePrograms(plugins = []) {
     keepNames: true,
     target,
     conditions: ['@env-cli/source'],
-    external: [...Object.keys(dependencies), ...absentPackages, ...unusedPolyfills],
+    external: [...Object.keys(dependencies), ...absentPackages, ...unusedPolyfills, ...packagesOfTools],
     plugins: [...moduleOptions.plugins, movedPackages, ...plugins],
     banner: {
       js: `${moduleOptions.banner.js}
@@ -98,6 +104,7 @@ const bundleFile = pathOfBundle(import.meta.url);`,
     metafile: true,
   });
 
+  assertNoTools(Object.keys(metafile.inputs));
   const files = new Map(await Promise.all(outputFiles.map((file) => compacted(file, metafile))));
   for (const [name, folder] of Object.entries(protoFolders)) {
     for (const path of filesUnder(join('node_modules', name, folder))) {
@@ -118,6 +125,14 @@ const bundleFile = pathOfBundle(import.meta.url);`,
   files.set('dist/package.json', Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`));
   replaceFiles(files);
   return Object.keys(metafile.inputs);
+}
+
+/** Throws if the bundle contains a package that only development tools install. */
+function assertNoTools(inputs) {
+  const { packages } = read('package-lock.json');
+  const found = packageFoldersOf(inputs).filter((folder) => packages[folder]?.dev);
+  if (found.length > 0)
+    throw new Error(`the bundle contains ${found.join(', ')}: declare a dependency, or extend packagesOfTools`);
 }
 
 /**

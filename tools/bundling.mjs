@@ -40,11 +40,15 @@ export const moduleOptions = {
   logLevel: 'warning',
 };
 
+/** The folders of all packages that a bundle contains, from the list of its inputs. */
+export function packageFoldersOf(inputs) {
+  return [...new Set(inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean))];
+}
+
 /** The licences of all packages that a bundle contains, from the list of its inputs. Packages with the same text share it. */
 export function licencesOf(inputs) {
-  const folders = new Set(inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]).filter(Boolean));
   const packagesByText = new Map();
-  for (const folder of [...folders].toSorted((a, b) => (a < b ? -1 : 1))) {
+  for (const folder of packageFoldersOf(inputs).toSorted((a, b) => (a < b ? -1 : 1))) {
     const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
     const file = readdirSync(folder).find((one) => /^(licen[cs]e|copying)/i.test(one));
     const text =
