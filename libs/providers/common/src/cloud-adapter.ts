@@ -31,7 +31,7 @@ export interface CloudAdapterParts<Schema extends DescMessage, Settings, Section
   /** Throws {@link InvalidTarget} for a fault of the message that its options would not show. */
   readonly checkMessage?: (target: MessageShape<Schema>) => void;
   /** Adds the defaults of the member. Throws as {@link ProviderAdapter.definitionOf}. */
-  readonly definitionOf: (requested: RequestedOptions, section: Section) => TargetDefinition;
+  readonly definitionOf: (requested: RequestedOptions, section: Section, isUpdate: boolean) => TargetDefinition;
   readonly check?: (definition: TargetDefinition, section: Section) => Promise<void>;
   readonly open: (definition: TargetDefinition, context: ProviderContext, section: Section) => CloudProvider;
 }
@@ -42,12 +42,12 @@ export function cloudAdapter<Schema extends DescMessage, Settings, Section exten
 ): ProviderAdapter<MessageShape<Schema>, MessageInitShape<Schema>, Settings> {
   const { schema, options, sectionOf } = parts;
   return {
-    definitionOf(target, settings) {
+    definitionOf(target, settings, isUpdate = false) {
       const section = sectionOf(settings);
       if (!section.enabled)
         throw new InvalidTarget('', 'cannot be used: cloud.enabled is false in the configuration of this member');
       parts.checkMessage?.(target);
-      return parts.definitionOf(requestedOptionsOf(schema, options, target), section);
+      return parts.definitionOf(requestedOptionsOf(schema, options, target), section, isUpdate);
     },
     targetOf: (definition) =>
       targetInitOf(schema, (property) => storedValueOf(definition, options, property)) as MessageInitShape<Schema>,

@@ -34,8 +34,11 @@ export function hasWorkloads({ options }: Pick<MirrorProvider, 'options'>): bool
  * member's configuration that the provider needs.
  */
 export interface ProviderAdapter<Target, TargetInit, Settings> {
-  /** Converts a target of a request. Throws {@link InvalidTarget}, or `TargetError` if the options contradict each other. */
-  readonly definitionOf: (target: Target, settings: Settings) => TargetDefinition;
+  /**
+   * Converts a target of a request. Throws {@link InvalidTarget}, or `TargetError` if the options contradict each other.
+   * `isUpdate`: the request changes an existing mirror, which keeps its place.
+   */
+  readonly definitionOf: (target: Target, settings: Settings, isUpdate?: boolean) => TargetDefinition;
   /** Converts a stored definition for a response. */
   readonly targetOf: (definition: TargetDefinition) => TargetInit;
   /** Rejects with {@link InvalidTarget} if this member already knows that no member can write to the target. */

@@ -4,7 +4,7 @@ import { ConsulKvTargetSchema, NomadVariablesTargetSchema } from '@env-cli/wire'
 
 import { openConsulTarget, openNomadTarget } from './hashicorp-provider.ts';
 import { consulDefinition, nomadDefinition } from './hashicorp-target.ts';
-import { addressOf, type MemberEnvironment, variablesOf } from './server-access.ts';
+import { addressOf, exposesToken, type MemberEnvironment, variablesOf } from './server-access.ts';
 import { consulOptions, nomadOptions } from './target-options.ts';
 
 /** The part of a member's configuration that mirrors to Consul and Nomad use. */
@@ -20,8 +20,9 @@ export const consulAdapter = cloudAdapter({
   schema: ConsulKvTargetSchema,
   options: consulOptions,
   sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-  definitionOf({ layout, values }, { env }) {
+  definitionOf({ layout, values }, { env }, isUpdate) {
     assertKnown('consul', values['server']!, env);
+    if (!isUpdate) assertTokenProtected('consul', values['server']!, env);
     return consulDefinition(layout, values);
   },
   open: (definition, context, { env }) => openConsulTarget(definition, context, env),
@@ -31,8 +32,9 @@ export const nomadAdapter = cloudAdapter({
   schema: NomadVariablesTargetSchema,
   options: nomadOptions,
   sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-  definitionOf({ values }, { env }) {
+  definitionOf({ values }, { env }, isUpdate) {
     assertKnown('nomad', values['server']!, env);
+    if (!isUpdate) assertTokenProtected('nomad', values['server']!, env);
     return nomadDefinition(values);
   },
   open: (definition, context, { env }) => openNomadTarget(definition, context, env),
@@ -45,4 +47,15 @@ function assertKnown(program: 'consul' | 'nomad', server: string, env: MemberEnv
   } catch (error) {
     throw error instanceof TargetError ? new InvalidTarget('server', `is unknown: ${error.message}`) : error;
   }
+}
+
+/** Existing mirrors are exempt, so that an upgrade does not stop their deliveries. The member warns about them at its start. */
+function assertTokenProtected(program: 'consul' | 'nomad', server: string, env: MemberEnvironment): void {
+  const variables = variablesOf(program, server);
+  if (!exposesToken(variables, env) || env[variables.allowUnencrypted] === 'true') return;
+  throw new InvalidTarget(
+    'server',
+    `would get its token without encryption: on all members, start ${variables.address} with https://, ` +
+      `or set ${variables.allowUnencrypted}=true if the network protects the token`,
+  );
 }

@@ -18,6 +18,8 @@ export interface ServerVariables {
   readonly certFile: string;
   readonly keyFile: string;
   readonly serverName: string;
+  /** Not a variable of the vendor: allows new mirrors to send the token to another machine without TLS. */
+  readonly allowUnencrypted: string;
 }
 
 /** The variables that name a server. `server` is an empty string for the default server. */
@@ -34,6 +36,7 @@ export function variablesOf(program: 'consul' | 'nomad' | 'vault', server: strin
     certFile: named('CLIENT_CERT'),
     keyFile: named('CLIENT_KEY'),
     serverName: named('TLS_SERVER_NAME'),
+    allowUnencrypted: named('ALLOW_UNENCRYPTED_TOKEN'),
   };
 }
 
@@ -54,6 +57,11 @@ export function isPrivate(address: string): boolean {
   return address.startsWith('https:') || /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(address).hostname);
 }
 
+/** Whether calls would send a token to another machine without TLS. Throws as {@link addressOf}. */
+export function exposesToken(variables: ServerVariables, env: MemberEnvironment): boolean {
+  return Boolean(env[variables.token] || env[`${variables.token}_FILE`]) && !isPrivate(addressOf(variables, env));
+}
+
 /** The variables with addresses of other machines to which mirrors would send a token without TLS. */
 export function unencryptedServers(env: MemberEnvironment): string[] {
   return Object.keys(env).filter((name) => {
@@ -61,7 +69,7 @@ export function unencryptedServers(env: MemberEnvironment): string[] {
     if (prefix === undefined) return false;
     const variables = variablesOf(prefix === 'NOMAD' ? 'nomad' : 'consul', server);
     try {
-      return Boolean(env[variables.token] || env[`${variables.token}_FILE`]) && !isPrivate(addressOf(variables, env));
+      return exposesToken(variables, env);
     } catch {
       // A mirror refuses an address that is not valid.
       return false;

@@ -59,12 +59,12 @@ export class TargetAdapters {
   }
 
   /** Converts a requested target. Throws {@link InvalidTarget} with the field below `MirrorTarget`. */
-  definitionOf(target: RequestedTarget, settings: ProviderSettings): TargetDefinition {
+  definitionOf(target: RequestedTarget, settings: ProviderSettings, isUpdate = false): TargetDefinition {
     const entry = this.#entries.find((each) => each.case === target.case);
     if (entry === undefined)
       throw new InvalidTarget(fieldOf(target.case), 'is a kind of target that this version does not support');
     try {
-      return entry.adapter.definitionOf(target.value, settings);
+      return entry.adapter.definitionOf(target.value, settings, isUpdate);
     } catch (error) {
       throw invalidTargetOf(error, entry);
     }

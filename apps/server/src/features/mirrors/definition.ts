@@ -110,7 +110,7 @@ function targetDefinitionFor(
   const provider = target?.provider;
   if (provider?.case !== undefined) {
     return withUnchangedNames(
-      refusingInvalidTarget(() => targetAdapters.definitionOf(provider, settings)),
+      refusingInvalidTarget(() => targetAdapters.definitionOf(provider, settings, current !== null)),
       current,
     );
   }
