@@ -1,8 +1,22 @@
-import { constants, createContext } from 'node:vm';
+import { cachedDataVersionTag } from 'node:v8';
+import vm, { constants, createContext } from 'node:vm';
 
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
+
+/** The compiled code of modules by their paths. Jest compiles all modules again for each suite, and has no option for a cache. */
+const compiled = new Map();
+vm.SourceTextModule = class extends vm.SourceTextModule {
+  constructor(source, options) {
+    // V8 rejects code that it has compiled with other flags, and tests can change them.
+    const tag = cachedDataVersionTag();
+    const known = compiled.get(options.identifier);
+    const cachedData = known?.tag === tag && known.source === source ? known.cachedData : undefined;
+    super(source, { ...options, cachedData });
+    if (cachedData === undefined) compiled.set(options.identifier, { tag, source, cachedData: this.createCachedData() });
+  }
+};
 
 /**
  * Like the environment `node` of Jest, but with an ordinary global object. In that environment, each use of a global such as `Math`

@@ -65,7 +65,7 @@ export class GuardedCluster {
   /** Starts a program in the folder, with only these variables. */
   spawn([file, ...args]: readonly string[], env: Readonly<Record<string, string>>): Started {
     const child = spawn(file!, args, {
-      env: { PATH: process.env['PATH'], ...env },
+      env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...env },
       cwd: this.folder,
       stdio: ['ignore', 'pipe', 'pipe'],
     });

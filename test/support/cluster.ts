@@ -91,8 +91,8 @@ const loopback: MemberNetwork = {
 };
 
 const logCharactersMax = 200_000;
-/** Interval for conditions that require polling. */
-const pollMs = 20;
+/** Pause between two requests for the readiness. More frequent requests take processor time from the members that start. */
+const pollMs = 100;
 
 /** A cluster of real server processes on this machine, with free ports and a temporary directory. */
 export class LocalCluster {

@@ -21,10 +21,15 @@ export class HealthService {
 /** The empty name stands for the whole server. */
 const names = ['', ...apiServices.map((service) => service.typeName)];
 
+/** All servers of a process share it, because its index of the API is expensive. */
+let reflection: ReflectionService | undefined;
+
 /** Adds gRPC reflection for tools such as grpcurl. It includes the messages in error details. */
 export function addReflection(server: Server): void {
-  const definition = Object.assign({}, ...[...apiServices, Health, ErrorInfoSchema].map(reflected)) as ConstructorParameters<
-    typeof ReflectionService
-  >[0];
-  new ReflectionService(definition).addToServer(server);
+  reflection ??= new ReflectionService(
+    Object.assign({}, ...[...apiServices, Health, ErrorInfoSchema].map(reflected)) as ConstructorParameters<
+      typeof ReflectionService
+    >[0],
+  );
+  reflection.addToServer(server);
 }
