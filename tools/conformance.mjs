@@ -10,6 +10,8 @@ const path = given ?? '.results/conformance.json';
 if (given === undefined) {
   mkdirSync('.results', { recursive: true });
   const jest = [
+    '--no-memory-protection-keys',
+    '--disable-warning=ExperimentalWarning',
     '--experimental-vm-modules',
     '--conditions=@env-cli/source',
     'tools/test.mjs',
