@@ -82,3 +82,16 @@ test('without a copy, the SDK forwards only calls without revisions by itself, a
   for await (const { name } of environments.list({ prefix: 'far/', pageSize: 1 })) listed.push(name);
   expect(listed).toEqual(['far/a', 'far/b']);
 });
+
+test('without the home, a live environment starts with eventual reads, and otherwise says so', async () => {
+  await us.environments.create('p/live', { variables: { A: '1' } });
+  regions.all.cut('eu');
+  const strong = us.live('p/live');
+  const ended = strong.ready.catch(() => undefined);
+  const eventual = await us.live('p/live', { consistency: 'eventual' }).ready;
+  expect(eventual.environment.variables).toMatchObject([{ name: 'A', value: '1' }]);
+  // This read is refused after the first one of `strong`.
+  await new Promise((onRetry) => void us.environments.get('p/live', { onRetry }).catch(onRetry));
+  expect(strong.status.problem?.message).toContain('--consistency eventual');
+  await Promise.all([strong.close(), eventual.close(), ended]);
+});

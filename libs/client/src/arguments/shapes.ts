@@ -929,6 +929,7 @@ export const methodSignatures = {
             'signal?': 'signal',
             'home?': { either: [{ values: [false] }, 'string'] },
             'variables?': { items: 'string' },
+            'onRetry?': 'function',
           },
         },
       },

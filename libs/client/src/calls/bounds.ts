@@ -2,6 +2,8 @@ import { EnvCliError } from '../errors/error.ts';
 
 /** The limits of a call: its deadline and the signal that cancels it. */
 export interface Bounds {
+  /** Receives each temporary refusal of a pipelined call. */
+  readonly onRetry?: (refusal: EnvCliError) => void;
   /** Deadline on the clock of `performance.now()`. Infinity: none. */
   readonly deadlineMs: number;
   /** The timeout in milliseconds, for error messages. */

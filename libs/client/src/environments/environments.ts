@@ -57,9 +57,16 @@ export class Environments {
   }
 
   /** Reads one environment, or some of its variables. Rejects with ENVIRONMENT_NOT_FOUND if it does not exist. */
-  async get(name: string, options: ReadOptions & { readonly variables?: readonly string[] } = {}): Promise<GetAnswer> {
-    const bounds = this.#calls.bounds(options);
-    const { variables = [] } = options;
+  async get(
+    name: string,
+    options: ReadOptions & {
+      readonly variables?: readonly string[];
+      /** Called when a member refuses the read for now, for example with HOME_UNREACHED. The client repeats the read. */
+      readonly onRetry?: (refusal: EnvCliError) => void;
+    } = {},
+  ): Promise<GetAnswer> {
+    const { variables = [], onRetry } = options;
+    const bounds = onRetry === undefined ? this.#calls.bounds(options) : { ...this.#calls.bounds(options), onRetry };
     return await this.#calls.read(options, async (read) => {
       const namespace = this.#calls.namespace(options);
       const request = encodeGet(namespace, name, read.options, variables);

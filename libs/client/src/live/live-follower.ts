@@ -249,10 +249,14 @@ export class LiveFollower {
   async #read(revision: number, consistency: Consistency): Promise<Environment | null> {
     const { name, namespace, view } = this.#target;
     const token = consistency === 'strong' || this.#token === undefined ? {} : { token: this.#token };
+    // The start ends before the read does, and its error must say what to do.
+    const onRetry = (refusal: EnvCliError): void => {
+      if (refusal.reason === 'HOME_UNREACHED' || refusal.reason === 'COPY_INCOMPLETE') this.#listener.onUnavailable(refusal);
+    };
     // The revisions must be those of the watch.
     const options: ReadOptions = { home: false, namespace, view, signal: this.#signal, consistency, revision, ...token };
     try {
-      const { header, environment } = await this.#services.environments.get(name, options);
+      const { header, environment } = await this.#services.environments.get(name, { ...options, onRetry });
       if (header.token !== '') this.#token = header.token;
       return environment;
     } catch (error) {

@@ -306,6 +306,7 @@ export class Pipeline {
         this.#releaseSequence(call);
         return false;
       case 'again':
+        if (call.bounds.onRetry !== undefined) queueMicrotask(() => call.bounds.onRetry?.(error));
         // The session would return the stored refusal for every further attempt with this number.
         if (error.details.metadata['reason'] === 'REPLAYED_REFUSAL') {
           call.outcomeUnknown = false;

@@ -6,31 +6,19 @@ import type { Audit } from '../audit/audit.ts';
 import { ClientReveals, type Reveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
 import type { ForwardedCall, LeaderCalls } from '../leader-calls.ts';
-import type { ReadSelection } from '../regions/copy-read.ts';
 import { homeWithoutPlacement } from '../regions/placed-names.ts';
 import type { RegionReads } from '../regions/region-reads.ts';
 import type { Encoded } from '../requests/service-definition.ts';
 import type { Header } from '../responses/response-header.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
-import type { Demands } from '../rights/demand.ts';
 import type { RevocationLag } from '../rights/revocation-lag.ts';
 import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { ProposalResult } from '../writes/proposal-result.ts';
+import type { ReadHandler } from './read-handler.ts';
 import { type DefaultConsistency, requirementsOf, type ReadRequirements } from './read-requirements.ts';
 import { headerOf, issuerOf, Snapshot } from './snapshot.ts';
-
-/** A read that this member or the leader can serve. */
-export interface ReadHandler extends ForwardedCall {
-  readonly options: ReadOptions | undefined;
-  /** The environments that the call reads. Absent if it reads none. Only a region calls it. */
-  readonly select?: () => ReadSelection;
-  /** Further rights for a response of the home, which the rules of this region do not filter. */
-  readonly demandsAtHome?: Demands;
-  /** Creates the response from one state. Runs on the API thread, so its work must be limited. */
-  readonly respond: (snapshot: Snapshot, requirements: ReadRequirements) => Encoded;
-}
 
 /** The share of its deadline that a read waits for the local state before it is forwarded to the leader. */
 const localTimeShare = 0.5;

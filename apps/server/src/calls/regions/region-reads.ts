@@ -5,11 +5,11 @@ import { Consistency } from '@env-cli/wire';
 import type { Member, MonotonicMs } from '../../member/member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { Refused } from '../errors/refusal.ts';
+import type { ReadHandler } from '../reads/read-handler.ts';
 import type { ReadRequirements } from '../reads/read-requirements.ts';
-import type { ReadHandler, Reads } from '../reads/reads.ts';
 import type { Snapshot } from '../reads/snapshot.ts';
 import type { Encoded } from '../requests/service-definition.ts';
-import { splitHeader, withHeader } from '../responses/response-header.ts';
+import { type Header, splitHeader, withHeader } from '../responses/response-header.ts';
 import { CopyRead, type Obstacle, type ReadSelection, visiblePlacements } from './copy-read.ts';
 import { HomeConfirmations } from './home-confirmations.ts';
 import { type KnownFederation, regionWaitMsMax, waitEndOf } from './known-federation.ts';
@@ -31,6 +31,16 @@ import { SeenMarks } from './seen-marks.ts';
 const recheckMs = 50;
 
 const strong = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
+
+/** The reads of the own cluster. */
+interface LocalReads {
+  readLocal<T>(
+    context: CallContext,
+    need: Pick<ReadRequirements, 'freshness' | 'appliedIndex'>,
+    work: (snapshot: Snapshot) => T,
+  ): Promise<T>;
+  headerOf(context: CallContext, progress: Snapshot['progress']): Header;
+}
 
 /** Gives reads of placed environments their consistency. Each decision uses the state that serves the read. */
 export class RegionReads {
@@ -71,7 +81,7 @@ export class RegionReads {
     requireHomeFor(await this.known.local.federation('strong'), selection, peer);
   }
 
-  async serve(reads: Reads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded> {
+  async serve(reads: LocalReads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded> {
     const selection = handler.select?.() ?? { namespace: '', names: [], isPast: false };
     const isElsewhere = ({ region }: Mark): boolean => region !== this.known.recent?.number;
     const marks = requirements.marks.filter(isElsewhere).map((mark) => this.seen.note(context, mark));
@@ -104,7 +114,7 @@ export class RegionReads {
 
   /** Serves a request that names the home. The header of the response is always that of this region. */
   async #atHome(
-    reads: Reads,
+    reads: LocalReads,
     context: CallContext,
     handler: ReadHandler,
     requirements: ReadRequirements,

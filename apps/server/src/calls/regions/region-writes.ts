@@ -52,13 +52,13 @@ export class RegionWrites extends Writes {
     this.homeSessions = new HomeSessions(calls);
   }
 
-  override writeAll(context: CallContext, requests: readonly WriteRequest[], { done, failed }: WriteCallbacks): void {
+  override writeAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
     const federation = this.#parts.known.recent;
     const kept: KeptSessions = new Map();
     const route = (at: number): void => {
       this.#route(context, requests[at]!, kept).then(
-        (result) => done(at, result),
-        (error: unknown) => failed(at, error),
+        (result) => callbacks.done(at, result),
+        (error: unknown) => callbacks.failed(at, error),
       );
     };
     const own: number[] = [];
@@ -69,8 +69,8 @@ export class RegionWrites extends Writes {
     }
     if (own.length === 0) return;
     this.#here.writeAll(context, own.length === requests.length ? requests : own.map((at) => requests[at]!), {
-      done: (at, result) => done(own[at]!, result),
-      failed: (at, error) => (hasMoved(error) ? route(own[at]!) : failed(own[at]!, error)),
+      done: (at, result) => callbacks.done(own[at]!, result),
+      failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
     });
   }
 
