@@ -42,14 +42,15 @@ export function isStandby(mirror: Mirror, federation: Federation | null): boolea
 }
 
 /**
- * Whether an environment can be missing in this region although no client deleted it. A scan must then leave its keys. `hasRow`
- * says whether the region has the environment or its deletion.
+ * Whether an environment can be missing in this region although no client deleted it. A scan must then leave its keys. `revision`
+ * is that of its last change or its deletion in this region, or 0.
  */
-export function mayExistElsewhere(mirror: Mirror, federation: Federation, environment: string, hasRow: boolean): boolean {
-  const { regions } = mirror.definition;
-  if (regions === 'copies') return false;
-  // A forced move to an incomplete copy begins without the writes of earlier homes.
-  if (regions === 'follow-home') return !hasRow && followedHome(mirror, federation)?.tenure.lineage.length === 0;
+export function mayExistElsewhere(mirror: Mirror, federation: Federation, environment: string, revision: number): boolean {
+  if (mirror.definition.regions === 'copies') return false;
+  const tenure = followedHome(mirror, federation)?.tenure;
+  // A forced move to an incomplete copy begins without the writes of other homes. Its deletions can be those of an earlier copy.
+  if (tenure !== undefined)
+    return tenure.lineage.every(({ region }) => region === tenure.home) && revision <= (tenure.start?.revision ?? Infinity);
   // The names of a removed placement are local again, but this region has deleted its copy.
   return placementsAround(federation, mirror.namespace, environment).some(({ placement }) => placement.held?.until != null);
 }

@@ -3,6 +3,7 @@ import {
   bytesOfBinaryString,
   environmentKey,
   type EnvironmentReader,
+  EnvironmentRow,
   readProgress,
   type ReadTables,
   toRevision,
@@ -169,8 +170,9 @@ function mayChangeKeys(
   if (federation === null) return true;
   if (mirror === null || !isResponsible(mirror, federation, environment)) return false;
   if (isTracked) return true;
-  const hasRow = tables.get('environments', bytesOfBinaryString(environmentKey(mirror.namespace, environment))) !== undefined;
-  return !mayExistElsewhere(mirror, federation, environment, hasRow);
+  const row = tables.get('environments', bytesOfBinaryString(environmentKey(mirror.namespace, environment)));
+  const revision = row === undefined ? 0 : new EnvironmentRow(mirror.namespace, environment, row).newestChange.revision;
+  return !mayExistElsewhere(mirror, federation, environment, revision);
 }
 
 function heldRowOf(environment: string, { delivered, failed }: StoredDelivery): HeldRow {

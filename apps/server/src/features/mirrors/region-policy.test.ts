@@ -41,10 +41,10 @@ function holds(region: TestRegion, name: string, kind: Holding['kind']): Promise
 }
 
 /** Creates a placement with the environment `NAME/a` and the home `eu`. */
-async function place(name: string, copies = ['us']): Promise<void> {
+async function place(name: string): Promise<void> {
   await write(eu, `${name}/a`);
-  await setPlacement(eu.operation, { ...scopeOf(name), copies, force: false });
-  await holds(us, name, copies.length > 0 ? 'copy' : 'remote');
+  await setPlacement(eu.operation, { ...scopeOf(name), force: false });
+  await holds(us, name, 'copy');
 }
 
 async function define(
@@ -160,7 +160,9 @@ test('a mirror follows one placement for its whole life, also after an update by
 });
 
 test('a home that was forced without a complete copy leaves the keys of the missing environments', async () => {
-  await place('partial', []);
+  await place('partial');
+  await setPlacement(eu.operation, { ...scopeOf('partial'), copies: [], force: false });
+  await holds(us, 'partial', 'remote');
   await define(us, 'create', 'partial', RegionPolicy.FOLLOW_HOME);
   regions.cut('eu');
   await takeHome(us.operation, { ...scopeOf('partial'), acceptsIncomplete: true });

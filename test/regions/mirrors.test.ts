@@ -1,0 +1,92 @@
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { LocalFederation } from './federation.ts';
+
+const waitMs = 180_000;
+let federation: LocalFederation;
+let target: string;
+
+/** Returns both output streams of a command in a region. */
+async function cli(region: string, ...args: readonly string[]): Promise<string> {
+  const connection = ['-e', federation.cluster(region).addresses, '--timeout', '2m'];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, ['apps/cli/bin/env-cli.js', ...args, ...connection]);
+  return stdout + stderr;
+}
+
+async function set(region: string, name: string, value: string): Promise<void> {
+  await federation.client(region).environments.set(`shop/${name}`, { KEY: { value, secret: true } }, { createIfAbsent: true });
+}
+
+async function delivered(region: string): Promise<void> {
+  expect(await federation.client(region).mirrors.wait({ timeoutMs: waitMs })).toMatchObject({ behind: [], stuck: [] });
+}
+
+const pathOf = (name: string, directory = target): string => join(directory, 'shop', `${name}.json`);
+const valueOf = (name: string, directory = target): string =>
+  (JSON.parse(readFileSync(pathOf(name, directory), 'utf8')) as { KEY: string }).KEY;
+
+beforeAll(async () => {
+  federation = await LocalFederation.start({ regions: ['eu', 'us'] });
+  target = join(federation.directory, 'target');
+  for (const name of ['changed', 'deleted', 'same']) await set('eu', name, 'first');
+  await federation.client('eu').regions.setPlacement('shop/');
+  await federation.settled('shop/', 'eu');
+}, 600_000);
+afterAll(() => federation?.close());
+
+test('of the mirrors that follow a home, only that of the home writes, and a mirror of copies writes at a copy', async () => {
+  const flags = ['--format', 'json', '--prefix', 'shop/', '--drift', 'import'];
+  const create = ['mirror', 'create', 'files', '--file', target, '--follow-home', ...flags];
+  expect(await cli('us', ...create)).toMatch(/when this region is the home. Run the same command in each region/);
+  await cli('us', 'mirror', 'create', 'near', '--file', `${target}-us`, '--copies', ...flags);
+  await delivered('us');
+  expect([existsSync(pathOf('same')), valueOf('same', `${target}-us`)]).toEqual([false, 'first']);
+  expect(await cli('us', 'mirror', 'list')).toMatch(/follow-home\s+standby/);
+  expect((await federation.client('us').mirrors.plan('files')).items).toEqual([]);
+  await expect(federation.client('us').clouds.import({ mirror: 'near' }, 'shop/same')).rejects.toMatchObject({
+    reason: 'NOT_HOME',
+  });
+
+  await cli('eu', ...create);
+  await delivered('eu');
+  expect(valueOf('same')).toBe('first');
+  expect((await federation.client('eu').clouds.get({ mirror: 'files' }, 'shop/same')).environment.owner).toBe('mirror');
+}, 600_000);
+
+test('after a planned move, the new home delivers the pending changes and deletions, and imports no earlier value', async () => {
+  const eu = federation.client('eu');
+  await eu.mirrors.pause('files');
+  await set('eu', 'changed', 'second');
+  await eu.environments.delete('shop/deleted');
+  await eu.regions.movePlacement('shop/', 'us');
+  await eu.mirrors.resume('files');
+
+  await Promise.all([delivered('us'), delivered('eu'), until(() => !existsSync(pathOf('deleted')), waitMs)]);
+  expect([valueOf('changed'), valueOf('same')]).toEqual(['second', 'first']);
+}, 600_000);
+
+test('after a forced move, the earlier home cannot overwrite the target, and delivers again when the home returns', async () => {
+  federation.cut('us');
+  await set('us', 'changed', 'lost');
+  await delivered('us');
+  expect(valueOf('changed')).toBe('lost');
+  await federation.client('eu').regions.movePlacement('shop/', 'eu', { force: 'us is lost' });
+  await delivered('eu');
+  await set('us', 'same', 'late');
+  await until(() => federation.cluster('us').member(1).log.includes('a later home wrote'), waitMs);
+  expect([valueOf('changed'), valueOf('same')]).toEqual(['second', 'first']);
+
+  federation.heal();
+  await federation.settled('shop/', 'eu');
+  await federation.client('eu').regions.movePlacement('shop/', 'us');
+  await set('us', 'changed', 'third');
+  await delivered('us');
+  expect([valueOf('changed'), valueOf('same')]).toEqual(['third', 'first']);
+  expect(federation.faults()).toEqual([]);
+}, 600_000);
