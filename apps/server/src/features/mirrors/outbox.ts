@@ -42,6 +42,8 @@ export interface OutboxOptions {
 /** Time limit for running deliveries when the member stops, in milliseconds. */
 const drainMs = 2_000;
 const figuresTimeoutMs = 1_000;
+/** Time limit for the read of the hash key, in milliseconds. A failure ends the start, so it allows for a busy machine. */
+const hashKeyTimeoutMs = 60_000;
 /** Maximum number of rows per mirror that are searched for the oldest one. */
 const agedRowsMax = 200;
 
@@ -188,7 +190,7 @@ async function hashKeyOf(member: Member, secrets: Secrets): Promise<Uint8Array> 
         resolve();
       });
     });
-    const deadline = performance.now() + figuresTimeoutMs;
+    const deadline = performance.now() + hashKeyTimeoutMs;
     const hashKey = await member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, (tables) =>
       readClusterIdentity(tables) === null ? null : new Uint8Array(secrets.hashKeyIn(tables).export()),
     );
