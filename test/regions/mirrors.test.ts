@@ -19,8 +19,10 @@ async function cli(region: string, ...args: readonly string[]): Promise<string> 
   return stdout + stderr;
 }
 
+/** Uses a new session, because the SDK cannot repeat an interrupted write in one that is older than a move. */
 async function set(region: string, name: string, value: string): Promise<void> {
-  await federation.client(region).environments.set(`shop/${name}`, { KEY: { value, secret: true } }, { createIfAbsent: true });
+  const { environments } = await federation.connect(region);
+  await environments.set(`shop/${name}`, { KEY: { value, secret: true } }, { createIfAbsent: true });
 }
 
 async function delivered(region: string): Promise<void> {
