@@ -240,7 +240,7 @@ describe('a caller sees only what it can read', () => {
 
 describe('a mirror delivers with the rights of its owner', () => {
   let source: MemberOutboxSource;
-  const content = async () => (await source.snapshots(1, ['shop/a']))[0]!.content.kind;
+  const content = async () => (await source.snapshots(1, ['shop/a']))[0]!.content?.kind;
   const missingRight = async () => (await source.mirrors())[0]!.missingRight ?? '';
   beforeEach(async () => {
     source = new MemberOutboxSource(member, plainSecrets);
