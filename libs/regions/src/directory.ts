@@ -1,4 +1,4 @@
-import { type Federation, type KnownPlacement, ownRegion } from './federation.ts';
+import { type Federation, type KnownPlacement, ownRegion, regionNumbered } from './federation.ts';
 import { regionLimits } from './limits.ts';
 import { isInside, mayHold, maySee, type Placement, type PlacementSettings, placementShape, type Tenure } from './placement.ts';
 import { newerRegion, type RegionIdentity, regionShape } from './region.ts';
@@ -86,7 +86,9 @@ function mayReport(
 ): boolean {
   const kind = federation.holdings.get(id)?.kind;
   const hasData = kind === 'home' || kind === 'copy' || mayHold(settings, ownRegion(federation));
-  if (!hasData || reported.isRemoved || mayHold(settings, sender)) return true;
+  if (!hasData || reported.isRemoved) return true;
+  // A recalled copy accepts any settings and passes them on, so it cannot vouch for a wider jurisdiction.
+  if (mayHold(settings, sender) && (keepsStay(settings, reported) || !canHomeReport(federation, settings, tenure))) return true;
   // A backup does not know the copies that were added later.
   if (isInside(settings, sender) && (sender.name === tenure.homeName || federation.restoredRevision !== null)) return true;
   // A recalled copy is deleted in the same step, so it is sent to no other region.
@@ -97,6 +99,12 @@ function mayReport(
     tenure.home !== federation.number;
   if (isRecall && federation.restoredRevision === null) return true;
   return reported.copies.every((name) => settings.copies.includes(name)) && keepsStay(settings, reported);
+}
+
+/** Whether the placement has a home whose report this region would accept. */
+function canHomeReport(federation: Federation, settings: PlacementSettings, { home, start }: Tenure): boolean {
+  const region = regionNumbered(federation, home);
+  return start !== null && (home === federation.number || (region !== null && isInside(settings, region)));
 }
 
 function keepsStay({ stay, outside }: PlacementSettings, reported: PlacementSettings): boolean {

@@ -190,6 +190,17 @@ test('a region without a copy cannot report settings that give it one', () => {
   expect(copies()).toEqual(wider.copies);
 });
 
+test('a copy cannot report a wider jurisdiction, but the home can', () => {
+  const region = new CopyRegion();
+  const stay = (): unknown => new FederationReader().read(region.member.tables)?.placements[0]?.settings.stay;
+  const all = ['ap', 'eu', 'us'];
+  region.learn(eu, { stamp: 2, copies: all, stay: all });
+  region.learn(ap, { stamp: 3, copies: all, stay: [] });
+  expect(stay()).toEqual(all);
+  region.learn(eu, { stamp: 3, copies: all, stay: [] });
+  expect(stay()).toEqual([]);
+});
+
 test('a home takes writes on the direct path, and refuses them after the entry that moves it', () => {
   const region = new CopyRegion();
   region.event(forcedMove);
