@@ -22,6 +22,7 @@ import { plainSecrets, type Secrets } from '../calls/secrets/secrets.ts';
 import { AuditLog } from '../features/audit/audit-log.ts';
 import { LevelWatch } from '../features/cluster/levels/level-watch.ts';
 import { OUTBOX, type OutboxView } from '../features/mirrors/outbox-view.ts';
+import { ServerModule } from '../lifecycle/server.module.ts';
 import { type Member, MEMBER } from '../member/member.ts';
 import { Readiness } from '../member/readiness.ts';
 import { IS_BOOTSTRAPPING } from '../member/start-member.ts';
@@ -66,8 +67,6 @@ export class TestModules {
   static async of(member: Member, faults: FaultSink, given: TestModuleOptions): Promise<TestModules> {
     const { secrets = plainSecrets, keyring = null, audit = noAudit } = given;
     const stopping = new AbortController();
-    // The mirrors have a top-level await. With a static import, Jest would compile most modules of a suite several times.
-    const { ServerModule } = await import('../lifecycle/server.module.ts');
     const root = ServerModule.on([
       constant(OPTIONS, {
         ...defaults,
