@@ -27,7 +27,9 @@ beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-key-rotation-'));
   addMasterKeys(1);
   member = FakeMember.alone();
-  keyring = await Keyring.open(member, { masterKeys: masterKeyFile(join(folder, 'master.key')), log });
+  const masterKeys = masterKeyFile(join(folder, 'master.key'));
+  // The timer of the keyring would add a key of its own during a slow test.
+  keyring = await Keyring.open(member, { masterKeys, log, refreshIntervalMs: 3_600_000 });
   const sink = { unexpected: (where: string) => faults.push(where), broken: (error: Error) => faults.push(error.message) };
   api = await InProcessApi.of(member, { deadlineMs: 2_000, faults: sink, secrets: keyring, keyring, hasTls: true });
   await switchAccessOn(member, [operator]);
