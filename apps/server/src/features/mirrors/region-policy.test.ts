@@ -148,7 +148,7 @@ test('a mirror that follows the home runs only there, with an epoch that rises w
   expect((await homeOf(us, 'follow'))!.epoch).toBeGreaterThan(second.epoch);
 });
 
-test('a mirror follows one placement for its whole life, also after an update by a client that lacks the field', async () => {
+test('a mirror follows one placement until its deletion, also after an update by a client that lacks the field', async () => {
   await Promise.all([place('fixed'), place('other')]);
   await expect(define(eu, 'create', 'fixed', RegionPolicy.FOLLOW_HOME, 'fix')).rejects.toThrow(/prefix of a placement/);
   await define(eu, 'create', 'fixed', RegionPolicy.FOLLOW_HOME);
