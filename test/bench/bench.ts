@@ -17,6 +17,7 @@ import { startOurs } from './our-cluster.ts';
 import { killOwnChildren } from '../support/own-children.ts';
 import { measureMirrorBurst, type MirrorBurst } from './mirror-burst.ts';
 import { profileOf } from './profile-run.ts';
+import { measureRegions } from './regions.ts';
 import { ratioOf, formatReport, type BenchReport } from './report.ts';
 import { comparedRuns, measureRound } from './round.ts';
 import { measureScale } from './scale.ts';
@@ -190,9 +191,11 @@ if (options.help) {
     });
   }
   try {
-    await (
-      options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure
-    )(data, options);
+    if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
+    else
+      await (
+        options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure
+      )(data, options);
   } finally {
     remove();
   }

@@ -1,11 +1,12 @@
 import { parseArgs } from 'node:util';
 
 import { accessWorkNames, type AccessWorkName } from './access-lines.ts';
+import { type RegionLineName, regionLineNames, type RegionSizes } from './regions-line.ts';
 import { workloadNames, type WorkloadName } from './workloads.ts';
 
 export interface BenchOptions {
   /** The workloads to measure. */
-  readonly only: ReadonlySet<WorkloadName | AccessWorkName>;
+  readonly only: ReadonlySet<WorkloadName | AccessWorkName | RegionLineName>;
   /** Number of rounds for each system. The results are medians. Defaults to 3. */
   readonly rounds: number;
   /** Duration of the load before each measurement, in milliseconds. Defaults to 3,000, and to 1,000 with `curve`. */
@@ -28,6 +29,8 @@ export interface BenchOptions {
   readonly pauseMs: number;
   /** Whether `scale` also measures etcd. */
   readonly withEtcd: boolean;
+  /** Measure a federation with these sizes instead of comparing with etcd; null otherwise. */
+  readonly regions: RegionSizes | null;
   readonly help: boolean;
 }
 
@@ -49,6 +52,11 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
   --no-etcd      with --scale: measure only env-cli
+  --regions      measure a federation instead: ${regionLineNames.join(', ')} (--only and --seconds apply)
+  --members 1    with --regions: members of each region
+  --moves 10     with --regions: number of planned moves
+  --rate 5000    with --regions: writes per second of the backlog
+  --fill 100000,1000000  with --regions: environments of each fill
 `;
 
 /** Reads the command-line arguments. Throws a TypeError that names an unknown or invalid argument. */
@@ -68,16 +76,30 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       scale: { type: 'string' },
       pause: { type: 'string' },
       'no-etcd': { type: 'boolean', default: false },
+      regions: { type: 'boolean', default: false },
+      members: { type: 'string', default: '1' },
+      moves: { type: 'string', default: '10' },
+      rate: { type: 'string', default: '5000' },
+      fill: { type: 'string', default: '100000,1000000' },
       help: { type: 'boolean', default: false },
     },
   });
   const { quick, profile, curve, access, help } = values;
-  const known = access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
+  const durationMs =
+    values.seconds === undefined ? null : within('--seconds', Number(values.seconds), values.regions ? 3600 : 60) * 1000;
+  const regionSizes: RegionSizes = {
+    durationMs,
+    memberCount: within('--members', Number(values.members), 5),
+    moves: within('--moves', Number(values.moves), 1000),
+    rate: within('--rate', Number(values.rate), 100_000),
+    fills: values.fill.split(',').map((count) => within('--fill', Number(count), 2_000_000)),
+  };
+  const known = values.regions ? regionLineNames : access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
   return {
     only: new Set(values.only?.split(',').map((name) => workName(name, known)) ?? (profile ? profiledByDefault : known)),
     rounds: values.rounds === undefined ? (quick ? 1 : 3) : within('--rounds', Number(values.rounds), 20),
     warmMs: curve ? 1000 : quick ? 2000 : 3000,
-    measureMs: values.seconds === undefined ? measureMsDefault(values) : within('--seconds', Number(values.seconds), 60) * 1000,
+    measureMs: durationMs ?? measureMsDefault(values),
     environments: values.due === undefined ? 100_000 : within('--due', Number(values.due), 1_000_000),
     profile,
     curve,
@@ -86,6 +108,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,
     withEtcd: !values['no-etcd'],
+    regions: values.regions ? regionSizes : null,
     help,
   };
 }

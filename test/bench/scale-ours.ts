@@ -127,7 +127,7 @@ function writtenFile(data: string, from: number, to: number): string {
   return file;
 }
 
-async function importFile(cluster: LocalCluster, file: string): Promise<void> {
+export async function importFile(cluster: LocalCluster, file: string): Promise<void> {
   await envCli(cluster, ['import', file, '--create', '--no-secret']);
   rmSync(file);
 }
