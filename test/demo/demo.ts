@@ -11,24 +11,14 @@ import { EmulatedStore } from '../support/aws-store.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { fileDifferences, hashDifferences, settled } from '../support/equality.ts';
 import { Ledger } from '../support/ledger.ts';
+import { check, printHeading, printResult } from './checks.ts';
 import { DemoClouds } from './clouds.ts';
+import { showRegions } from './regions.ts';
 
 const run = promisify(execFile);
 const environment = 'shop/prod';
 const variablesCount = 60;
 const levels: readonly Consistency[] = ['strong', 'read-your-writes', { maxLagMs: 2000 }, 'eventual'];
-
-let failed = 0;
-
-/** Prints a check and its result. */
-function check(claim: string, holds: boolean, what = ''): void {
-  if (!holds) failed++;
-  process.stdout.write(`  ${holds ? 'ok    ' : 'FAILED'}  ${claim}${holds || what === '' ? '' : `: ${what}`}\n`);
-}
-
-function printHeading(title: string): void {
-  process.stdout.write(`\n${title}\n`);
-}
 
 function cli(cluster: LocalCluster, ...args: string[]): Promise<{ stdout: string; stderr: string }> {
   return run(process.execPath, ['apps/cli/dist/main.js', ...args], {
@@ -248,5 +238,5 @@ try {
   await cluster.close();
   await clouds.close();
 }
-process.stdout.write(failed === 0 ? '\nAll checks passed.\n' : `\n${failed} checks failed.\n`);
-process.exitCode = failed === 0 ? 0 : 1;
+await showRegions().catch((error: unknown) => check('the regions run to their end', false, String(error)));
+printResult();

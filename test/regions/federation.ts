@@ -125,7 +125,8 @@ export class LocalFederation {
   /** Lets the first region add the others, and waits until all know each other. */
   async federate(): Promise<void> {
     const { names } = this;
-    for (const name of names.slice(1)) await this.client(names[0]!).regions.add(name, this.addressesOf(name));
+    for (const name of names.slice(1))
+      await eventually(`${name} is added`, () => this.client(names[0]!).regions.add(name, this.addressesOf(name)), waitMsDefault);
     for (const name of names)
       await eventually(
         `${name} knows all regions`,

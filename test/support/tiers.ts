@@ -24,6 +24,7 @@ const patterns = {
     'test/connections/{ipv6,stop-during-lookup}',
     'test/crash/{log-process,recorder}',
     'test/faults/{network,slow-leader,swap}',
+    'test/regions/failures',
     'test/secrets/{rotation,schedules}',
     // Platforms and programs of others.
     'libs/providers/aws/src/{lambda,stories}',
@@ -70,7 +71,7 @@ const patterns = {
     'libs/http/**',
     'libs/identity/src/https-document',
     'libs/providers/file/src/disk',
-    'test/{access,agent,audit,backup,bench,client,compat,connections,crash,faults,import,secrets,tls}/**',
+    'test/{access,agent,audit,backup,bench,client,compat,connections,crash,faults,import,regions,secrets,tls}/**',
   ],
   quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository}/*'],
 } as const;

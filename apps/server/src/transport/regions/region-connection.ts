@@ -110,8 +110,8 @@ export class RegionConnection {
 }
 
 /** Attempts share their lookups, because a slow name server would otherwise occupy the thread pool. */
-const lookup: LookupFunction = (host, _options, done) =>
-  void addressesOfHost(host).then((found) => done(found.length > 0 ? null : new Error('the host name is unknown'), [...found]));
+const lookup: LookupFunction = (host, _options, report) =>
+  void addressesOfHost(host).then((found) => report(found.length > 0 ? null : new Error('the host name is unknown'), [...found]));
 
 async function handshake({ name, address, tls, signal }: Dial): Promise<TLSSocket> {
   const target = addressKind.schema.safeParse(address).data;

@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, expect, test } from '@jest/globals';
+
+import { trialSettings } from '../../apps/server/src/subcommands/trial/settings.ts';
+import { Program } from '../../apps/server/src/testing/program.ts';
+import { envCli } from './command-line.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-'));
+/** The regions need ports that are 100 apart. These lie between those of `freePorts` and the ephemeral ones. */
+const port = 32_000 + (process.pid % 25) * 4;
+const [eu, ap] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 200}`];
+let trial: Program | undefined;
+
+function start(regions = 'eu,us,ap'): Program {
+  const ports = ['api', 'peer', 'metrics', 'region'].map((name, at) => `--${name}-port=${port + at}`);
+  return (trial = new Program([`--regions=${regions}`, '--delay=20ms', `--data-dir=${folder}`, ...ports], {}, 'cluster'));
+}
+
+afterAll(async () => {
+  await trial?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+test('the commands that a trial of regions proposes work, and its data survives a restart', async () => {
+  const first = start();
+  await first.waitForOutput('Ctrl-C stops');
+  const lines = [...first.output.matchAll(/npx env-cli (.+)/g)].map(([, line]) => line!);
+  const heal = lines.pop()!;
+  for (const line of lines) expect(await envCli(eu, line)).toContain(line.includes(' get ') ? 'debug' : '');
+  expect(await envCli(eu, 'region status').catch(String)).toContain('the region ap cannot be reached');
+  await envCli(eu, heal);
+  await envCli(ap, 'set payments/prod LOG_LEVEL=healed');
+  await expect(envCli(eu, `trial cut mars --data-dir ${folder}`)).rejects.toThrow('Use one of eu, us, ap');
+  expect(await first.stop('SIGINT')).toBe(0);
+  await expect(envCli(eu, `trial heal --data-dir ${folder}`)).rejects.toThrow('no trial of regions runs');
+
+  const other = start('us,eu');
+  expect(await other.exited).toBe(1);
+  expect(other.output).toContain('was created with --regions eu,us,ap');
+  await start().waitForOutput('Ctrl-C stops');
+  expect(await envCli(ap, 'get payments/prod')).toContain('healed');
+}, 300_000);
+
+test.each([
+  ['--regions=eu', 'not 2 to 8 different names'],
+  ['--regions=eu,eu', 'different names'],
+  ['--regions=eu,../us', 'names of a-z'],
+  ['--delay=100ms', '--delay needs --regions'],
+  ['--regions=eu,us --delay=1m', 'from 0ms to 500ms'],
+  ['--regions=eu,us --members=2', 'not 1 or 3'],
+  ['--regions=eu,us --api-port=65500', 'from 1 to 65435'],
+])('a trial refuses %s', (line, message) => {
+  expect(() => trialSettings(line.split(' '))).toThrow(message);
+});
