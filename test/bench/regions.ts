@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 
 import { LocalFederation } from '../regions/federation.ts';
-import { compiledMember } from '../support/cluster.ts';
 import { machine } from './machine.ts';
 import type { BenchOptions } from './options.ts';
 import { measureCalls, measureConvergence, measureMoves } from './regions-latency.ts';
@@ -27,7 +26,7 @@ export async function measureRegions(data: string, { only, regions }: BenchOptio
       memberCount: sizes.memberCount,
       delayMs,
       parent: data,
-      cluster: () => ({ program: () => compiledMember, flags: [] }),
+      cluster: () => ({ flags: [] }),
     });
     try {
       const rows = await measure(federation, sizes);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 
+import { EnvCliError } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { buildPorcupine } from '../faults/porcupine.ts';
@@ -57,11 +58,19 @@ test(
   async () => {
     const [eu, us] = [federation.client('eu'), federation.client('us')];
     const acknowledged: string[] = [];
+    const unknown = new Set<string>();
     const writeAll = async (region: string, phase: string): Promise<void> => {
       for (let count = 0; count < 30; count++) {
         const name = `forced/${phase}-${count}`;
-        await write(federation.client(region), name, name);
-        acknowledged.push(name);
+        try {
+          await write(federation.client(region), name, name);
+          acknowledged.push(name);
+        } catch (error) {
+          // A session ends when the home moves, and a write that is repeated at that moment has no known outcome.
+          if (!(phase.startsWith('healing') && error instanceof EnvCliError && error.outcomeUnknown))
+            throw new Error(`${name} failed`, { cause: error });
+          unknown.add(name);
+        }
       }
     };
     await writeAll('us', 'copied');
@@ -81,7 +90,9 @@ test(
     for await (const { name } of us.environments.list({ prefix: 'forced/' })) present.push(name);
     for await (const { name } of eu.environments.list({ prefix: 'forced/', consistency: 'eventual' })) copied.push(name);
     for await (const { name } of eu.regions.conflicts.list()) listed.push(name);
-    expect([...present, ...listed].toSorted()).toEqual([...acknowledged, 'forced/last'].toSorted());
+    expect([...present, ...listed].filter((name) => !unknown.has(name)).toSorted()).toEqual(
+      [...acknowledged, 'forced/last'].toSorted(),
+    );
     expect(copied).toEqual(present);
     expect(listed.filter((name) => /copied|new-home/.test(name))).toEqual([]);
 
