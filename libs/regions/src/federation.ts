@@ -7,7 +7,7 @@ import type { Region } from './region.ts';
 
 /** A placement with the facts that only this region has. */
 export interface KnownPlacement extends Placement {
-  /** The version of the federation at which this region learned the present epoch. */
+  /** The version of the federation at which this region learned the present epoch, or at which the names became local again. */
   readonly movedVersion: number;
   /** When this region stored the environments: the revisions of the last period, and the times around all periods. Null if never. */
   readonly held: {
@@ -73,6 +73,8 @@ interface PlacementIndex {
   readonly byId: ReadonlyMap<number, KnownPlacement>;
   /** Only placements that are in effect. They do not overlap. */
   readonly byScope: ReadonlyMap<string, KnownPlacement>;
+  /** The highest `movedVersion` of each scope, also of placements that have ended. */
+  readonly movedVersions: ReadonlyMap<string, number>;
 }
 
 /** Each version has its own array of placements, and only a new version changes which of them are in effect. */
@@ -82,7 +84,10 @@ function indexOf({ placements, holdings }: Federation): PlacementIndex {
   let index = indexes.get(placements);
   if (index === undefined) {
     const inEffect = placements.filter(({ id }) => isInEffect(holdings.get(id)!));
+    const ended = placements.filter(({ id }) => holdings.get(id)!.kind === 'ended');
+    const moved = [...inEffect, ...ended].toSorted((a, b) => a.movedVersion - b.movedVersion);
     index = {
+      movedVersions: new Map(moved.map(({ namespace, prefix, movedVersion }) => [`${namespace} ${prefix}`, movedVersion])),
       byId: new Map(placements.map((placement) => [placement.id, placement])),
       byScope: new Map(inEffect.map((placement) => [`${placement.namespace} ${placement.prefix}`, placement])),
     };
@@ -104,6 +109,18 @@ export function placedAt(federation: Federation, namespace: string, name: string
     if (placement !== undefined) return { placement, holding: federation.holdings.get(placement.id)! };
   }
   return null;
+}
+
+/**
+ * Whether the home of a name has moved since a session was opened. Another region can then have executed a write of the session, and
+ * this one lacks the result.
+ */
+export function hasMovedSince(federation: Federation, version: number, namespace: string, name: string): boolean {
+  if (version >= federation.version) return false;
+  const { movedVersions } = indexOf(federation);
+  for (let at = name.indexOf('/'); at !== -1; at = name.indexOf('/', at + 1))
+    if (version < (movedVersions.get(`${namespace} ${name.slice(0, at + 1)}`) ?? 0)) return true;
+  return false;
 }
 
 /** A placement that prevents a new one with this scope, or null. */

@@ -5,6 +5,7 @@ export { eventShape, type FederationEvent } from './event.ts';
 export {
   allPlaced,
   type Federation,
+  hasMovedSince,
   isHome,
   type KnownPlacement,
   originOf,

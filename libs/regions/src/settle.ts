@@ -65,7 +65,8 @@ function nextStep({ placement, holding }: Placed, context: Context): Partial<Pla
         : { holding: { kind: 'checking' } };
     }
     case 'remote':
-      return isWanted ? { placement: heldFrom(placement, now), holding: emptyCopy(federation.version) } : ended;
+      if (ended !== null) return { ...ended, placement: { ...placement, movedVersion: federation.version } };
+      return isWanted ? { placement: heldFrom(placement, now), holding: emptyCopy(federation.version) } : null;
     case 'home':
       // The home keeps its environments whatever the settings are, because no other region must have them.
       if (tenure.epoch === holding.epoch && tenure.home === federation.number) return ended;

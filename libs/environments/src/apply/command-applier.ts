@@ -2,6 +2,7 @@ import { recordTokenUses } from '@env-cli/access';
 import type { StateTransaction } from '@env-cli/keyspace';
 import { anchorAudit } from '../audit/audit-anchors.ts';
 import type { MirrorState } from '@env-cli/mirroring';
+import { hasMovedSince } from '@env-cli/regions';
 import { assert, unreachable } from '@env-cli/support';
 
 import { type AccessCommands, refusalOfOldCheck } from '../access/access-commands.ts';
@@ -23,7 +24,7 @@ import { commandRows, type WorkMeter } from '../limits/work-meter.ts';
 import { WriteApplier } from '../writes/write-applier.ts';
 import { fingerprintOf } from '../sessions/write-fingerprint.ts';
 import { RegionCommands } from '../regions/region-commands.ts';
-import { hasMovedSince, refusalOfHomes } from '../regions/region-rules.ts';
+import { refusalOfHomes } from '../regions/region-rules.ts';
 
 /** Applies commands. A command of a session is applied at most once. */
 export class CommandApplier {

@@ -223,6 +223,20 @@ test('a restored home keeps the environments of a placement that it removed afte
   });
 });
 
+test('a session that can have forwarded a write cannot repeat it after the placement was removed', () => {
+  const region = new CopyRegion();
+  const session = new Uint8Array(16).fill(1);
+  const inSession = (sequence: number) => ({ session: { session, sequence, firstIncomplete: 1 } });
+  region.accept({ kind: 'open-session', session });
+  const deletion = region.batch({ ...changeOf('shop/prod', 0), kind: 'deleted' });
+  region.learn(eu, { stamp: 2, isRemoved: true });
+  const token = new FederationReader().read(region.member.tables)!.version;
+  region.accept({ ...deletion, placements: [{ id, token }], reaches: { name: null } });
+  expect(region.member.apply(write('shop/new', '1'), inSession(1))).toMatchObject({ refusal: { code: 'session-unknown' } });
+  expect(region.member.apply(write('local/new', '1'), inSession(2)).kind).toBe('applied');
+  expect(region.member.apply(write('shop/new', '1')).kind).toBe('applied');
+});
+
 // Members hash these rows. After a release, other bytes need a new feature level.
 test('the rows of a federation and of a conflict keep their format', () => {
   const region = new CopyRegion();

@@ -53,11 +53,3 @@ export function refusalOfHomes(federation: Federation, namespace: string, { oper
   }
   return null;
 }
-
-/**
- * Whether the home of a name has moved since a session was opened. Another region can then have executed a write of the session, and
- * this one lacks the result.
- */
-export function hasMovedSince(federation: Federation, version: number, namespace: string, environment: string): boolean {
-  return version < federation.version && version < (placedAt(federation, namespace, environment)?.placement.movedVersion ?? 0);
-}

@@ -1,5 +1,6 @@
 import type { Revision, StateTransaction, VariableDraft } from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
+import { hasMovedSince } from '@env-cli/regions';
 import { decodeName } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
@@ -12,7 +13,7 @@ import { fingerprintOfSingleSet } from '../sessions/write-fingerprint.ts';
 import { isValidSingleSet } from '../validation/single-set-rules.ts';
 import { directLevelMax } from './direct-path-scope.ts';
 import { problemOfInput, variableAfter } from './variable-rules.ts';
-import { hasMovedSince, refusalOfHome } from '../regions/region-rules.ts';
+import { refusalOfHome } from '../regions/region-rules.ts';
 
 const noOutboxRows: readonly OutboxChange[] = [];
 

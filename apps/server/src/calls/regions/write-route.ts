@@ -2,10 +2,10 @@ import { defaultLimits } from '@env-cli/environments';
 import { readProgress, readSession } from '@env-cli/keyspace';
 import {
   type Federation,
+  hasMovedSince,
   isHome,
   type KnownPlacement,
   markShape,
-  type Placed,
   placedAt,
   type Region,
   type RegionIdentity,
@@ -72,12 +72,16 @@ export function isWrittenHere(federation: Federation, { namespace, operations, c
 /** Where a write is executed. The state must contain its session. Throws `Refused`. */
 export function routeOf(state: PlacedState, request: WriteRequest, certified: RegionIdentity): WriteRoute {
   const { federation } = state;
-  if (isWrittenHere(federation, request)) return { kind: 'here' };
+  if (isWrittenHere(federation, request)) {
+    // The caller refuses another home, before apply can check the session.
+    if (request.home !== undefined && request.home !== federation.name) sessionAgeMsOf(state, request);
+    return { kind: 'here' };
+  }
   requireRejoined(federation);
   const selection = writtenNames(request);
   const all = placementsOf(federation, selection);
   // This comes first, because a client takes the other refusals as a proof that no earlier attempt was executed.
-  const sessionAgeMs = sessionAgeMsOf(state, request, all);
+  const sessionAgeMs = sessionAgeMsOf(state, request);
   const unchecked = all.find(({ holding }) => holding.kind === 'checking');
   if (unchecked !== undefined) return { kind: 'wait', refused: copyIncomplete(unchecked.placement) };
   requireOneHome(state, selection.names);
@@ -102,10 +106,13 @@ export function routeOf(state: PlacedState, request: WriteRequest, certified: Re
 }
 
 /** Refuses a session that is older than the tenure of a placement, like apply does at a home. */
-function sessionAgeMsOf({ tables }: PlacedState, { session }: WriteRequest, all: readonly Placed[]): number {
+function sessionAgeMsOf({ tables, federation, namespace }: PlacedState, { session, operations }: WriteRequest): number {
   if (session === undefined) return 0;
   const opened = readSession(tables, session.sessionId)?.opened;
-  if (opened === undefined || all.some(({ placement }) => opened.federationVersion < placement.movedVersion))
+  if (
+    opened === undefined ||
+    operations.some(({ environment }) => hasMovedSince(federation, opened.federationVersion, namespace, environment))
+  )
     throw new Refused({ code: 'session-unknown' });
   // Cluster time stands still while a cluster is down, and the other one after a clock has returned from a jump.
   const { clusterTimeMs, peopleTimeMs } = readProgress(tables);
