@@ -26,6 +26,9 @@ export type PropertyName = keyof typeof propertyRules;
 const propertyNames = Object.keys(propertyRules) as PropertyName[];
 const version = 1;
 
+/** Each copied change encodes a section, and a new buffer would cost more than that. */
+const sharedWriter = new ByteWriter();
+
 /** The properties of an environment as one immutable value. */
 export class PropertySection {
   /** The section without properties. Rows do not contain it. */
@@ -61,7 +64,7 @@ export class PropertySection {
 
   /** Encodes the properties for which `valueOf` returns a value. */
   static #of(valueOf: (name: PropertyName) => Uint8Array | null): PropertySection {
-    const writer = new ByteWriter().u8(version);
+    const writer = sharedWriter.u8(version);
     const values = new Map<PropertyName, Uint8Array>();
     for (const name of propertyNames) {
       const value = valueOf(name);
@@ -69,7 +72,8 @@ export class PropertySection {
       writer.varint(propertyRules[name].code).bytes(value);
       values.set(name, value);
     }
-    return values.size === 0 ? PropertySection.none : new PropertySection(writer.take(), values);
+    const bytes = writer.take();
+    return values.size === 0 ? PropertySection.none : new PropertySection(bytes, values);
   }
 
   get isEmpty(): boolean {

@@ -42,6 +42,8 @@ export class StateTransaction {
   readonly #tables: Tables;
   readonly #hashed: HashedTables;
   readonly #buffers: DraftBuffers;
+  /** The cluster has at least this feature level. */
+  #knownLevel = 0;
 
   /**
    * `progress` must be the result of `readProgress` for these tables. `sessionCache` holds sessions from earlier transactions; no
@@ -195,7 +197,9 @@ export class StateTransaction {
 
   /** A member that does not know a property cannot read the row. The level of the command must have prevented this. */
   #canStore(properties: PropertySection): boolean {
-    return properties.isEmpty || properties.level <= (readClusterIdentity(this.#tables)?.featureLevel ?? 0);
+    if (properties.isEmpty || properties.level <= this.#knownLevel) return true;
+    this.#knownLevel = readClusterIdentity(this.#tables)?.featureLevel ?? 0;
+    return properties.level <= this.#knownLevel;
   }
 
   #appendChange(revision: Revision, ordinal: number, change: Uint8Array): void {

@@ -77,6 +77,8 @@ export function storedOrigin(properties: PropertySection): Origin | null {
   return bytes === null ? null : readOrigin(new ByteReader(bytes));
 }
 
+const originWriter = new ByteWriter();
+
 export function withOrigin(properties: PropertySection, origin: Origin): PropertySection {
-  return properties.with('origin', writeOrigin(new ByteWriter(64), origin).take());
+  return properties.with('origin', writeOrigin(originWriter, origin).take());
 }

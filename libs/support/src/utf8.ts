@@ -40,7 +40,7 @@ export function encodeUtf8Into(text: string, bytes: Uint8Array): number {
 
 /** Decodes UTF-8. Throws a `TypeError` on malformed bytes. */
 export function decodeUtf8(bytes: Uint8Array): string {
-  return decoder.decode(bytes);
+  return bytes.length === 0 ? '' : decoder.decode(bytes);
 }
 
 /**

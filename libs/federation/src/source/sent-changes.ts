@@ -6,7 +6,7 @@ import {
   type ReadTables,
   type VariableCursor,
 } from '@env-cli/keyspace';
-import { type CopyProblem, type Federation, type KnownPlacement, originOf } from '@env-cli/regions';
+import { type CopyProblem, type Federation, type KnownPlacement, type Origin, originOf } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 
 import type { RequestOf, SentChange } from '../messages.ts';
@@ -47,13 +47,15 @@ export function sentChange(sending: Sending, placement: KnownPlacement, change: 
     else if (kind === 'updated') removed.push(variable);
     bytes += after === null ? variable.length : after.end - after.start;
   }
-  const replaced = before && originOf(federation, placement, { ...before, properties: change.propertiesBefore });
+  const originAt = ({ modifyRevision, modifyTimeMs }: ChangeReader['head'], properties: PropertySection): Origin =>
+    originOf(federation, placement, { modifyRevision, modifyTimeMs, properties });
+  const replaced = before && originAt(before, change.propertiesBefore);
   const row = kind === 'updated' ? tables.get('environments', environmentKeyBytes(placement.namespace, name)) : undefined;
   return {
     placement: placement.id,
     name,
     kind: kind === 'created' ? 'whole' : kind,
-    origin: originOf(federation, placement, { ...head, properties: change.propertiesAfter }),
+    origin: originAt(head, change.propertiesAfter),
     replaces: replaced && { region: replaced.region, revision: replaced.revision },
     version: head.version,
     principal: head.modifiedBy,

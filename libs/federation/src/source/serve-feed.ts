@@ -14,6 +14,8 @@ const heartbeatMs = 1_000;
 /** The shortest pause after a read, so that changes share messages. The receiver's cost of a message grows with the placements. */
 const pauseMsMin = 4;
 const pauseMsPerPlacement = 0.05;
+/** The pause after a long read, as a share of its time. All calls of clients that arrived meanwhile run before the next read. */
+const pauseShare = 0.25;
 
 /** Sends the changes and states of placements to another region, as fast as it reads them. */
 export async function* serveFeed(
@@ -40,8 +42,7 @@ export async function* serveFeed(
         sent = { position, atMs: clock.monotonicMs() };
       }
       if (next === 'end') return;
-      // A fill or backlog leaves at least half of the thread to the clients of this region.
-      await local.pause(Math.max(workMs, pauseMsMin, body.placements.length * pauseMsPerPlacement), signal);
+      await local.pause(Math.max(workMs * pauseShare, pauseMsMin, body.placements.length * pauseMsPerPlacement), signal);
       if (next === 'idle') await local.advanced(appliedCount, Math.max(0, dueInMs()), signal);
     }
   } catch (error) {
