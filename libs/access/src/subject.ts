@@ -4,6 +4,8 @@ export interface Identity {
   readonly principal: string;
   /** The groups that the issuer of the identity asserts, as `ISSUER/NAME`. */
   readonly groups: readonly string[];
+  /** The verbs that the caller lacks in the region that has forwarded its call. Responses omit the details that need them. */
+  readonly withheld?: readonly string[];
 }
 
 /** Length of a subject, and of each principal, in bytes. */

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { setPlacement as setPlacementIn } from '@env-cli/federation';
+import { placedAt } from '@env-cli/regions';
 import { Environments, Regions, View } from '@env-cli/wire';
 
 import { reasonOf } from '../../../apps/server/src/calls/errors/error-reason.ts';
@@ -128,4 +130,24 @@ describe('with access control', () => {
     await inEu.call(takeConflict, { id: deleted }, 'root');
     expect(await inUs.call(Environments.method.get, deleted, 'root').catch(reasonOf)).toBe('ENVIRONMENT_NOT_FOUND');
   });
+});
+
+test('take works in a region that has lost its copy', async () => {
+  const pair = await TestRegions.federated(['eu', 'us']);
+  try {
+    const operated = new OperatedRegions(pair);
+    await operated.run('eu', 'set pay/a A=old --create');
+    await operated.run('eu', 'placement set pay/');
+    pair.cut('eu');
+    await operated.run('eu', 'set pay/a A=lost');
+    await operated.run('us', 'placement move pay/ --to us --force lost');
+    pair.heal();
+    await operated.run('us', 'placement wait pay/');
+    await setPlacementIn(pair.get('us').operation, { namespace: 'default', prefix: 'pay/', force: false, copies: ['us'] });
+    await pair.get('eu').until((federation) => placedAt(federation, 'default', 'pay/')?.holding.kind === 'remote');
+    await operated.run('eu', 'conflicts take pay/a');
+    expect(await operated.run('us', 'export pay/a')).toBe('A=lost\n');
+  } finally {
+    await pair.close();
+  }
 });

@@ -82,6 +82,8 @@ export class LeaderCalls {
    * another member has forwarded the call already.
    */
   addressFor(context: CallContext): string | null {
+    // The leader would not know the withheld rights. The reads of other regions are strong, so they do not need it.
+    if (context.identity.withheld !== undefined) return null;
     const view = this.#member.view();
     return context.forwardedBy === null && view.leaderId !== view.memberId ? view.leaderApiAddress : null;
   }

@@ -245,27 +245,40 @@ export class LiveFollower {
     });
   }
 
-  /** Reads the environment at a revision; 0 reads the newest. Returns null if the environment was deleted. */
+  /** Reads the environment at a revision; 0 reads the newest. Returns null if it was deleted, or the read was skipped. */
   async #read(revision: number, consistency: Consistency): Promise<Environment | null> {
     const { name, namespace, view } = this.#target;
     const token = consistency === 'strong' || this.#token === undefined ? {} : { token: this.#token };
+    // The token of an earlier response can need another region. The read at the start revision of the watch needs none.
+    const isOptional =
+      consistency === 'eventual' && revision === 0 && this.#token !== undefined && this.#token !== this.#target.token;
+    const skip = isOptional ? new AbortController() : null;
+    const signal = skip?.signal ?? this.#signal;
+    // Node.js 20.0 has no `AbortSignal.any`.
+    const abort = (): void => skip?.abort();
+    this.#signal.addEventListener('abort', abort);
     // The start ends before the read does, and its error must say what to do.
     const onRetry = (refusal: EnvCliError): void => {
-      if (refusal.reason === 'HOME_UNREACHED' || refusal.reason === 'COPY_INCOMPLETE') this.#listener.onUnavailable(refusal);
+      if (refusal.reason === 'HOME_UNREACHED' && skip !== null) skip.abort();
+      else if (refusal.reason === 'HOME_UNREACHED' || refusal.reason === 'COPY_INCOMPLETE') this.#listener.onUnavailable(refusal);
     };
     // The revisions must be those of the watch.
-    const options: ReadOptions = { home: false, namespace, view, signal: this.#signal, consistency, revision, ...token };
+    const options: ReadOptions = { home: false, namespace, view, signal, consistency, revision, ...token };
     try {
       const { header, environment } = await this.#services.environments.get(name, { ...options, onRetry });
       if (header.token !== '') this.#token = header.token;
       return environment;
     } catch (error) {
-      const { reason } = asError(error);
+      const { reason, details } = asError(error);
+      if (this.#signal.aborted) throw error;
+      if (skip !== null && (skip.signal.aborted || (reason === 'NOT_HOME' && details.metadata['copy'] !== 'none'))) return null;
       // Before values are available, an unknown name is an error of the caller.
       if (reason === 'ENVIRONMENT_NOT_FOUND' && this.#listener.hasValues()) return null;
       // This member is behind the member that serves the watch.
       if (reason === 'REVISION_IN_FUTURE' && consistency !== 'strong') return await this.#read(revision, 'strong');
       throw error;
+    } finally {
+      this.#signal.removeEventListener('abort', abort);
     }
   }
 

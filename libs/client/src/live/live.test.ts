@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, tr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { connect, type Client, type ClientOptions } from '../client.ts';
@@ -70,6 +70,17 @@ function seen(condition: () => boolean): Promise<void> {
     const check = (): unknown => (condition() ? resolve() : setImmediate(check));
     check();
   });
+}
+
+/** Lets the timeout of a start expire after both the cache and the cluster have failed. */
+async function expired(start: () => Live<unknown>): Promise<{ readonly live: Live<unknown>; readonly error: EnvCliError }> {
+  const timers = jest.spyOn(globalThis, 'setTimeout');
+  const live = start();
+  const [expire] = timers.mock.calls[0]!;
+  timers.mockRestore();
+  await seen(() => Boolean(live.status.cache?.problem) && live.status.problem !== null);
+  expire();
+  return { live, error: await failure(live.ready) };
 }
 
 /** Resolves when the member receives the next watch. */
@@ -671,7 +682,7 @@ describe('a program can start from the cache while the cluster is not available'
         });
         damage(fileOf());
         const client = await impatientClientOf(address);
-        const error = await failure(client.live('shop/prod', { ...options(more), timeoutMs: 400 }).ready);
+        const { error } = await expired(() => client.live('shop/prod', options(more)));
         expect(error).toMatchObject({ reason: 'UNREACHABLE' });
         expect(error.message).toMatch(why);
         expect(error.message).toContain('the cache ');
@@ -689,32 +700,26 @@ describe('a program can start from the cache while the cluster is not available'
         ['shop/test', 'default'],
         ['shop/prod', 'other'],
       ] as const) {
-        const live = client.live(name, { ...options(), namespace, timeoutMs: 300 });
+        const start = (): Live<unknown> => client.live(name, { ...options(), namespace });
         // The status contains the path of the cache file after the first attempt to read it.
-        await failure(live.ready);
+        const { live } = await expired(start);
         writeFileSync(live.status.cache!.path, bytes);
-        expect((await failure(client.live(name, { ...options(), namespace, timeoutMs: 300 }).ready)).message).toMatch(
-          /encrypted with another key or for another environment/,
-        );
+        expect((await expired(start)).error.message).toMatch(/encrypted with another key or for another environment/);
       }
     });
 
     test('a cache file that was written through other addresses is not used', async () => {
       await memberWithCache();
-      const error = await failure(
-        (await impatientClientOf('127.0.0.1:1')).live('shop/prod', { ...options(), timeoutMs: 300 }).ready,
-      );
+      const client = await impatientClientOf('127.0.0.1:1');
+      const { error } = await expired(() => client.live('shop/prod', options()));
       expect(error.message).toMatch(/it was written through 127.0.0.1:\d+, and none of these is a current address/);
     });
 
     test('a cache file that does not match the schema is not used', async () => {
       const fake = await memberWithCache({ PORT: 'x' });
-      const live = (await impatientClientOf(fake.member.address)).live('shop/prod', {
-        ...options(),
-        schema: { PORT: parse.integer },
-        timeoutMs: 300,
-      });
-      expect((await failure(live.ready)).message).toContain('was not used: PORT must be an integer');
+      const client = await impatientClientOf(fake.member.address);
+      const { error } = await expired(() => client.live('shop/prod', { ...options(), schema: { PORT: parse.integer } }));
+      expect(error.message).toContain('was not used: PORT must be an integer');
     });
   });
 
@@ -757,4 +762,16 @@ describe('a program can start from the cache while the cluster is not available'
     await seen(() => live.status.cache?.problem === 'the state is not cached: the cluster is cluster-1, not cluster-2');
     expect(readdirSync(folder)).toEqual([]);
   });
+});
+
+test('an eventual live environment continues at the revision of its watch if its token needs a lost home', async () => {
+  const fake = await memberOf({ A: '1' });
+  const live = await (await clientOf(fake.member.address)).live('shop/prod', { consistency: 'eventual' }).ready;
+  await following(live);
+  const before = fake.requestedReads.length;
+  fake.set({ A: '2' }, false);
+  fake.refusals.push('HOME_UNREACHED');
+  fake.endWatches('COMPACTED');
+  expect((await next(live, 'values')).values).toEqual({ A: '2' });
+  expect(fake.requestedReads.slice(before).map(({ revision }) => revision)).toEqual([0, fake.revision]);
 });

@@ -506,3 +506,18 @@ describe('a closed client', () => {
     expect(state.sessions.size).toBe(0);
   });
 });
+
+test('a write that waits for another region keeps its sequence number only after an unknown outcome', async () => {
+  const reasons = ['HOME_UNREACHED', 'COPY_INCOMPLETE', 'OUTCOME_UNKNOWN', 'HOME_UNREACHED', 'ACCESS_DENIED'] as const;
+  const firsts: number[] = [];
+  const script: FakeMemberScript = {
+    pipeline: (stream, { calls }, self) => {
+      const { id, call } = calls[0]!;
+      self.response(stream, [{ id, result: { case: 'error', value: refusal(reasons[firsts.length]!) } }]);
+      if (call.case === 'write') firsts.push(Number(call.value.session!.firstIncomplete));
+    },
+  };
+  const client = await clientOf([await member(new FakeClusterState(), script)]);
+  await failure(client.environments.set('a', { X: '1' }));
+  expect(firsts).toEqual([1, 2, 3, 3, 3]);
+});

@@ -312,6 +312,9 @@ export class Pipeline {
           call.outcomeUnknown = false;
           this.#releaseSequence(call);
         }
+        // The wait for another region can be long, and the number would stop the window of all other writes.
+        if (!call.outcomeUnknown && (error.reason === 'HOME_UNREACHED' || error.reason === 'COPY_INCOMPLETE'))
+          this.#releaseSequence(call);
         return false;
       case 'same-session':
         if (call.kind === 'write') call.outcomeUnknown = true;

@@ -27,11 +27,11 @@ export function splitVia(text: string): { readonly principal: string; readonly r
 }
 
 /** The identity without the groups that no pattern selects. Null if no pattern selects the principal. */
-export function acceptedIdentity({ principal, groups }: Identity, patterns: readonly string[]): Identity | null {
+export function acceptedIdentity({ principal, groups, ...rest }: Identity, patterns: readonly string[]): Identity | null {
   const isListed = (subject: string): boolean =>
     patterns.some((pattern) => (pattern.endsWith('*') ? subject.startsWith(pattern.slice(0, -1)) : subject === pattern));
   if (!isPrincipal(principal) || !isListed(principal)) return null;
-  return { principal, groups: groups.filter((group) => isListed(`group:${group}`)) };
+  return { ...rest, principal, groups: groups.filter((group) => isListed(`group:${group}`)) };
 }
 
 function isPrincipal(name: string): boolean {

@@ -17,10 +17,17 @@ export const onlyGroup = 1;
 
 export const noMarks: readonly Mark[] = [];
 
-export function encodeReadToken(issuer: TokenIssuer, appliedIndex: number, revision: number, marks = noMarks): string {
+/** Omits the marks that the state at `appliedIndex` covers. */
+export function encodeReadToken(
+  issuer: TokenIssuer,
+  appliedIndex: number,
+  revision: number,
+  marks: readonly (Mark & { readonly coveredIndex?: number })[] = noMarks,
+): string {
   return encodeToken('read token', issuer, (writer) => {
     writer.varint(1).varint(onlyGroup).varint(appliedIndex).varint(revision);
-    for (const mark of marks) writer.varint(mark.region).varint(mark.revision);
+    for (const mark of marks)
+      if (appliedIndex < (mark.coveredIndex ?? Infinity)) writer.varint(mark.region).varint(mark.revision);
   });
 }
 

@@ -1,10 +1,12 @@
 import { RegionError } from '@env-cli/federation';
 import {
+  allPlaced,
   containedIn,
   type Copy,
   type Federation,
   follows,
   isHome,
+  isInEffect,
   type KnownPlacement,
   mayForward,
   ownRegion,
@@ -83,6 +85,19 @@ export class CopyRead {
     return visiblePlacements(federation, this.#selection, rights).flatMap((placed) => this.#obstacleOf(federation, placed) ?? []);
   }
 
+  /** Whether no copy of this region is older than a mark. Asks the homes of the other copies for later reads. */
+  allCopiesCover(federation: Federation, mark: SeenMark): boolean {
+    const behind = allPlaced(federation).filter((placed) => {
+      const { placement, holding } = placed;
+      if (holding.kind !== 'copy') return isInEffect(holding) && holding.kind !== 'remote' && !isHome(federation, placed);
+      if (holding.fill !== null || holding.changed > holding.position) return true;
+      return lacks(holding, this.#confirmations.currentAtMs(placement.id, holding, null), mark);
+    });
+    for (const { placement } of behind)
+      if (placement.tenure.home !== mark.region) this.#askAhead(federation, placement, this.#startMs - tokenWaitMs);
+    return behind.length === 0;
+  }
+
   #obstacleOf(federation: Federation, placed: Placed): Obstacle | null {
     if (isHome(federation, placed)) return null;
     const { placement, holding } = placed;
@@ -106,10 +121,7 @@ export class CopyRead {
     const { id, tenure } = placement;
     const own = this.#confirmed?.get(id) ?? null;
     const currentAtMs = this.#confirmations.currentAtMs(id, copy, own);
-    // A mark of a third region says nothing about this copy. But that region had nothing that the home did not have before.
-    const missing = this.#marks.filter(
-      ({ region, revision, seenMs }) => seenMs > currentAtMs && (region !== copy.source || revision > copy.position),
-    );
+    const missing = this.#marks.filter((mark) => lacks(copy, currentAtMs, mark));
     const isFresh = currentAtMs >= this.#startMs - this.#lagMsMax;
     const late = { refusal: () => homeUnreached(placement, 'its newest changes have not arrived', false) };
     if (isFresh && missing.length === 0) {
@@ -149,4 +161,9 @@ export class CopyRead {
     const all = placementsOfOneHome(federation, this.#selection);
     return notHome(placement, lack, all?.every((each) => mayForward(each.placement.settings, ownRegion(federation))) ?? false);
   }
+}
+
+/** A mark of a third region says nothing about this copy. But that region had nothing that the home did not have before. */
+function lacks(copy: Copy, currentAtMs: MonotonicMs, { region, revision, seenMs }: SeenMark): boolean {
+  return seenMs > currentAtMs && (region !== copy.source || revision > copy.position);
 }

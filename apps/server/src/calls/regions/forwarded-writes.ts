@@ -18,8 +18,9 @@ import { mirrorWaitMsDefault, type ProposalResult } from '../writes/proposal-res
 import { type KnownFederation, regionWaitMsMax } from './known-federation.ts';
 import { MarkSearch, type PlacedState, rowOf } from './mark-search.ts';
 import { homeUnreached, isUnfilled, lackOf } from './placed-names.ts';
-import { pathOf, type RegionCalls } from './region-calls.ts';
+import { isLeaderless, pathOf, type RegionCalls } from './region-calls.ts';
 import type { SeenMarks } from './seen-marks.ts';
+import { withheldBy } from './withheld-rights.ts';
 import { refusalOfRestore } from './write-revisions.ts';
 import { type ForwardRoute, writtenNames } from './write-route.ts';
 
@@ -71,15 +72,17 @@ export class ForwardedWrites {
   async #send(attempt: Attempt): Promise<WriteResponse> {
     const { context, request, route } = attempt;
     const call = { ...forwardedChange(pathOf(Environments.method.write), WriteRequestSchema, request), details: route.details };
+    const withheld = withheldBy(this.#parts.access.rightsOf(context.identity), writtenNames(request), ['read', 'reveal']);
     try {
       const response = await this.#parts.calls.forward(
         route.home,
         call,
-        { ...context, deadline: deadlineOf(attempt) },
+        { ...context, identity: { ...context.identity, withheld }, deadline: deadlineOf(attempt) },
         route.stay,
       );
       return fromBinary(WriteResponseSchema, response);
     } catch (error) {
+      if (isLeaderless(error)) throw homeUnreached(route.placement, 'its member has no leader', true);
       if (error instanceof ForwardedStatus && request.home === undefined) throw await this.#ownRefusal(attempt, error);
       if (!(error instanceof RegionError)) throw error;
       const mayHaveRun = (error.code === 'unreached' || error.code === 'unavailable') && !error.isUnsent;

@@ -18,13 +18,16 @@ export function waitEndOf({ deadline }: CallContext): MonotonicMs {
 export class KnownFederation {
   readonly local: LocalRegion;
   readonly close: () => void;
+  readonly #member: Member;
   readonly #reader = new FederationReader();
   #recent: Federation | null | undefined;
   #isReading = false;
 
   constructor(member: Member, local: LocalRegion) {
     this.local = local;
-    this.close = member.onApplied(() => void this.#refresh());
+    this.#member = member;
+    const ends = [member.onApplied(() => void this.#refresh()), member.onStateReplaced(() => void this.#refresh())];
+    this.close = () => ends.forEach((end) => end());
     void this.#refresh();
   }
 
@@ -35,6 +38,11 @@ export class KnownFederation {
 
   in(tables: ReadTables): Federation | null {
     return (this.#recent = this.#reader.read(tables));
+  }
+
+  /** A strong read. Rejects with `MemberUnavailable`. */
+  newest(deadline: MonotonicMs): Promise<Federation | null> {
+    return this.#member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline }, (tables) => this.in(tables));
   }
 
   /** Resolves when the state is newer than at `local.appliedCount`, or at `untilMs`. */

@@ -19,6 +19,7 @@ export const callShape = object({
   path: text(128, /^[\w./]+$/),
   principal: text(subjectBytesMax),
   groups: list(text(subjectBytesMax), groupsMax),
+  withheld: list(text(16, /^(read|reveal)$/), 2),
   timeoutMs: natural,
   traceparent: text(128),
   request: text(messageLengthMax),
@@ -45,10 +46,10 @@ export class ReceivedCall implements UnaryCall {
 
   constructor(
     region: string,
-    { path, principal, groups, timeoutMs, traceparent }: shape.Of<typeof callShape>,
+    { path, principal, groups, withheld, timeoutMs, traceparent }: shape.Of<typeof callShape>,
     signal: AbortSignal,
   ) {
-    this.via = { region, identity: { principal, groups } };
+    this.via = { region, identity: { principal, groups, ...(withheld.length > 0 && { withheld }) } };
     this.metadata = { get: (key) => (key === 'traceparent' ? [traceparent] : []) };
     this.#path = path;
     this.#deadline = Date.now() + timeoutMs;

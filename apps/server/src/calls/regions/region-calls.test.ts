@@ -1,16 +1,22 @@
 import { create } from '@bufbuild/protobuf';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { ownRegion } from '@env-cli/regions';
-import { GetRequestSchema, View } from '@env-cli/wire';
+import { Environments, GetRequestSchema, View } from '@env-cli/wire';
 
-import { grantOf, switchAccessOn } from '../../testing/access-rules.ts';
+import { constant } from '../../base/providers.ts';
+import { changeAccess, grantOf, switchAccessOn } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
+import { MemoryNetwork } from '../../testing/memory-network.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { PlacedRegions } from '../../testing/placed-regions.ts';
+import { TestClient, TestServer } from '../../testing/test-server.ts';
 import { acceptedIdentity } from '../admission/via-region.ts';
-import { reasonOf } from '../errors/error-reason.ts';
+import { errorInfoOf, reasonOf } from '../errors/error-reason.ts';
+import type { ForwardedStatus } from '../errors/faults.ts';
 import { forwardedRead } from '../leader-calls.ts';
 import { RegionCalls } from './region-calls.ts';
+import { exchange } from './region-exchange.ts';
+import { memberFailed, REGION_TRANSPORT } from './region.ts';
 
 const sessionTtlMs = 60_000;
 let regions: PlacedRegions;
@@ -65,6 +71,57 @@ test.each([
   expect(await outcomeOf(regions.all.get('us').server.modules.get(RegionCalls).forward(home, call, caller))).toBe(reason);
 });
 
+test('a member of the home without a leader counts as failed, and the client gets HOME_UNREACHED', async () => {
+  const call = jest.spyOn(regions.all.get('us').region.local.ports.network, 'call');
+  const { member } = regions.all.get('eu');
+  member.leaderless = true;
+  const results = await Promise.allSettled([regions.set('us', 'p/a', '1'), regions.value('us', 'open/a', { home: 'eu' })]);
+  member.leaderless = false;
+  for (const result of results) expect(result).toMatchObject({ reason: { reason: 'HOME_UNREACHED' } });
+  expect(call.mock.calls.filter(([, , , signal]) => signal.reason === memberFailed)).toHaveLength(2);
+  call.mockRestore();
+});
+
+test.each([
+  [4_000, true],
+  [10, false],
+])('a timeout of %d ms counts as a failure of the member: %s', async (timeoutMs, counts) => {
+  const { local } = regions.all.get('us').region;
+  jest.spyOn(local.ports.clock, 'after').mockImplementationOnce((_ms, expire) => {
+    expire();
+    return () => undefined;
+  });
+  const call = new AbortController();
+  const to = { name: 'eu', addresses: [], stay: [] };
+  await expect(exchange(local, { to, method: 'confirm', request: {}, response: String, timeoutMs }, call)).rejects.toMatchObject({
+    code: 'unreached',
+  });
+  expect(call.signal.reason === memberFailed).toBe(counts);
+});
+
+test('a follower that has not applied a placement proposes none of its values', async () => {
+  const follower = regions.all.get('us').member.follower(2);
+  const server = await TestServer.of(follower, {
+    options: { 'distributed.region': 'us' },
+    providers: [constant(REGION_TRANSPORT, new MemoryNetwork().transportOf({ name: 'us', jurisdictions: ['us'] }))],
+  });
+  const client = new TestClient(server.address);
+  try {
+    await regions.place('late/', { stay: ['eu'], outside: 'refuse' });
+    const read = follower.read.bind(follower);
+    follower.read = (need, work) => {
+      if (need.freshness.kind === 'strong') follower.catchUp();
+      return read(need, work);
+    };
+    const write = client.call(Environments, 'write', { operations: [setOperation('late/planted', { A: '1' })] });
+    await expect(write).rejects.toMatchObject({ reason: 'NOT_HOME' });
+    expect(Buffer.concat(follower.logEntries).includes('late/planted')).toBe(false);
+  } finally {
+    client.close();
+    await server.close();
+  }
+});
+
 test('a session that has expired at the home does not open again for a retry', async () => {
   const session = await regions.session('us');
   await regions.set('us', 'p/expired', 'first', { session });
@@ -99,4 +156,35 @@ test('both regions check a forwarded call by their own rules, and the home recor
   const { audited } = regions.all.get('eu');
   expect(audited).toContainEqual(expect.objectContaining({ principal: 'alice via us', verb: 'reveal', address: 'region us' }));
   expect(audited).toContainEqual(expect.objectContaining({ principal: 'at-copy via us', outcome: 'refused' }));
+});
+
+test('narrower rights in the called region limit what the home shows and restores', async () => {
+  const [name, home] = ['open/narrow', 'eu'];
+  await changeAccess(regions.all.get('us').member, [{ kind: 'give', grant: grantOf('at-home', 'editor') }]);
+  const operations = [setOperation(name, { A: 'hidden' }, true)];
+  const { revision } = await regions.callAs('alice', 'us', 'write', { home, operations });
+  const shownTo = async (principal: string) => {
+    const { environment } = await regions.callAs(principal, 'us', 'get', { name, options: { home } });
+    const { valueHash, valueBytes } = environment!.variables[0]!;
+    const demand = { case: 'variable', value: { name: 'A', demand: { case: 'modifyRevision', value: 1n } } } as const;
+    const refusal = await regions
+      .callAs(principal, 'us', 'write', { home, operations, conditions: [{ environment: name, demand }] })
+      .then(
+        () => null,
+        (error: ForwardedStatus) => errorInfoOf(error),
+      );
+    const restore = regions.callAs(principal, 'us', 'write', {
+      home,
+      operations: [{ environment: name, action: { case: 'restore', value: { revision } } }],
+    });
+    return [
+      Number(valueBytes),
+      valueHash.length > 0,
+      refusal!.reason,
+      Object.keys(refusal!.metadata).some((key) => key.includes('hash')),
+      await outcomeOf(restore),
+    ];
+  };
+  expect(await shownTo('alice')).toEqual([6, true, 'CONDITION_FAILED', true, 'OK']);
+  expect(await shownTo('at-home')).toEqual([0, false, 'CONDITION_FAILED', false, 'ACCESS_DENIED']);
 });

@@ -1,11 +1,12 @@
 import { type DescMessage, type DescMethod, fromBinary, type MessageShape } from '@bufbuild/protobuf';
 import { admitRegion, envelopeOf, type LocalRegion, type Received, RegionError } from '@env-cli/federation';
-import type { Region, RegionIdentity } from '@env-cli/regions';
+import type { Region, RegionIdentity, shape } from '@env-cli/regions';
 import { StatusSchema } from '@env-cli/wire';
 import { status } from '@grpc/grpc-js';
 
 import type { CallContext } from '../admission/call-context.ts';
 import type { CallPath } from '../call-path.ts';
+import { reasonOf } from '../errors/error-reason.ts';
 import { ForwardedStatus } from '../errors/faults.ts';
 import { Refused } from '../errors/refusal.ts';
 import { codeIn } from '../errors/status.ts';
@@ -78,6 +79,7 @@ export class RegionCalls {
       path: call.path,
       principal: context.identity.principal,
       groups: context.identity.groups,
+      withheld: context.identity.withheld ?? [],
       timeoutMs,
       traceparent: context.trace === null ? '' : traceparentOf(context.trace.ids),
       request: base64Of(bytes),
@@ -89,7 +91,11 @@ export class RegionCalls {
     const stopListening = context.path === call.path ? context.onCancelled?.(() => cancel.abort()) : null;
     try {
       const destination = { name: to.name, addresses: to.addresses, stay };
-      const reply = await exchange(local, { to: destination, method: 'call', request, response: replyShape, timeoutMs }, cancel);
+      const reply = await exchange(
+        local,
+        { to: destination, method: 'call', request, response: replyShape, timeoutMs, faultIn },
+        cancel,
+      );
       const message = Buffer.from(reply.message, 'base64');
       if (reply.isFailure) throw failureOf(to, message);
       return message;
@@ -131,6 +137,18 @@ export class RegionCalls {
     );
     yield call.reply;
   }
+}
+
+/** Whether the member of the home had no leader. With that reason, a client would leave its own healthy member. */
+export function isLeaderless(error: unknown): error is ForwardedStatus {
+  return error instanceof ForwardedStatus && reasonOf(error) === 'NO_LEADER';
+}
+
+function faultIn({ isFailure, message }: shape.Of<typeof replyShape>): 'unavailable' | 'timeout' | null {
+  if (!isFailure) return null;
+  const failure = new ForwardedStatus(fromBinary(StatusSchema, Buffer.from(message, 'base64')));
+  if (isLeaderless(failure)) return 'unavailable';
+  return reasonOf(failure) === 'DEADLINE_EXCEEDED' ? 'timeout' : null;
 }
 
 /** Each region has its own rules and its own quota, so the user must learn which one has refused. */

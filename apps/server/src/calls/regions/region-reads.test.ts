@@ -1,7 +1,12 @@
-import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { metaKeys } from '@env-cli/keyspace';
 import { Consistency, Environments } from '@env-cli/wire';
 
 import { PlacedRegions } from '../../testing/placed-regions.ts';
+import { decodeReadToken } from '../cursors/read-token.ts';
+import { Reads } from '../reads/reads.ts';
+import type { Snapshot } from '../reads/snapshot.ts';
+import { unlimitedRights } from '../rights/caller-rights.ts';
 
 let regions: PlacedRegions;
 beforeAll(async () => {
@@ -53,6 +58,30 @@ test('a token carries a write of the home through the responses of another regio
   const reads = Promise.all([regions.value('us', 'p/chain', yours(token)), regions.value('ap', 'p/chain', yours(token))]);
   await releaseFeeds();
   expect(await reads).toEqual(['new', 'new']);
+});
+
+test('a mark needs the leader once, and leaves the tokens when all copies cover it', async () => {
+  const { member } = regions.all.get('us');
+  regions.holdFeeds();
+  const options = yours((await regions.set('eu', 'p/mark', '1')).header!.token);
+  const marksAfter = async (name: string) =>
+    decodeReadToken(member.identity, (await regions.call('us', 'get', { name, options })).header!.token, 'token').marks;
+  expect(await marksAfter('local')).toHaveLength(1);
+  member.leaderless = true;
+  expect(await marksAfter('local').finally(() => (member.leaderless = false))).toHaveLength(1);
+  regions.heal();
+  expect(await marksAfter('p/mark')).toBeUndefined();
+});
+
+test('the reads of one state read the federation once', () => {
+  const { member, server } = regions.all.get('us');
+  const reads = server.modules.get(Reads);
+  const snapshot = { tables: member.tables, rights: unlimitedRights } as unknown as Snapshot;
+  const get = jest.spyOn(member.tables, 'get');
+  for (const name of ['a', 'b'])
+    reads.regions!.isServedBy(snapshot, { namespace: 'default', names: [name], isPast: false }, reads.requirementsOf(undefined));
+  expect(get.mock.calls.filter(([, key]) => key === metaKeys.feeds)).toHaveLength(1);
+  get.mockRestore();
 });
 
 test('during a first fill, no environment of the home counts as missing', async () => {

@@ -1,5 +1,5 @@
 import { RegionError } from '@env-cli/federation';
-import { isHome, type Mark, type RegionIdentity } from '@env-cli/regions';
+import { type Federation, isHome, type Mark, type RegionIdentity } from '@env-cli/regions';
 import { Consistency } from '@env-cli/wire';
 
 import type { Member, MonotonicMs } from '../../member/member.ts';
@@ -23,9 +23,10 @@ import {
   type Selection,
   stayOf,
 } from './placed-names.ts';
-import type { RegionCalls } from './region-calls.ts';
+import { isLeaderless, type RegionCalls } from './region-calls.ts';
 import type { MemberRegion } from './region.ts';
 import { SeenMarks } from './seen-marks.ts';
+import { withheldBy } from './withheld-rights.ts';
 
 /** The longest time between two checks of a waiting read. A home that begins its tenure does not notify this member. */
 const recheckMs = 50;
@@ -49,6 +50,8 @@ export class RegionReads {
   readonly #member: Member;
   readonly #calls: RegionCalls;
   readonly #confirmations: HomeConfirmations;
+  /** The reads of a pipeline share a state. */
+  readonly #federations = new WeakMap<Snapshot, Federation | null>();
 
   constructor(member: Member, region: MemberRegion, known: KnownFederation, calls: RegionCalls) {
     this.known = known;
@@ -58,10 +61,12 @@ export class RegionReads {
   }
 
   /** Whether a state serves a read as it is. Otherwise the read needs {@link serve}. */
-  isServedBy({ tables, rights }: Snapshot, selection: ReadSelection, { freshness, marks }: ReadRequirements): boolean {
+  isServedBy(snapshot: Snapshot, selection: ReadSelection, { freshness, marks }: ReadRequirements): boolean {
     if (marks.length > 0) return false;
+    let federation = this.#federations.get(snapshot);
+    if (federation === undefined) this.#federations.set(snapshot, (federation = this.known.in(snapshot.tables)));
     try {
-      return new CopyRead(this.#confirmations, selection, freshness, []).obstaclesIn(this.known.in(tables), rights).length === 0;
+      return new CopyRead(this.#confirmations, selection, freshness, []).obstaclesIn(federation, snapshot.rights).length === 0;
     } catch (error) {
       // The refusal names a placement, and the rights of the caller are not checked yet.
       if (error instanceof Refused) return false;
@@ -77,8 +82,8 @@ export class RegionReads {
   }
 
   /** Rejects unless this region serves a read of these names for another one. */
-  async admit(selection: Selection, peer: RegionIdentity): Promise<void> {
-    requireHomeFor(await this.known.local.federation('strong'), selection, peer);
+  async admit({ deadline }: CallContext, selection: Selection, peer: RegionIdentity): Promise<void> {
+    requireHomeFor(await this.known.newest(deadline), selection, peer);
   }
 
   async serve(reads: LocalReads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded> {
@@ -89,13 +94,21 @@ export class RegionReads {
     const read = new CopyRead(this.#confirmations, selection, requirements.freshness, marks);
     const untilMs = waitEndOf(context);
     // Another region can have shown writes of this one that this member has not applied.
-    let need = requirements.marks.length === 0 ? requirements : { ...requirements, freshness: strong.freshness };
+    const isNew = marks.length < requirements.marks.length || marks.some(({ isApplied }) => !isApplied);
+    let need = isNew ? { ...requirements, freshness: strong.freshness } : requirements;
+    const seen = marks.length === 0 ? [] : this.seen.of(context);
     let endPrompt: (() => void) | undefined;
     try {
       for (;;) {
         const { appliedCount } = this.known.local;
         const result = await reads.readLocal(context, need, (snapshot) => {
-          const obstacles = read.obstaclesIn(this.known.in(snapshot.tables), snapshot.rights);
+          const federation = this.known.in(snapshot.tables);
+          for (const mark of seen) {
+            mark.isApplied ||= isNew;
+            if (mark.isApplied && mark.coveredIndex === Infinity && federation !== null && read.allCopiesCover(federation, mark))
+              mark.coveredIndex = snapshot.progress.appliedIndex;
+          }
+          const obstacles = read.obstaclesIn(federation, snapshot.rights);
           return obstacles.length === 0
             ? handler.respond(snapshot, requirements)
             : { obstacles, appliedIndex: snapshot.progress.appliedIndex };
@@ -130,18 +143,20 @@ export class RegionReads {
       if (handler.demandsAtHome !== undefined) snapshot.rights.require(handler.demandsAtHome);
       const { placement } = all[0]!;
       if (placement.tenure.home === federation.number) throw homeUnreached(placement, 'its move has not ended', false);
-      return { placement, home: homeOf(federation, placement, false), stay: stayOf(all), progress: snapshot.progress };
+      const identity = { ...context.identity, withheld: withheldBy(snapshot.rights, selection, ['reveal']) };
+      return { identity, placement, home: homeOf(federation, placement, false), stay: stayOf(all), progress: snapshot.progress };
     });
     if (route instanceof Uint8Array) return route;
-    const { placement, home, stay, progress } = route;
+    const { identity, placement, home, stay, progress } = route;
     // A strong read at the home satisfies every level and every token.
     Object.assign(options, { consistency: Consistency.STRONG, token: '', maxLag: undefined });
     const deadline = Math.min(context.deadline, performance.now() + regionWaitMsMax);
     try {
-      const { header, rest } = splitHeader(await this.#calls.forward(home, handler, { ...context, deadline }, stay));
+      const { header, rest } = splitHeader(await this.#calls.forward(home, handler, { ...context, identity, deadline }, stay));
       this.seen.note(context, { region: home.number, revision: Number(header?.revision ?? 0) });
       return withHeader(reads.headerOf(context, progress), rest);
     } catch (error) {
+      if (isLeaderless(error)) throw homeUnreached(placement, 'its member has no leader', false);
       throw error instanceof RegionError ? homeUnreached(placement, error.message, false) : error;
     }
   }

@@ -12,7 +12,7 @@ import { demandsOfWrite } from '../rights/environment-demands.ts';
 import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
-import { demandsOfRestores, restores } from '../writes/restored-secrets.ts';
+import { demandsOfRestores, demandsOfUnseenRestores, restores } from '../writes/restored-secrets.ts';
 import { type WriteCallbacks, Writes } from '../writes/writes.ts';
 import { ForwardedWrites, type ForwardingParts } from './forwarded-writes.ts';
 import { HomeSessions } from './home-sessions.ts';
@@ -53,6 +53,19 @@ export class RegionWrites extends Writes {
   }
 
   override writeAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
+    const { member, known } = this.#parts;
+    if (member.view().role === 'leader') {
+      this.#startAll(context, requests, callbacks);
+      return;
+    }
+    // A follower can lack a placement that excludes this region.
+    known.newest(context.deadline).then(
+      () => this.#startAll(context, requests, callbacks),
+      (error: unknown) => requests.forEach((_request, at) => callbacks.failed(at, error)),
+    );
+  }
+
+  #startAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
     const federation = this.#parts.known.recent;
     const kept: KeptSessions = new Map();
     const route = (at: number): void => {
@@ -113,8 +126,12 @@ export class RegionWrites extends Writes {
     const state = federation && { tables, federation, namespace: namespaceOf(request) };
     const route: WriteRoute = state === null ? { kind: 'here' } : routeOf(state, request, known.local.ports.describe());
     if (request.home !== undefined) requireNamedHome(federation, writtenNames(request), request.home);
-    else if (route.kind === 'forward' && restores(request))
-      rights.require(() => demandsOfRestores(request, tables, this.#secretHistory.in(tables)));
+    if (route.kind === 'forward' && restores(request))
+      rights.require(() =>
+        request.home === undefined
+          ? demandsOfRestores(request, tables, this.#secretHistory.in(tables))
+          : demandsOfUnseenRestores(request),
+      );
     return route;
   }
 

@@ -10,6 +10,10 @@ const connectionsMax = 20_000;
 export interface SeenMark extends Mark {
   /** That state existed at this time. */
   readonly seenMs: MonotonicMs;
+  /** Whether this member has applied the writes of its own region that the state can contain. */
+  isApplied: boolean;
+  /** From this applied index on, all copies here cover the state, and tokens omit it. Infinity until then. */
+  coveredIndex: number;
 }
 
 const none: readonly SeenMark[] = [];
@@ -29,8 +33,8 @@ export class SeenMarks {
     const key = keyOf(context);
     const known = this.#byConnection.get(key) ?? none;
     const covering = known.find(({ region, revision }) => region === mark.region && revision >= mark.revision);
-    const seen = { ...mark, seenMs: covering?.seenMs ?? performance.now() };
-    if (covering !== undefined) return seen;
+    if (covering !== undefined) return { ...covering, revision: mark.revision };
+    const seen = { ...mark, seenMs: performance.now(), isApplied: false, coveredIndex: Infinity };
     this.#byConnection.delete(key);
     this.#byConnection.set(key, [...known.filter(({ region }) => region !== mark.region), seen].slice(-regionLimits.regionsMax));
     if (this.#byConnection.size > connectionsMax) this.#byConnection.delete(this.#byConnection.keys().next().value!);

@@ -55,6 +55,7 @@ export class CallerRights {
   }
 
   allows(verb: Verb, place: Place): boolean {
+    if (this.identity.withheld?.includes(verb) === true) return false;
     return !this.isLimited || this.granted.allows(verb, place);
   }
 

@@ -12,7 +12,7 @@ export function shownRefusal(
   rights: CallerRights,
   mirrors: MirrorSelections,
 ): ApiRefusal {
-  if (!rights.isLimited) return refusal;
+  if (!rights.isLimited && rights.identity.withheld === undefined) return refusal;
   if (refusal.code === 'too-large' && body.kind === 'write') {
     // The size of an environment includes its secrets.
     const isRevealed = body.operations.every(({ environment }) => rights.allows('reveal', { namespace, name: environment }));

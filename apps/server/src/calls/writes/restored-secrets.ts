@@ -27,3 +27,10 @@ export function demandsOfRestores(request: WriteRequest, tables: ReadTables, lat
     return [];
   });
 }
+
+/** Without the history, each restore can return to such a value. */
+export function demandsOfUnseenRestores(request: WriteRequest): readonly Demand[] {
+  return request.operations
+    .filter(({ action }) => action.case === 'restore')
+    .map(({ environment }) => forOne('reveal', namespaceOf(request), environment));
+}

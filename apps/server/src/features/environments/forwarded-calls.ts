@@ -23,7 +23,7 @@ export function acceptForwardedCalls(calls: RegionCalls, { reads, writes, enviro
   const read =
     <Request>(handler: Handler<Request, Encoded>, select: (request: NoInfer<Request>) => Selection) =>
     async (request: Request, context: CallContext, { peer }: Hop): Promise<Encoded> => {
-      await reads.admit(select(request), peer);
+      await reads.admit(context, select(request), peer);
       return handler(request, context);
     };
   const { method } = Environments;

@@ -34,6 +34,8 @@ export class RegionConnection {
   readonly #session: ClientHttp2Session;
   readonly #shown: string;
   #rejection: RegionError | null = null;
+  readonly #keptUntilMs: number;
+  #isRetired = false;
   #callCount = 0;
   #usedMs = performance.now();
 
@@ -55,6 +57,7 @@ export class RegionConnection {
   private constructor(socket: TLSSocket, peer: VerifiedPeer, { name, address, checkMs }: Dial) {
     this.peer = peer.identity;
     this.#shown = `the region ${name} at ${address}`;
+    this.#keptUntilMs = performance.now() + checkMs;
     this.closed = new Promise((resolve) => socket.once('close', resolve));
     this.#session = connectHttp2('https://region', { ...sessionOptions, createConnection: () => socket });
     this.#session.on('error', () => socket.destroy());
@@ -65,12 +68,17 @@ export class RegionConnection {
         `${this.#shown} rejects the certificate of this region: it ${printable(String(reason))}`,
       );
     });
-    const isUsed = (): boolean => this.#callCount > 0 || performance.now() - this.#usedMs < idleMsMax;
+    const isUsed = (): boolean => this.#callCount > 0 || (!this.#isRetired && performance.now() - this.#usedMs < idleMsMax);
     superviseSession(this.#session, socket, checkMs, () => peer.isCurrent() && isUsed());
   }
 
   get takesCalls(): boolean {
-    return !this.#session.closed && !this.#session.destroyed;
+    return !this.#isRetired && !this.#session.closed && !this.#session.destroyed;
+  }
+
+  /** Ends the connection after its running calls. A new or full one stays, so that failures cannot multiply connections. */
+  retire(): void {
+    if (performance.now() >= this.#keptUntilMs && this.#callCount < callsMax) this.#isRetired = true;
   }
 
   /** Throws only `RegionError`. */

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { type Destination, type Received, RegionError, type RegionErrorCode, type RegionNetwork } from '@env-cli/federation';
 import { isInside, regionLimits } from '@env-cli/regions';
+import { memberFailed } from '../../calls/regions/region.ts';
 import { frameOf } from './frames.ts';
 import { type Dial, RegionConnection } from './region-connection.ts';
 
@@ -29,11 +30,18 @@ export class RegionDialer implements RegionNetwork {
     const frame = frameOf(request);
     // Feeds have their own connection, so that no other call waits behind their backlog.
     const { connection, turn } = await unlessAborted(this.#connect(to, method === 'feed'), to, signal);
+    let hasFailed = false;
     try {
       yield* connection.call(method, frame, signal);
     } catch (error) {
-      if (!signal.aborted && error instanceof RegionError && memberFailures.has(error.code)) this.#failed(to, turn);
+      hasFailed = !signal.aborted && error instanceof RegionError && memberFailures.has(error.code);
       throw error;
+    } finally {
+      if (hasFailed || signal.reason === memberFailed) {
+        this.#failed(to, turn);
+        // Behind a load balancer, only a new connection can reach another member.
+        connection.retire();
+      }
     }
   }
 

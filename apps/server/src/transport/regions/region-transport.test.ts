@@ -10,6 +10,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import { makeLog } from '../../base/observability/log.ts';
 import { readOptions } from '../../base/options/read.ts';
 import { Services } from '../../base/services.ts';
+import { memberFailed } from '../../calls/regions/region.ts';
 import { freePorts } from '../../testing/free-ports.ts';
 import { regionTransportService } from './region-transport.ts';
 import { callsMax, callWindowBytes } from './session.ts';
@@ -129,6 +130,39 @@ test('a call skips an address without a listener, and the next call avoids a mem
   await expect(eu.ask(members[0])).rejects.toMatchObject({ code: 'unavailable', message: 'no leader' });
   await eu.ask(members[0]);
   expect(members.map(({ served }) => served.length)).toEqual([0, 1, 1]);
+});
+
+test('behind one address, calls leave a member that failed, and its running calls finish', async () => {
+  const released = Promise.withResolvers<string>();
+  async function* slow(): AsyncGenerator {
+    yield 'first';
+    yield await released.promise;
+  }
+  const [eu, first, second] = [await start('eu'), await start('us', { handlers: { endless, slow } }), await start('us')];
+  const ports = [first.port];
+  const balancer = createServer((socket) => {
+    const onward = connect(ports.shift() ?? second.port, '127.0.0.1');
+    for (const each of [socket, onward]) cleanups.push(() => each.destroy());
+    socket
+      .on('error', () => undefined)
+      .pipe(onward)
+      .on('error', () => undefined)
+      .pipe(socket);
+  });
+  await once(balancer.listen(0, '127.0.0.1'), 'listening');
+  cleanups.push(() => balancer.close());
+  const to = { ...first, addresses: [`127.0.0.1:${(balancer.address() as AddressInfo).port}`] };
+  const running = eu.open(to, 'slow');
+  await running.next();
+  while (second.served.length === 0) {
+    const call = new AbortController();
+    const responses = eu.open(to, 'endless', call.signal);
+    await responses.next();
+    call.abort(memberFailed);
+    await expect(responses.next()).rejects.toMatchObject({ code: 'unreached' });
+  }
+  released.resolve('last');
+  expect((await running.next()).value).toMatchObject({ body: 'last' });
 });
 
 test('a feed that is not read stops at its window, delays no other call, and ends with its caller', async () => {
