@@ -6,6 +6,8 @@ interface WaitingRead {
   readonly id: number;
   readonly deadlineMs: number;
   readonly sinceMs: number;
+  /** Whether the read was granted or refused. Other requests can still contain it. */
+  isSettled: boolean;
 }
 
 interface Round {
@@ -16,8 +18,8 @@ interface Round {
 /**
  * Reads that wait for a read index. All reads of one turn share one request to the core.
  *
- * A request that is refused or gets no reply in time is repeated with a new number. A reply to the old number is ignored, because
- * it may be older than some of the reads.
+ * A request that is refused or gets no reply in time is repeated with a new number. A late reply grants only the reads of its own
+ * request, because it may be older than the others. A member far from the leader receives only late replies.
  */
 export class ReadQueue {
   readonly #origin: RequestOrigin;
@@ -25,6 +27,8 @@ export class ReadQueue {
   /** Reads that are not part of a request. */
   #waiting: WaitingRead[] = [];
   readonly #rounds = new Map<number, Round>();
+  /** The reads of requests that were repeated without a reply. */
+  readonly #overdue = new Map<number, readonly WaitingRead[]>();
   #inRounds = 0;
   #lastRound = 0;
 
@@ -39,7 +43,7 @@ export class ReadQueue {
 
   add(id: number, deadlineMs: number, nowMs: number): void {
     if (this.size >= this.#max) this.#origin.readRefused(id, 'too-busy');
-    else this.#waiting.push({ id, deadlineMs, sinceMs: nowMs });
+    else this.#waiting.push({ id, deadlineMs, sinceMs: nowMs, isSettled: false });
   }
 
   /** Starts a request for all waiting reads and returns its number, or null if no read waits. */
@@ -53,7 +57,7 @@ export class ReadQueue {
   }
 
   ready(round: number, index: Index): void {
-    for (const read of this.#end(round)) this.#origin.readReady(read.id, index);
+    for (const read of this.#overdue.get(round) ?? this.#end(round)) if (settle(read)) this.#origin.readReady(read.id, index);
   }
 
   /** Returns the reads of a request to the queue. */
@@ -63,18 +67,23 @@ export class ReadQueue {
 
   /** Repeats requests made before `requestedBeforeMs` and refuses reads that waited too long. */
   sweep(nowMs: number, requestedBeforeMs: number, sinceBeforeMs: number): void {
-    for (const [round, { requestedMs }] of this.#rounds) if (requestedMs < requestedBeforeMs) this.refused(round);
+    for (const [round, reads] of this.#overdue) if (reads.every(({ isSettled }) => isSettled)) this.#overdue.delete(round);
+    for (const [round, { reads, requestedMs }] of this.#rounds) {
+      if (requestedMs >= requestedBeforeMs) continue;
+      this.#overdue.set(round, reads);
+      this.refused(round);
+    }
     this.#waiting = this.#waiting.filter((read) => {
       const late = read.deadlineMs <= nowMs;
-      if (!late && read.sinceMs >= sinceBeforeMs) return true;
-      this.#origin.readRefused(read.id, late ? 'deadline-exceeded' : 'no-leader');
+      if (!late && read.sinceMs >= sinceBeforeMs) return !read.isSettled;
+      if (settle(read)) this.#origin.readRefused(read.id, late ? 'deadline-exceeded' : 'no-leader');
       return false;
     });
   }
 
   refuseAll(code: ReadRefusedCode): void {
     for (const round of this.#rounds.keys()) this.refused(round);
-    for (const read of this.#waiting) this.#origin.readRefused(read.id, code);
+    for (const read of this.#waiting) if (settle(read)) this.#origin.readRefused(read.id, code);
     this.#waiting = [];
   }
 
@@ -84,4 +93,11 @@ export class ReadQueue {
     this.#inRounds -= reads.length;
     return reads;
   }
+}
+
+/** Returns false if the read already has its result. */
+function settle(read: WaitingRead): boolean {
+  if (read.isSettled) return false;
+  read.isSettled = true;
+  return true;
 }
