@@ -67,7 +67,8 @@ export class PipelineStream {
   /** Sends the calls as one message. */
   send(calls: readonly EncodedCall[]): void {
     const bytes = encodePipelineRequest(calls);
-    if (this.inFlight.size === 0) this.lastReceivedMs = performance.now();
+    // The calls are already in flight. The idle time before them is no silence of the member.
+    if (this.inFlight.size === calls.length) this.lastReceivedMs = performance.now();
     this.unsentBytes += bytes.length;
     this.#stream.write(bytes, () => {
       this.unsentBytes -= bytes.length;
