@@ -124,6 +124,18 @@ test('a pre-vote request does not change the term of the sender or of the receiv
   }
 });
 
+test.each([
+  ['gives up for a lower id', true, A, 1, 'follower'],
+  ['continues against a higher id', true, C, 1, 'candidate'],
+  ['continues against a lower id with a shorter log', true, A, 0, 'candidate'],
+  ['continues without yieldsPreVote', false, A, 1, 'candidate'],
+] as const)('if two pre-votes overlap, a pre-candidate %s', (_rule, yieldsPreVote, other, last, role) => {
+  const member = preCandidate({ id: B, term: 1, log: [1], yieldsPreVote });
+  member.receive(other, preVoteRequest(2, [last, last]));
+  member.receive(other, preVoteReply(2));
+  expect(member.status.role).toBe(role);
+});
+
 test('a pre-vote is granted only to a candidate with an up-to-date log', () => {
   const member = new TestMember({ log: [1, 2, 2] });
   for (const last of [

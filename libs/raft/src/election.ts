@@ -70,6 +70,8 @@ export function onPreVoteRequest(member: MemberState, from: MemberId, { term, la
   const isUpToDate = log.isUpToDate(lastIndex, lastTerm);
   const granted = canVote && !hasRecentLeaderContact(member) && isUpToDate;
   out.sendWhenDurable(from, { kind: 'pre-vote-reply', term: granted ? term : member.term, granted });
+  if (granted && member.yieldsPreVote && member.role.kind === 'pre-candidate' && from < member.id)
+    becomeFollower(member, member.term, null);
   // This member must not campaign. The other member may lack the reason and would then request this vote forever.
   if (isUpToDate || isVoter(member.configuration, member.id)) return;
   const { commitIndex } = log;

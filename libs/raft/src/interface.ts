@@ -243,6 +243,11 @@ export interface RaftOptions {
   /** Returns a uniformly distributed integer from 0 to `boundExclusive` − 1. `boundExclusive` is 1 to 2^32. */
   readonly random: (boundExclusive: number) => number;
   /**
+   * Whether a pre-candidate gives up when it grants a pre-vote to a lower id. With long round trips, two pre-votes often overlap.
+   * Both would succeed and then split the vote. Members can have different values. Defaults to false.
+   */
+  readonly yieldsPreVote?: boolean;
+  /**
    * Ticks without a message from the leader after which a follower starts an election.
    *
    * Each timeout is drawn from [electionTicks, 2 × electionTicks), so that two members rarely campaign at the same time (raft.pdf

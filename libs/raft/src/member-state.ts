@@ -17,6 +17,7 @@ export interface MemberState {
   readonly id: MemberId;
   readonly limits: RaftLimits;
   readonly random: (boundExclusive: number) => number;
+  readonly yieldsPreVote: boolean;
   readonly log: LogView;
   readonly out: StepOutput;
   /** The entries that are being applied. */
@@ -101,6 +102,7 @@ export function createMember(options: RaftOptions, initial: InitialState): Membe
     id: options.id,
     limits,
     random: options.random,
+    yieldsPreVote: options.yieldsPreVote ?? false,
     log,
     out: new StepOutput(log, hardState),
     applyProgress: new ApplyProgress(initial.applied),
