@@ -89,7 +89,12 @@ const schema = complete({
     prometheusRule: object(monitor),
     dashboards: object({ enabled: boolean, labels: strings }),
   }),
-  networkPolicy: object({ enabled: boolean, apiFrom: listOf(anyObject), metricsFrom: listOf(anyObject) }),
+  networkPolicy: object({
+    enabled: boolean,
+    apiFrom: listOf(anyObject),
+    metricsFrom: listOf(anyObject),
+    regionsFrom: listOf(anyObject),
+  }),
   rbac: complete({ aggregate: boolean, tokenPolicy: boolean }),
 });
 

@@ -37,7 +37,7 @@ controller:
             labelSelector: { matchLabels: { app.kubernetes.io/name: env-cli-operator } }
   priorityClassName: ''
 
-# The cluster. Further fields of a Store, such as tolerations, options or external, can be added here (docs/kubernetes-store.md).
+# The cluster. Further fields of a Store, such as tolerations, options, region or external, can be added here (docs/kubernetes-store.md).
 store:
   # With false, you maintain the Store yourself.
   create: true
@@ -89,6 +89,8 @@ networkPolicy:
   # Peers of a NetworkPolicy that can reach the API and the metrics of members. An empty list means all.
   apiFrom: []
   metricsFrom: []
+  # The same for the port of other regions, which is open only with store.region.
+  regionsFrom: []
 
 rbac:
   # Adds Environment objects to the roles admin, edit and view.

@@ -21,6 +21,7 @@ import { measureRegions } from './regions.ts';
 import { ratioOf, formatReport, type BenchReport } from './report.ts';
 import { comparedRuns, measureRound } from './round.ts';
 import { measureScale } from './scale.ts';
+import { measureStretched } from './stretched.ts';
 import { figure } from './text-table.ts';
 import { ourRuns, timesOf, type EtcdRun, type OurRun, type WatchRun } from './workloads.ts';
 
@@ -192,6 +193,7 @@ if (options.help) {
   }
   try {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
+    else if (options.stretched) printLine(await measureStretched(data));
     else
       await (
         options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure

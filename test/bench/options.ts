@@ -21,6 +21,8 @@ export interface BenchOptions {
   readonly curve: boolean;
   /** Measure the cost of access control instead of comparing with etcd. */
   readonly access: boolean;
+  /** Measure a cluster over three regions instead of comparing with etcd. */
+  readonly stretched: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
   readonly counters: boolean;
   /** Measure this number of environments instead of comparing with etcd; null otherwise. */
@@ -48,6 +50,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --curve        draw throughput against latency of unary writes (W2) and strong reads (R1) in .results/curve.svg instead; 2 s for each load
   --access       measure the cost of access control instead: ${accessWorkNames.join(', ')} with access control off, in a dry run and on
                  (three minutes; --only and --seconds apply)
+  --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
@@ -72,6 +75,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       profile: { type: 'boolean', default: false },
       curve: { type: 'boolean', default: false },
       access: { type: 'boolean', default: false },
+      stretched: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
       pause: { type: 'string' },
@@ -104,6 +108,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     profile,
     curve,
     access,
+    stretched: values.stretched,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createConnection, createServer, type Server, type Socket } from 'node:net';
 
 import type { FaultyNetwork, NetworkFault, Link } from './network.ts';
@@ -36,6 +37,8 @@ export class Proxies implements FaultyNetwork {
   readonly #pids = new Map<number, number>();
   readonly #servers: Server[] = [];
   readonly #directions = new Set<ConnectionDirection>();
+  readonly #receivedBytes = new Map<number, number>();
+  #isClosed = false;
   #faults: readonly NetworkFault[] = [];
 
   /** `fraction` returns random numbers in [0, 1) that decide which data is lost. */
@@ -53,15 +56,17 @@ export class Proxies implements FaultyNetwork {
 
   async reachedBy(memberId: number, listen: string): Promise<string> {
     const [host, port] = [listen.slice(0, listen.lastIndexOf(':')), Number(listen.slice(listen.lastIndexOf(':') + 1))];
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, (inward) => {
-      const outward = createConnection({ host, port, allowHalfOpen: true, noDelay: true });
-      const from = this.#ownerOf(inward);
-      this.#join(inward, outward, { from, to: memberId });
-      this.#join(outward, inward, { from: memberId, to: from });
+    const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (inward) => {
+      void this.#accept(inward, memberId, { host, port });
     });
     this.#servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
+
+  /** The number of bytes that were sent to the listeners of a member. */
+  bytesTo(memberId: number): number {
+    return this.#receivedBytes.get(memberId) ?? 0;
   }
 
   started(memberId: number, pid: number): void {
@@ -74,8 +79,19 @@ export class Proxies implements FaultyNetwork {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     for (const direction of this.#directions) direction.end();
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  }
+
+  async #accept(inward: Socket, memberId: number, target: { readonly host: string; readonly port: number }): Promise<void> {
+    const from = await this.#ownerOf(inward);
+    if (this.#isClosed) return void inward.destroy();
+    const outward = createConnection({ ...target, allowHalfOpen: true, noDelay: true });
+    inward.on('data', ({ length }: Buffer) => this.#receivedBytes.set(memberId, this.bytesTo(memberId) + length));
+    this.#join(inward, outward, { from, to: memberId });
+    this.#join(outward, inward, { from: memberId, to: from });
+    inward.resume();
   }
 
   #join(from: Socket, to: Socket, link: Link): void {
@@ -97,23 +113,27 @@ export class Proxies implements FaultyNetwork {
   }
 
   /** The member whose process owns the other end of a connection. 0 if the process is a client. */
-  #ownerOf(inward: Socket): number {
-    const socket = `socket:[${inodeOfSender(inward)}]`;
+  async #ownerOf(inward: Socket): Promise<number> {
+    const socket = `socket:[${await inodeOfSender(inward)}]`;
     for (const [id, pid] of this.#pids) if (holds(pid, socket)) return id;
     return 0;
   }
 }
 
+let tableRead: Promise<string> | null = null;
+
+/** Connections share a read. It takes so long that members on a busy machine would otherwise time out and connect ever more often. */
+function socketTable(): Promise<string> {
+  return (tableRead ??= readFile('/proc/net/tcp', 'latin1').finally(() => (tableRead = null)));
+}
+
 /** The inode of the socket at the other end of a connection. Null if that end is closed. */
-function inodeOfSender({ remotePort = 0, localPort = 0 }: Socket): string | null {
+async function inodeOfSender({ remotePort = 0, localPort = 0 }: Socket): Promise<string | null> {
   // Connections to different addresses can have the same source port, so both ends must match.
   const [from, to] = [remotePort, localPort].map((port) => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`);
   for (let read = 0; read < socketTableReadsMax; read++) {
-    const row = readFileSync('/proc/net/tcp', 'utf8')
-      .split('\n')
-      .map((line) => line.trim().split(/\s+/))
-      .find((fields) => fields[1] === from && fields[2] === to && fields[9] !== '0');
-    if (row !== undefined) return row[9]!;
+    const inode = new RegExp(`: ${from} ${to}(?: +\\S+){6} +([1-9]\\d*)`).exec(await socketTable())?.[1];
+    if (inode !== undefined) return inode;
   }
   return null;
 }

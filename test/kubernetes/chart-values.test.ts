@@ -128,6 +128,17 @@ describeKubernetes('the values of the chart', {}, () => {
     expect(monitors.match(/"key":"[^"]+"/g)).toEqual(['"key":"ca.crt"']);
   });
 
+  test('store.region reaches the Store, and opens the port for other regions to the named peers', async () => {
+    const region = { name: 'eu', advertise: ['eu.example.com:7361'], tlsSecretName: 'region' };
+    const from = [{ ipBlock: { cidr: '10.8.0.0/16' } }];
+    const objects = await renderChart({ store: { region }, networkPolicy: { regionsFrom: from } });
+    expect(JSON.parse(dataOf(objects, 'env-cli-store')!['store.json']!)).toMatchObject({ region });
+    expect(ofKind(objects, 'NetworkPolicy')[0]).toHaveProperty(
+      'spec.ingress',
+      expect.arrayContaining([{ ports: [{ port: 7361 }], from }]),
+    );
+  });
+
   test('the NetworkPolicy opens the peer port only to members, and the API only to named clients', async () => {
     const client = { namespaceSelector: { matchLabels: { team: 'shop' } } };
     const [policy] = ofKind(await renderChart({ networkPolicy: { apiFrom: [client] } }), 'NetworkPolicy');

@@ -19,10 +19,13 @@ export class StoreUnderTest {
     this.cluster = cluster;
   }
 
-  static async start(spec: object): Promise<StoreUnderTest> {
-    const cluster = await TestCluster.start({ nodes: 3 });
+  /** `regions` has the region of each node. By default, three nodes have only zones. */
+  static async start(spec: object, regions: readonly string[] = []): Promise<StoreUnderTest> {
+    const cluster = await TestCluster.start({ nodes: regions.length || 3 });
     const store = new StoreUnderTest(cluster);
     try {
+      for (const [at, region] of regions.entries())
+        await cluster.patch('Node', `node-${at + 1}`, { metadata: { labels: { 'topology.kubernetes.io/region': region } } });
       await cluster.installDefinitions();
       const data = { 'store.json': JSON.stringify({ image: 'env-cli:test', ...spec }) };
       await cluster.apply({ kind: 'ConfigMap', metadata: { namespace: 'env-cli', name: 'values' }, data });

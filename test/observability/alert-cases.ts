@@ -26,6 +26,10 @@ const backups = (last: string | number, startSeconds = 0): Inputs => ({
 const certificate = (use: string, days: number): Inputs => ({
   [`tls_certificate_end_timestamp_seconds{use="${use}"}`]: days * 86_400,
 });
+const spread = (scope: string, count: number, survived: string | number): Inputs => ({
+  [`location_spread{scope="${scope}"}`]: count,
+  [`location_loss_survived{scope="${scope}"}`]: survived,
+});
 const pod = { 'up{role="voter",pod="main-1-0"}': 1 };
 
 /** Whether each alert fires after 30 minutes. */
@@ -42,6 +46,10 @@ export const alertCases: readonly AlertCase[] = [
   ['OneLossLeft', 'four of five report', false, members(5, [1, 1, 1, 1])],
   ['OneLossLeft', 'a member restarts', false, members(3, [1, 1, '1+0x27 0 0 0'])],
   ['OneLossLeft', 'the cluster has one member', false, members(1, [1])],
+  ['LocationNeeded', 'one of two regions has the majority', true, spread('region', 2, 0)],
+  ['LocationNeeded', 'one of three zones is down', true, spread('zone', 3, 0)],
+  ['LocationNeeded', 'three zones of one region work', false, { ...spread('region', 1, 0), ...spread('zone', 3, 1) }],
+  ['LocationNeeded', 'a member restarts', false, spread('region', 3, '1+0x27 0 0 0')],
   ['LeaderChanges', 'leadership changes each minute', true, { raft_leader_changes_total: '0+1x30' }],
   ['LeaderChanges', 'leadership changed twice', false, { raft_leader_changes_total: '0+0x20 4+0x9' }],
   ['DiskSlow', 'a sync takes 200 ms', true, { log_sync_seconds_total: '0+20x30', log_syncs_total: '0+100x30' }],

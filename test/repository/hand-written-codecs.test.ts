@@ -152,6 +152,7 @@ function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
 test('a member can send every field of the responses about environments', async () => {
   const member = FakeMember.alone();
   member.leaderApiAddress = 'leader:7371';
+  member.isStretched = true;
   const server = await TestServer.of(member);
   const client = new TestClient(server.address);
   try {

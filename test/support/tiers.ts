@@ -36,7 +36,7 @@ const patterns = {
     'test/deploy/container',
     'test/gitops/{apply,sealed}',
     'test/import/{import,limits,real-readers}',
-    'test/kubernetes/{chart-release,end-to-end,environment{,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery}}',
+    'test/kubernetes/{chart-release,end-to-end,environment{,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
     'test/kubernetes/real-node/*',
     'test/metrics/metrics',
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',

@@ -69,6 +69,16 @@ groups:
           summary: The cluster stops if it loses one more voter.
           runbook: docs/alerts.md#envclionelossleft
 
+      - alert: EnvCliLocationNeeded
+        expr: |-
+          max by (namespace, store, scope) (env_cli_location_loss_survived) == 0
+          and max by (namespace, store, scope) (env_cli_location_spread{scope="region"} > 1 or env_cli_location_spread{scope="zone"} > 2)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The loss of one zone or region can stop the cluster.
+          runbook: docs/alerts.md#envclilocationneeded
+
       - alert: EnvCliLeaderChanges
         expr: sum by (namespace, store) (increase(env_cli_raft_leader_changes_total[15m])) > 6
         labels: { severity: warning }

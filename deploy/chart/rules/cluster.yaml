@@ -1,4 +1,4 @@
-# Zones and lost nodes.
+# Regions, zones and lost nodes.
 - { apiGroups: [''], resources: [nodes], verbs: [get, list] }
 # The uid of this namespace identifies the Kubernetes cluster.
 - { apiGroups: [''], resources: [namespaces], resourceNames: [kube-system], verbs: [get] }

@@ -3,7 +3,7 @@
 - { apiGroups: [env-cli.io], resources: [stores/status], verbs: [patch] }
 - { apiGroups: [''], resources: [secrets], verbs: [get, create, patch, delete] }
 - { apiGroups: [''], resources: [configmaps], verbs: [get, list, watch, create, patch] }
-- { apiGroups: [''], resources: [services], verbs: [get, create, patch] }
+- { apiGroups: [''], resources: [services], verbs: [get, create, patch, delete] }
 - { apiGroups: [''], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch, delete] }
 - { apiGroups: [''], resources: [pods], verbs: [get, list, watch, patch, delete] }
 - { apiGroups: [''], resources: [pods/eviction], verbs: [create] }

@@ -84,6 +84,29 @@ spec:
                       description: Further names and IP addresses in the certificates of members.
                       maxItems: 32
                       items: { type: string, pattern: '^[a-z0-9*.:-]{1,253}$' }
+                region:
+                  type: object
+                  description: Makes this cluster a region of a federation, and exposes it to the other regions.
+                  required: [name, advertise, tlsSecretName]
+                  properties:
+                    name: { type: string, pattern: '^[a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?$' }
+                    advertise:
+                      type: array
+                      description: The addresses at which other regions reach the Service, as host:port.
+                      minItems: 1
+                      maxItems: 16
+                      items: { type: string, pattern: '^[^\s,/]+:[0-9]{1,5}$' }
+                    tlsSecretName: { type: string, minLength: 1, description: 'Secret with ca.crt, tls.crt and tls.key of the region.' }
+                    principals:
+                      type: array
+                      description: The principals that other regions can forward, as region=pattern.
+                      items: { type: string, pattern: '^[a-z0-9-]{1,32}=([^*,]+[*]?|[*])$' }
+                    service:
+                      type: object
+                      properties:
+                        type: { type: string, enum: [LoadBalancer, NodePort, ClusterIP], description: Defaults to LoadBalancer. }
+                        annotations: { type: object, additionalProperties: { type: string } }
+                        loadBalancerSourceRanges: { type: array, items: { type: string } }
                 options:
                   type: object
                   description: Options of members by their TOML keys, such as distributed.consistency_level.

@@ -19,6 +19,12 @@ spec:
       {{- with .Values.networkPolicy.apiFrom }}
       from: {{ toJson . }}
       {{- end }}
+    {{- if .Values.store.region }}
+    - ports: [{ port: 7361 }]
+      {{- with .Values.networkPolicy.regionsFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- end }}
     - ports: [{ port: 9090 }]
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{ toJson . }}

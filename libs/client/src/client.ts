@@ -43,7 +43,7 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   /**
    * Whether the client connects to the leader when a response names it. False: the client uses only the given addresses. Defaults
-   * to true.
+   * to true. In a cluster over several regions, the client prefers the nearest healthy member to a far leader.
    */
   readonly followLeader?: boolean;
   /**

@@ -139,6 +139,7 @@ export type {
   TokenTest,
 } from './access/identities.ts';
 export { type Alarm, type AlarmKind, alarmKinds } from './cluster/cluster.ts';
+export type { Survival } from './cluster/survival.ts';
 export type {
   Cluster,
   ClusterStatus,

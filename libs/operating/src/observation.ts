@@ -27,6 +27,7 @@ export interface PodFacts {
   readonly id: number;
   readonly role: PodRole;
   readonly revision: string;
+  readonly region: string;
   readonly zone: string;
   /** Its process can respond. A terminating member serves, and can lead, until its process ends. */
   readonly running: boolean;

@@ -26,16 +26,17 @@ export function planSize(seen: Led, kind: MemberKind): Decision | null {
 }
 
 function leastNeeded(seen: Led, members: readonly PlannedMember[]): PlannedMember {
-  const zoneOf = (id: number): string | undefined => byId(seen.pods, id)?.zone;
   const leads = (id: number): number => Number(listed(seen, id)?.role === 'leader');
   const works = (id: number): number => Number(isReady(seen, id) && listed(seen, id)?.connected === true);
-  const sharing = (id: number): number => members.filter((other) => zoneOf(other.id) === zoneOf(id)).length;
+  const sharing = (scope: 'region' | 'zone', id: number): number =>
+    members.filter((other) => byId(seen.pods, other.id)?.[scope] === byId(seen.pods, id)?.[scope]).length;
   return members.toSorted(
     (a, b) =>
       leads(a.id) - leads(b.id) ||
       Number(a.joined) - Number(b.joined) ||
       works(a.id) - works(b.id) ||
-      sharing(b.id) - sharing(a.id) ||
+      sharing('region', b.id) - sharing('region', a.id) ||
+      sharing('zone', b.id) - sharing('zone', a.id) ||
       b.id - a.id,
   )[0]!;
 }

@@ -2,7 +2,7 @@ import type { Http2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import type { ChannelCredentials, Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
-import type { Hello, HelloRefusal, Introduction } from '@env-cli/replica';
+import type { Hello, HelloRefusal, Introduction, MemberLocation } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
@@ -12,6 +12,7 @@ import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { dialedStreamOf, socketOf } from './http2-streams.ts';
 import { metadataOf } from './introduction-metadata.ts';
+import { withLocation } from './location-metadata.ts';
 import { dialClient, type peersService } from './peers-service.ts';
 
 export interface DialedStreamOptions {
@@ -23,6 +24,8 @@ export interface DialedStreamOptions {
   readonly hello: Hello;
   /** For receivers that may not know this member yet. Defaults to null. */
   readonly introduction?: Introduction | null;
+  /** The location of this member. Defaults to none. */
+  readonly location?: MemberLocation | undefined;
   /** Checks the hello of the other member. */
   readonly refuse: (hello: Hello) => HelloRefusal | null;
   readonly onOpen: (hello: Hello) => void;
@@ -71,7 +74,7 @@ export class DialedStream {
       path,
       requestSerialize,
       responseDeserialize,
-      metadataOf(options.introduction ?? null),
+      withLocation(metadataOf(options.introduction ?? null), options.location),
     );
     this.#timer = setTimeout(
       () => this.#unreached(pendingLookupOf(options.address) ?? `no reply within ${helloMsMax} ms`),

@@ -1,5 +1,6 @@
 import {
   type ChannelCredentials,
+  Metadata,
   type sendUnaryData,
   Server,
   type ServerDuplexStream,
@@ -8,7 +9,17 @@ import {
   status,
 } from '@grpc/grpc-js';
 import type { MemberId, PeerMessage } from '@env-cli/raft';
-import type { Forward, ForwardReply, Hello, HelloReply, HelloRefusal, Introduction, Peers, DiskClaims } from '@env-cli/replica';
+import type {
+  Forward,
+  ForwardReply,
+  Hello,
+  HelloReply,
+  HelloRefusal,
+  Introduction,
+  MemberLocation,
+  Peers,
+  DiskClaims,
+} from '@env-cli/replica';
 import { ByteReader, MalformedBytes } from '@env-cli/support';
 
 import { AcceptedStream, type HelloDecision } from './accepted-stream.ts';
@@ -18,6 +29,7 @@ import { decodeForward, decodeForwardReply, encodeForward, encodeForwardReply } 
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { introductionIn } from './introduction-metadata.ts';
 import { Link } from './link.ts';
+import { locationIn, withLocation } from './location-metadata.ts';
 import { MessageLink } from './message-link.ts';
 import { readPeerMessage } from './peer-message.ts';
 import { ByteRateLimiter } from './byte-rate-limiter.ts';
@@ -57,7 +69,7 @@ export interface PeersHost extends SnapshotHost, FetchHost {
    * Called when an admitted member opens its stream of messages. Later messages from this member belong to this process, until
    * the next call.
    */
-  streamOpened(hello: Hello): void;
+  streamOpened(hello: Hello, location: MemberLocation): void;
   received(from: MemberId, message: PeerMessage): void;
   /** The claims about this member's disk, which are sent to other members. Called a few times per second. */
   diskClaims(): DiskClaims;
@@ -78,6 +90,8 @@ export interface PeersHost extends SnapshotHost, FetchHost {
 export interface GrpcPeersOptions {
   /** The peer address of this member. */
   readonly listen: { readonly host: string; readonly port: number };
+  /** The location that this member announces. Defaults to none. */
+  readonly location?: MemberLocation;
   /** How members authenticate each other. Defaults to {@link noSecurity}. */
   readonly security?: PeerSecurity;
   /** A monotonic clock in milliseconds, also used for the deadlines of batches. */
@@ -281,9 +295,19 @@ export class GrpcPeers implements Peers {
   /**
    * Exchanges one hello with a member, without a permanent connection. Rejects if the member does not reply within `withinMs`.
    */
-  async hello(member: { readonly memberId: number; readonly address: string }, withinMs: number): Promise<HelloReply> {
+  async hello(
+    member: { readonly memberId: number; readonly address: string },
+    withinMs: number,
+    onLocation?: (location: MemberLocation) => void,
+  ): Promise<HelloReply> {
     const { memberId, address } = member;
-    return exchangeHello({ address, hello: this.#host.hello(memberId), credentials: this.#security.dial(memberId), withinMs });
+    return exchangeHello({
+      address,
+      hello: this.#host.hello(memberId),
+      credentials: this.#security.dial(memberId),
+      withinMs,
+      onLocation,
+    });
   }
 
   /** The streams that other members opened, by kind. */
@@ -320,6 +344,7 @@ export class GrpcPeers implements Peers {
       messages: new MessageLink({
         ...common,
         memberId,
+        location: this.#options.location,
         introduction: () => host.introduction(memberId),
         contextOf: (dialed) => this.#security.contextOf(dialed),
         onOpen: (hello) => {
@@ -354,7 +379,7 @@ export class GrpcPeers implements Peers {
       checkHello: (hello) => this.#checkHello(hello, call),
       onOpen: (stream, hello) => {
         this.#replaceStream(this.#incoming, stream);
-        this.#host.streamOpened(hello);
+        this.#host.streamOpened(hello, locationIn(call.metadata));
         // Replies to the caller use a separate connection, whose next attempt may be delayed. Connect now, or a candidate that
         // just started would not receive its votes.
         const links = this.#links.get(stream.memberId);
@@ -478,6 +503,7 @@ export class GrpcPeers implements Peers {
       const refusal = this.#refuseCaller(hello, call);
       const decided = refusal === null ? this.#host.replyToHello(hello) : { refusal };
       if ('refusal' in decided) this.#report(call.getPeer(), `${call.getPeer()} was refused: ${decided.refusal.message}`);
+      else call.sendMetadata(withLocation(new Metadata(), this.#options.location));
       respond(null, encodeHelloReply(decided));
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error;

@@ -5,7 +5,7 @@ import { DialedStream, type DialedStreamOptions, type StreamClosed } from './dia
 
 export interface LinkOptions extends Pick<
   DialedStreamOptions,
-  'method' | 'address' | 'contextOf' | 'refuse' | 'onOpen' | 'onFrame'
+  'method' | 'address' | 'location' | 'contextOf' | 'refuse' | 'onOpen' | 'onFrame'
 > {
   /** Called for each attempt, because the content of the hello changes. */
   readonly hello: () => Hello;
@@ -96,6 +96,7 @@ export class Link {
       method,
       address,
       hello: hello(),
+      location: this.#options.location,
       introduction: introduction?.() ?? null,
       credentials: this.#credentials,
       ...(contextOf && { contextOf }),

@@ -1,8 +1,9 @@
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import type { Hello, HelloReply } from '@env-cli/replica';
+import type { ChannelCredentials, Metadata } from '@grpc/grpc-js';
+import type { Hello, HelloReply, MemberLocation } from '@env-cli/replica';
 import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
+import { locationIn } from './location-metadata.ts';
 import { dialClient, peersService } from './peers-service.ts';
 
 export interface UnaryHello {
@@ -11,19 +12,21 @@ export interface UnaryHello {
   readonly credentials: ChannelCredentials;
   /** Milliseconds within which the other member must reply. */
   readonly withinMs: number;
+  /** Receives the location of the other member before its reply. */
+  readonly onLocation?: ((location: MemberLocation) => void) | undefined;
 }
 
 /**
  * Exchanges one hello with a member over a temporary connection. Used for members that are still starting or that have no
  * permanent link. Rejects if there is no reply in time, and with `MalformedBytes` if the reply is malformed.
  */
-export async function exchangeHello({ address, hello, credentials, withinMs }: UnaryHello): Promise<HelloReply> {
+export async function exchangeHello({ address, hello, credentials, withinMs, onLocation }: UnaryHello): Promise<HelloReply> {
   const client = dialClient(address, credentials);
   const { path, requestSerialize, responseDeserialize } = peersService.Hello;
   try {
     const reply = await new Promise<Uint8Array>((resolve, reject) => {
       const deadline = new Date(Date.now() + withinMs);
-      client.makeUnaryRequest(
+      const call = client.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -36,6 +39,7 @@ export async function exchangeHello({ address, hello, credentials, withinMs }: U
           else reject(new Error(lookup ?? 'no reply'));
         },
       );
+      call.on('metadata', (metadata: Metadata) => onLocation?.(locationIn(metadata)));
     });
     return decodeHelloReply(reply);
   } finally {

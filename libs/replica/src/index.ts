@@ -55,3 +55,4 @@ export { mergeClaims, describeLoss, noDiskClaims, type DiskClaims } from './disk
 export { planStart, type StartPlan, type StateAtStart } from './start-plan.ts';
 export type { ReplicaView } from './replica-view.ts';
 export type { ChangeResult, TransferResult } from './pending-changes.ts';
+export { leaderRankLast, locationNamePattern, type MemberLocation, noLocation } from './member-location.ts';

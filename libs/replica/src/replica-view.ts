@@ -13,6 +13,8 @@ export interface ReplicaView {
   /** The voters of both configurations while a joint configuration is in force. */
   readonly voters: readonly MemberId[];
   readonly learners: readonly MemberId[];
+  /** The learners that become voters when they have caught up. */
+  readonly learnersJoining: readonly MemberId[];
   /** See `Status` of the core: true if no election can depend on a removed member. */
   readonly configurationConfirmed: boolean;
   /** Known only to the leader; empty on other members. */

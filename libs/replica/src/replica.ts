@@ -742,7 +742,7 @@ export class Replica {
 
   #publishView(always: boolean): void {
     const status = this.#ports.raft.status();
-    const { voters, votersOutgoing, learners } = status.configuration;
+    const { voters, votersOutgoing, learners, learnersJoining } = status.configuration;
     const view: ReplicaView = {
       role: status.role,
       term: status.term,
@@ -753,6 +753,7 @@ export class Replica {
       lastLogIndex: status.lastIndex,
       voters: [...new Set([...voters, ...votersOutgoing])].toSorted((a, b) => a - b),
       learners,
+      learnersJoining,
       configurationConfirmed: status.configurationConfirmed,
       followers: status.followers,
     };

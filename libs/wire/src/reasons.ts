@@ -632,6 +632,12 @@ export const clusterReasons = {
     meaning: 'After the change, the voters that respond would not be a majority.',
     next: 'First start members that are stopped, or add a member.',
   },
+  REDUNDANCY_NEEDED: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'After the change, the cluster would no longer survive the loss of each zone or region.',
+    next: "Replace a voter within its location, change two voters at once, or confirm with --force 'lose redundancy'.",
+  },
   MEMBERS_CHANGING: {
     code: 'UNAVAILABLE',
     remedy: 'again',

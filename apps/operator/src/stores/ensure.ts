@@ -33,7 +33,7 @@ export async function applyOver(
   const metadata = {
     ...manifest.metadata,
     resourceVersion: existing?.metadata.resourceVersion,
-    annotations: { [annotations.applied]: hash },
+    annotations: { ...(manifest.metadata['annotations'] as Strings | undefined), [annotations.applied]: hash },
   };
   await kube.apply(resource, { ...manifest, metadata }, { manager: 'env-cli-store', force: true });
 }

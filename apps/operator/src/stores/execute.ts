@@ -1,3 +1,4 @@
+import { EnvCliError } from '@env-cli/client';
 import { idsOf, type PlannedMember, roleOf, type Step } from '@env-cli/operating';
 import { unreachable } from '@env-cli/support';
 
@@ -7,7 +8,7 @@ import { memberClaim } from './manifests/claim.ts';
 import { memberSet } from './manifests/member-set.ts';
 import { restoreJob, restoreSourceClaim } from './manifests/restore-job.ts';
 import { annotations, labels, memberAddress, partName } from './names.ts';
-import { nodesHaveZones } from './observing/store-objects.ts';
+import { readNodeSpread } from './observing/store-objects.ts';
 import { claims, jobs, pods, secrets, statefulSets } from './resources.ts';
 import type { Turn } from './turn.ts';
 
@@ -40,16 +41,22 @@ export function execute(turn: Turn, step: Step): Promise<unknown> {
         deleteOptions: { preconditions: { uid } },
       });
     }
-    case 'add-members':
-      return leader!.cluster.changeMembers({
-        add: step.members.map(({ id, kind }) => ({ memberId: id, peerAddress: peerAddressOf(id), learner: kind === 'reader' })),
-      });
+    case 'add-members': {
+      const add = step.members.map(({ id, kind }) => ({
+        memberId: id,
+        peerAddress: peerAddressOf(id),
+        learner: kind === 'reader',
+      }));
+      return confirmed((options) => leader!.cluster.changeMembers({ add }, options));
+    }
     case 'replace-member': {
       const { id, replaces } = step.member;
-      return leader!.cluster.replaceMember({ memberId: replaces, newMemberId: id, peerAddress: peerAddressOf(id) });
+      return confirmed((options) =>
+        leader!.cluster.replaceMember({ memberId: replaces, newMemberId: id, peerAddress: peerAddressOf(id) }, options),
+      );
     }
     case 'remove-members':
-      return leader!.cluster.changeMembers({ remove: idsOf(step.members) });
+      return confirmed((options) => leader!.cluster.changeMembers({ remove: idsOf(step.members) }, options));
     case 'retire-claim':
       return retire(turn, step);
     case 'delete-claim':
@@ -61,13 +68,26 @@ export function execute(turn: Turn, step: Step): Promise<unknown> {
   }
 }
 
+/**
+ * Executes a change also if it ends the survival of a zone or region, because the spec or a lost node requires it. The first attempt
+ * has no `force`, which earlier versions refuse as an unknown field.
+ */
+async function confirmed(change: (options: { readonly force?: string }) => Promise<unknown>): Promise<unknown> {
+  try {
+    return await change({});
+  } catch (error) {
+    if (!(error instanceof EnvCliError) || error.reason !== 'REDUNDANCY_NEEDED') throw error;
+    return await change({ force: 'lose redundancy' });
+  }
+}
+
 async function applySet({ kube, store, objects }: Turn, member: PlannedMember): Promise<void> {
   // The observation lacks a StatefulSet of this name that belongs to another program.
   const existing = await kube.get(statefulSets, partName(store.metadata, member.id));
   // A strict rule excludes all nodes without a zone. It could also exclude the zone of an existing volume.
   const isUnplaced = roleOf(member) === 'learner' && objects.claims.get(member.id)?.status?.phase !== 'Bound';
-  const strictZones = isUnplaced && (await nodesHaveZones(kube, store.spec.nodeSelector));
-  await applyOver(kube, statefulSets, existing, memberSet(store, member, existing, strictZones));
+  const nodes = await readNodeSpread(kube, store.spec.nodeSelector);
+  await applyOver(kube, statefulSets, existing, memberSet(store, member, existing, { nodes, isUnplaced }));
 }
 
 async function retire(

@@ -2,6 +2,8 @@ import type { ObjectName } from '../kube/resource.ts';
 import type { Strings } from './store-spec.ts';
 
 export const ports = { api: 7371, peer: 7381, metrics: 9090 } as const;
+/** The port for the other regions of a federation. It is open only with `spec.region`. */
+export const regionPort = 7361;
 
 export const labels = {
   store: 'env-cli.io/store',
@@ -12,6 +14,7 @@ export const labels = {
   /** On the pods of Jobs, in place of `store`, which selects members. */
   job: 'env-cli.io/job',
   task: 'env-cli.io/task',
+  region: 'topology.kubernetes.io/region',
   zone: 'topology.kubernetes.io/zone',
 } as const;
 

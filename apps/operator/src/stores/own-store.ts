@@ -26,7 +26,9 @@ import { ensureCertificates } from './upkeep/certificates.ts';
 import { keepMirrors } from './upkeep/cloud-mirrors.ts';
 import { keepGrants } from './upkeep/grants.ts';
 import { ensureMasterKey } from './upkeep/master-key.ts';
+import { locatePods } from './upkeep/pod-locations.ts';
 import { keepQuota } from './upkeep/quota.ts';
+import { keepRegionService } from './upkeep/region-service.ts';
 import { deleteRestoreJobs } from './upkeep/restore-jobs.ts';
 import { growVolumes } from './upkeep/volumes.ts';
 
@@ -34,7 +36,8 @@ import { growVolumes } from './upkeep/volumes.ts';
 export async function reconcileOwn({ kube, log }: OperatorContext, store: Store, autoscaler: Autoscaler): Promise<Report> {
   const record = await ClusterRecord.read(kube, store);
   const plan = record.plan();
-  const [objects, tls] = await Promise.all([readObjects(kube, store.metadata), operatorTls(kube, store)]);
+  const [found, tls] = await Promise.all([readObjects(kube, store.metadata), operatorTls(kube, store)]);
+  const objects = await locatePods(kube, found);
   const facts = objectFacts(store, plan, objects);
   const { cluster, responses, leader, problem } = await viewCluster(store.metadata, facts.pods, tls);
   try {
@@ -99,6 +102,7 @@ async function prepare(turn: Turn): Promise<void> {
   if (!plan) return;
   await Promise.all([
     ensureMasterKey(turn),
+    keepRegionService(turn),
     ensure(kube, budgets, storeBudget(store.metadata, plan)),
     ...storeServices(store.metadata).map((service) => ensure(kube, services, service)),
   ]);

@@ -43,10 +43,14 @@ export function statusFields(turn: Turn): StoreStatus {
 }
 
 export function zoneFinding(seen: Observation): Finding {
-  const zones = membersOf(seen).flatMap(({ role, zone }) => (role === 'voter' ? [zone] : []));
-  if (zones.length === 0 || zones.includes(''))
+  const voters = membersOf(seen).flatMap(({ id, role, zone }) =>
+    role === 'voter' ? [{ zone, region: byId(seen.pods, id)?.region }] : [],
+  );
+  if (voters.length === 0 || voters.some(({ zone }) => zone === ''))
     return unmet('ZonesUnknown', 'The operator does not know the zone of each voter.');
-  const needed = zones.find((zone) => zones.filter((other) => other === zone).length * 2 >= zones.length);
+  const needed = voters.find(
+    ({ region, zone }) => voters.filter((other) => other.region === region && other.zone === zone).length * 2 >= voters.length,
+  )?.zone;
   return needed ? unmet('MajorityInOneZone', `The loss of the zone ${needed} stops the cluster.`) : met('Spread');
 }
 

@@ -12,6 +12,19 @@ export interface RestoreSource {
   readonly memberClaim?: string;
 }
 
+/** Makes the Store a region of a federation. */
+export interface RegionSpec {
+  readonly name: string;
+  readonly advertise: readonly string[];
+  readonly tlsSecretName: string;
+  readonly principals?: readonly string[];
+  readonly service?: {
+    readonly type?: string;
+    readonly annotations?: Strings;
+    readonly loadBalancerSourceRanges?: readonly string[];
+  };
+}
+
 /** The fields that deploy/chart/templates/crd-store.yaml describes. The API server adds the defaults. */
 export interface StoreSpec {
   readonly external?: { readonly endpoint: string; readonly tlsSecretName: string };
@@ -22,6 +35,7 @@ export interface StoreSpec {
   readonly storage: VolumeSpec;
   readonly masterKey?: { readonly secretKeyRef: { readonly name: string; readonly key: string } };
   readonly tls?: { readonly hosts?: readonly string[] };
+  readonly region?: RegionSpec;
   readonly options?: Strings;
   readonly env?: readonly { readonly name?: string }[];
   readonly envFrom?: readonly object[];

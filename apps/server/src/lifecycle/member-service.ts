@@ -4,6 +4,7 @@ import { showAddress } from '../base/options/kinds.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import type { Service } from '../base/services.ts';
 import { tlsPathsOf } from '../base/tls/tls-options.ts';
+import { ownLocation } from '../features/cluster/locations/own-location.ts';
 import { knownClusterOf } from '../member/bootstrap/known-cluster.ts';
 import type { Member } from '../member/member.ts';
 import { MemberRefused } from '../member/member-refused.ts';
@@ -38,6 +39,7 @@ async function start(options: OptionValues, log: Log, signal: AbortSignal, times
         peerListen,
         tls: tlsPathsOf(options),
         apiAddress: showAddress(options['server.advertise'] ?? options['server.listen']),
+        location: ownLocation(options),
         bootstrap: options['server.bootstrap'] ? { members } : null,
         join: options['server.join'] ? { members } : null,
         knownCluster: knownClusterOf(options['server.cluster_id']),

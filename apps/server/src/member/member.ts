@@ -1,5 +1,6 @@
 import type { Command, CommandResult, StateHashes } from '@env-cli/environments';
 import type { ReadTables, TableName } from '@env-cli/keyspace';
+import type { MemberLocation } from '@env-cli/replica';
 
 import { token } from '../base/providers.ts';
 import type { MemberRequest, MemberReply } from './membership/member-requests.ts';
@@ -76,6 +77,8 @@ export interface MemberView {
   readonly logBytes: number;
   /** The feature level of the state on this member; 0 until the first entry is applied. */
   readonly featureLevel: number;
+  /** Whether the members run in more than one region. */
+  readonly isStretched: boolean;
   /** All members in the applied state, including this one. */
   readonly members: readonly {
     readonly memberId: number;
@@ -93,6 +96,12 @@ export interface MemberView {
     readonly connected: boolean;
     /** The highest feature level that the software of the member supports, from its last hello; null before the first hello. */
     readonly featureLevelMax: number | null;
+    /** Whether it is a learner that becomes a voter when it has caught up. */
+    readonly isJoining: boolean;
+    /** Null until the member has connected to this process. */
+    readonly location: MemberLocation | null;
+    /** The last log index that the member has stored. Null unless this member leads, and has a reply since its last quorum check. */
+    readonly acknowledgedIndex: number | null;
   }[];
 }
 

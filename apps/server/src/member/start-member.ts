@@ -2,7 +2,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { MessageChannel } from 'node:worker_threads';
 
 import { featureLevelMax } from '@env-cli/environments';
-import { joiningBootstrapId } from '@env-cli/replica';
+import { joiningBootstrapId, type MemberLocation, noLocation } from '@env-cli/replica';
 import { DataDirectory, type BootstrappedIdentity } from '@env-cli/store-lmdb';
 
 import { token } from '../base/providers.ts';
@@ -36,6 +36,8 @@ export interface MemberOptions {
   readonly tls?: TlsPaths | null;
   /** The address that clients use for this member, as host:port. */
   readonly apiAddress: string;
+  /** Defaults to none. */
+  readonly location?: MemberLocation;
   /**
    * The initial members with their peer addresses, to bootstrap a new cluster. The list must be the same on all of them.
    *
@@ -162,6 +164,7 @@ async function obtainFirstEntry(
     diskId,
     startNonce,
     apiAddress: options.apiAddress,
+    location: options.location ?? noLocation,
     listen: options.peerListen,
     tls: options.tls ?? null,
     files,
@@ -259,6 +262,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
     tls: options.tls ?? null,
     tickMs,
     electionTicks,
+    location: options.location ?? noLocation,
     slowLeaderMs: options.slowLeaderMs ?? null,
     snapshotBytesPerSecondMax: options.snapshotBytesPerSecondMax ?? null,
     logSegmentBytes: options.logSegmentBytes ?? null,

@@ -64,6 +64,7 @@ export class FakeMember implements Member {
   pendingProposals = 0;
   /** The API address of the leader. */
   leaderApiAddress: string | null = null;
+  isStretched = false;
   readonly #machine = new StateMachine();
   readonly #log: FakeLog;
   readonly #leader: FakeMember | null;
@@ -156,7 +157,16 @@ export class FakeMember implements Member {
 
   view(): MemberView {
     const leaderId = this.leaderless ? null : (this.#leader ?? this).identity.memberId;
-    const plain = { voter: true, takesPart: true, replaces: null, connected: true, featureLevelMax };
+    const plain = {
+      voter: true,
+      takesPart: true,
+      replaces: null,
+      connected: true,
+      featureLevelMax,
+      isJoining: false,
+      location: null,
+      acknowledgedIndex: null,
+    };
     return {
       memberId: this.identity.memberId,
       role: this.#leader === null ? (this.leaderless ? 'candidate' : 'leader') : 'follower',
@@ -170,6 +180,7 @@ export class FakeMember implements Member {
       lastLogIndex: this.#log.entries.length,
       featureLevel: positionOf(this.tables).featureLevel,
       logBytes: this.#log.entries.reduce((sum, { length }) => sum + length, 0),
+      isStretched: this.isStretched,
       members: [
         {
           memberId: 1,

@@ -1,4 +1,5 @@
 import { featureLevelMax } from '@env-cli/environments';
+import { noLocation } from '@env-cli/replica';
 
 import type { MemberView } from '../member/member.ts';
 
@@ -15,6 +16,9 @@ export function peer(memberId: number, parts: Partial<Peer> = {}): Peer {
     replaces: null,
     connected: true,
     featureLevelMax,
+    isJoining: false,
+    location: noLocation,
+    acknowledgedIndex: null,
     ...parts,
   };
 }

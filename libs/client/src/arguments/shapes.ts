@@ -831,15 +831,27 @@ export const methodSignatures = {
       },
     },
     members: { rejects: true, parameters: { 'options?': callOptionsShape } },
-    addMember: { rejects: true, parameters: { member: newMemberShape, 'options?': callOptionsShape } },
+    addMember: {
+      rejects: true,
+      parameters: {
+        member: newMemberShape,
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'force?': 'string' } },
+      },
+    },
     replaceMember: {
       rejects: true,
       parameters: {
         replaced: { properties: { memberId: 'count', newMemberId: 'count', peerAddress: 'string' } },
-        'options?': callOptionsShape,
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'force?': 'string' } },
       },
     },
-    promoteMember: { rejects: true, parameters: { memberId: 'count', 'options?': callOptionsShape } },
+    promoteMember: {
+      rejects: true,
+      parameters: {
+        memberId: 'count',
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'force?': 'string' } },
+      },
+    },
     removeMember: {
       rejects: true,
       parameters: {

@@ -31,6 +31,7 @@ import {
 } from '@env-cli/wire';
 
 import { type Backup, beginBackup } from './backup.ts';
+import { type Survival, survivalOf } from './survival.ts';
 import type { Calls } from '../calls/calls.ts';
 import { headerOf, type Header } from '../calls/header.ts';
 import type { Members } from '../connection/members.ts';
@@ -90,6 +91,8 @@ export interface ClusterStatus {
   readonly stateBytes: number;
   /** The quota in bytes. */
   readonly quotaBytes: number;
+  /** The further losses that the cluster survives. A scope is missing if a connected voter has no location in it. */
+  readonly survival: readonly Survival[];
 }
 
 /**
@@ -142,6 +145,10 @@ export interface MemberInfo {
   readonly replaces: number;
   /** The highest feature level that the member last reported; 0 if it has not reported one. */
   readonly featureLevelMax: number;
+  /** The region in which the member runs; empty if it has not reported one. */
+  readonly region: string;
+  /** The zone within that region; empty if the member has not reported one. */
+  readonly zone: string;
 }
 
 /** The members, sorted by id. */
@@ -258,9 +265,12 @@ export class Cluster {
   /**
    * Adds a member that was started with `--join` at `peerAddress`. It becomes a voter when it has caught up and stayed healthy
    * for a while. With `learner`, it must be promoted. A repeated call continues the change.
+   *
+   * Every change of members rejects with `REDUNDANCY_NEEDED` if the cluster would no longer survive the loss of a zone or region,
+   * unless `force` is `lose redundancy`.
    */
-  async addMember(member: NewMember, options: CallOptions = {}): Promise<MembersAnswer> {
-    const request = create(ClusterAddMemberRequestSchema, wireNewMember(member));
+  async addMember(member: NewMember, options: CallOptions & { readonly force?: string } = {}): Promise<MembersAnswer> {
+    const request = create(ClusterAddMemberRequestSchema, { ...wireNewMember(member), force: options.force ?? '' });
     return membersOf(await this.#calls.unary(Service.method.addMember, request, this.#calls.bounds(options), repeatableChange));
   }
 
@@ -270,12 +280,13 @@ export class Cluster {
    */
   async replaceMember(
     replaced: { readonly memberId: number; readonly newMemberId: number; readonly peerAddress: string },
-    options: CallOptions = {},
+    options: CallOptions & { readonly force?: string } = {},
   ): Promise<MembersAnswer> {
     const request = create(ClusterReplaceMemberRequestSchema, {
       memberId: wireNumber(replaced.memberId, 'memberId'),
       newMemberId: wireNumber(replaced.newMemberId, 'newMemberId'),
       peerAddress: replaced.peerAddress,
+      force: options.force ?? '',
     });
     return membersOf(
       await this.#calls.unary(Service.method.replaceMember, request, this.#calls.bounds(options), repeatableChange),
@@ -283,8 +294,11 @@ export class Cluster {
   }
 
   /** Makes a learner a voter. */
-  async promoteMember(memberId: number, options: CallOptions = {}): Promise<MembersAnswer> {
-    const request = create(ClusterPromoteMemberRequestSchema, { memberId: wireNumber(memberId, 'memberId') });
+  async promoteMember(memberId: number, options: CallOptions & { readonly force?: string } = {}): Promise<MembersAnswer> {
+    const request = create(ClusterPromoteMemberRequestSchema, {
+      memberId: wireNumber(memberId, 'memberId'),
+      force: options.force ?? '',
+    });
     return membersOf(await this.#calls.unary(Service.method.promoteMember, request, this.#calls.bounds(options), singleChange));
   }
 
@@ -524,6 +538,7 @@ function statusOf(response: ClusterStatusResponse): ClusterStatus {
     stateBytes: numberOf(response.stateBytes),
     quotaBytes: numberOf(response.quotaBytes),
     featureLevelMax: response.featureLevelMax,
+    survival: survivalOf(response.survival),
   };
 }
 
@@ -534,7 +549,7 @@ function wireNewMember({ memberId, peerAddress, learner = false }: NewMember) {
 function membersOf({ header, members }: Pick<ClusterMembersResponse, 'header' | 'members'>): MembersAnswer {
   return {
     header: headerOf(header),
-    members: members.map(({ memberId, peerAddress, apiAddress, role, connected, replaces, featureLevelMax }) => ({
+    members: members.map(({ memberId, peerAddress, apiAddress, role, connected, replaces, featureLevelMax, region, zone }) => ({
       memberId: numberOf(memberId),
       peerAddress,
       apiAddress,
@@ -542,6 +557,8 @@ function membersOf({ header, members }: Pick<ClusterMembersResponse, 'header' | 
       connected,
       replaces: numberOf(replaces),
       featureLevelMax,
+      region,
+      zone,
     })),
   };
 }

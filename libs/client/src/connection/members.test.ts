@@ -234,3 +234,23 @@ describe('a unary call', () => {
     expect((await compact).reason).toBe('INVALID_FIELD');
   });
 });
+
+test.each([
+  [3, 0],
+  [4, 1],
+])(
+  'after %d refusals with NO_LEADER, a client of a stretched cluster has sent %d calls to the next member',
+  async (refusals, moved) => {
+    const state = stateWith('a');
+    const near = await member(state, {
+      pipeline: (stream, request, self) => {
+        if (self.messages.length > refusals) return self.respondToAll(stream, request);
+        const results = request.calls.map(({ id }) => ({ id, result: { case: 'error', value: refusal('NO_LEADER') } }));
+        return void stream.write({ header: { stretched: true, leaderAddress: unusedAddress }, results });
+      },
+    });
+    const far = await member(state);
+    await (await clientOf([near.address, far.address])).environments.get('a');
+    expect(far.messages).toHaveLength(moved);
+  },
+);

@@ -3,6 +3,7 @@ import { lookUpAhead, pendingLookupOf } from '@env-cli/wire/host-lookup';
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { expiredError, within, type Bounds } from '../calls/bounds.ts';
 import { Channel, type ChannelSettings, tlsRequired } from './channel.ts';
+import { type Distance, Distances, measureDistance } from './distances.ts';
 import { EnvCliError, noDetails } from '../errors/error.ts';
 import { staggered } from './staggered.ts';
 
@@ -36,6 +37,9 @@ const nextSteps = {
  *
  * The client tries the configured addresses until one responds. It then connects to the leader, because every response names the
  * leader address. If the leader is lost, the client returns to the configured addresses.
+ *
+ * In a stretched cluster, the client uses the nearest healthy member instead. That member serves eventual reads itself. It reaches a
+ * far leader as fast as the client would, and learns sooner that the leader was lost.
  */
 export class Members {
   readonly #configured: readonly string[];
@@ -44,6 +48,8 @@ export class Members {
   #current: Channel | null = null;
   #leader: string | null = null;
   #avoidedLeader: { readonly address: string; readonly untilMs: number } | null = null;
+  /** Null unless the cluster is stretched. */
+  #distances: Distances | null = null;
   #connecting: Promise<Channel> | null = null;
   #waiters = 0;
   #isSwitching = false;
@@ -117,12 +123,16 @@ export class Members {
     channel.retire();
     if (channel.address === this.#leader) this.#leader = null;
     this.#skipAddress(channel.address);
+    this.#distances?.failed(channel.address, performance.now());
   }
 
   /**
    * Stores the leader address of a response and connects to the leader. An empty address means that the member knows no leader.
    */
-  onLeaderReported(leaderAddress: string): void {
+  onLeaderReported(leaderAddress: string, isStretched = false): void {
+    // A member that starts while it is cut off knows neither a leader nor other regions.
+    if (isStretched || (leaderAddress === '' && this.#distances !== null)) return this.#followNearest(leaderAddress || null);
+    this.#distances = null;
     if (leaderAddress === '' || !this.#options.followLeader) return;
     this.#leader = leaderAddress;
     if (this.#current === null || this.#current.address === leaderAddress || this.#isSwitching || this.#isAvoided(leaderAddress))
@@ -141,7 +151,52 @@ export class Members {
     for (const end of this.#onClose) end();
   }
 
-  /** Connects to the leader in the background and then switches to it, so that no call has to wait. */
+  #followNearest(leader: string | null): void {
+    const distances = (this.#distances ??= new Distances());
+    const nowMs = performance.now();
+    if (leader !== this.#leader) distances.measureSoon(nowMs);
+    this.#leader = leader;
+    if (this.#isSwitching || this.#closed || !distances.isDue(nowMs)) return;
+    this.#isSwitching = true;
+    // Certificate files can be unreadable for a moment. The connection in use stays then.
+    void this.#switchToNearest(distances)
+      .catch(() => distances.record([], performance.now()))
+      .finally(() => {
+        this.#isSwitching = false;
+      });
+  }
+
+  async #switchToNearest(distances: Distances): Promise<void> {
+    const addresses = this.#addressesInOrder();
+    const measured = addresses.length > 1 ? await Promise.all(addresses.map((address) => this.#measure(address))) : [];
+    distances.record(
+      measured.filter((distance) => distance !== null),
+      performance.now(),
+    );
+    if (this.#current === null) return;
+    const chosen = distances.choose({ current: this.#current.address, leader: this.#leader });
+    if (chosen === this.#current.address) return;
+    // A nearer member may have missed only this measurement.
+    distances.measureSoon(performance.now());
+    await this.#switchTo(chosen);
+  }
+
+  /** Uses a separate connection, so that calls in progress do not count as distance. */
+  async #measure(address: string): Promise<Distance | null> {
+    const channel = new Channel(address, this.#options);
+    const closing = new AbortController();
+    const abort = (): void => closing.abort();
+    this.#onClose.add(abort);
+    try {
+      const isConnected = await this.#tryConnect(channel, () => true);
+      return isConnected ? await measureDistance(channel, this.#options.attemptMs, closing.signal) : null;
+    } finally {
+      this.#onClose.delete(abort);
+      channel.close();
+    }
+  }
+
+  /** Connects to a member in the background and then switches to it, so that no call has to wait. */
   async #switchTo(address: string): Promise<void> {
     const channel = new Channel(address, this.#options);
     if (!(await this.#tryConnect(channel))) {
@@ -236,11 +291,11 @@ export class Members {
     });
   }
 
-  /** All known addresses without duplicates, with the leader first. */
+  /** All known addresses without duplicates: measured members by their distance, then the leader, then the others. */
   #addressesInOrder(): string[] {
     const configured = [...this.#configured.slice(this.#next), ...this.#configured.slice(0, this.#next)];
-    const leader = this.#leader === null || this.#isAvoided(this.#leader) ? [] : [this.#leader];
-    return [...new Set([...leader, ...configured])];
+    const leader = this.#leader === null || !this.#options.followLeader || this.#isAvoided(this.#leader) ? [] : [this.#leader];
+    return [...new Set([...(this.#distances?.addresses ?? []), ...leader, ...configured])];
   }
 
   /** Moves to the next configured address. */

@@ -265,10 +265,10 @@ export class Pipeline {
       this.#fail(call, new EnvCliError({ reason: 'MALFORMED_ANSWER', message }));
       return true;
     }
-    return this.#onRefused(stream, call, errorOfStatus(result.value));
+    return this.#onRefused(stream, call, errorOfStatus(result.value), header);
   }
 
-  #onRefused(stream: PipelineStream, call: PendingCall, error: EnvCliError): boolean {
+  #onRefused(stream: PipelineStream, call: PendingCall, error: EnvCliError, header: ResponseHeader | undefined): boolean {
     const remedy = remedyOf(error);
     const isFinal = this.#options.tokens === null || isRejectedAgain(error, call.lastError);
     call.failures++;
@@ -320,7 +320,7 @@ export class Pipeline {
         if (call.kind === 'write') call.outcomeUnknown = true;
         return false;
       case 'elsewhere':
-        this.#members.failed(stream.channel);
+        if (!isLeaderChange(call, header)) this.#members.failed(stream.channel);
         return false;
       case 'new-access-token':
         if (isFinal) this.#fail(call, error);
@@ -419,6 +419,19 @@ export class Pipeline {
       }
     });
   }
+}
+
+/** A member that is cut off waits longer than this for a leader before it refuses a call. */
+const leaderChangeMsMax = 2000;
+const leaderChangeRefusalsMax = 3;
+
+/**
+ * Whether a member of a stretched cluster refused a call only because the leader changed. The client then stays, because a move to
+ * another region would pause its eventual reads.
+ */
+function isLeaderChange({ lastError, failures, waitingSinceMs }: PendingCall, header: ResponseHeader | undefined): boolean {
+  if (header?.stretched !== true || lastError?.reason !== 'NO_LEADER' || failures > leaderChangeRefusalsMax) return false;
+  return header.leaderAddress !== '' || performance.now() - waitingSinceMs < leaderChangeMsMax;
 }
 
 function isSilent(stream: PipelineStream): boolean {

@@ -38,7 +38,7 @@ export class ModelWorld {
       const { id } = pod;
       const failure = this.wiped.has(id) ? 'other-disk' : pod.revision === 'broken' ? '' : null;
       const state = { running: this.#runs(id), ready: this.#isReady(id), stranded: this.stranded.has(id), terminating: false };
-      return { ...pod, ...state, failure, zone: `zone-${id % 3}`, problem: '' };
+      return { ...pod, ...state, failure, region: '', zone: `zone-${id % 3}`, problem: '' };
     });
     return {
       nowMs,

@@ -50,7 +50,7 @@ export class PodWorker {
       await this.#objects.delete('Pod', keyOf(current.metadata), { gracePeriodSeconds: 0, preconditions: { uid } });
     if (hasEnded || performance.now() - this.#refreshedAtMs < refreshMs) return;
     this.#refreshedAtMs = performance.now();
-    await this.#volumes.refresh();
+    await this.#volumes.refresh(current.metadata);
   }
 
   async stop(graceSeconds: number): Promise<void> {

@@ -30,7 +30,7 @@ export class Volumes {
   /** The folder of each volume, by its name. */
   readonly folders: Map<string, string> = new Map();
   readonly #objects: Objects;
-  readonly #pod: Pod;
+  #pod: Pod;
   readonly #home: string;
   readonly #written = new Map<string, string>();
   readonly #tokens = new Map<string | undefined, string>();
@@ -41,8 +41,9 @@ export class Volumes {
     this.#home = home;
   }
 
-  /** Creates missing volumes and updates projected files. */
-  async refresh(): Promise<void> {
+  /** Creates missing volumes and updates projected files, also with the present labels of the pod. */
+  async refresh(metadata: Pod['metadata'] = this.#pod.metadata): Promise<void> {
+    this.#pod = { ...this.#pod, metadata };
     for (const volume of this.#pod.spec.volumes ?? []) {
       if (!this.folders.has(volume.name)) this.folders.set(volume.name, await this.#create(volume));
       if (!volume.persistentVolumeClaim && !volume.emptyDir) await this.#project(volume);

@@ -8,6 +8,7 @@ import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatSize, oneLine } from '../../output/text.ts';
 import { formatAlarm } from './alarms.ts';
 import { formatQuota } from './quota.ts';
+import { formatSurvival } from './survival.ts';
 
 const statusColumns: readonly Column[] = [
   { title: 'MEMBER', align: 'right' },
@@ -69,6 +70,7 @@ export async function status(invocation: Invocation): Promise<number> {
     const common = `, feature level ${first.featureLevel}${differing.term ? '' : `, term ${first.term}`}${differing.version ? '' : `, version ${oneLine(first.version)}`}`;
     await printMessage(invocation.io, `Cluster ${first.clusterId}, epoch ${first.epoch}${common}; ${historyRange}.`);
     await printMessage(invocation.io, formatQuota(first));
+    for (const sentence of formatSurvival(statuses)) await printMessage(invocation.io, sentence);
     if (differing.level)
       await printMessage(
         invocation.io,

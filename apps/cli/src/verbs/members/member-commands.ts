@@ -5,6 +5,9 @@ import { addExamples, addOutputOption } from '../../arguments/command-options.ts
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
+const redundancyHelp =
+  "with 'lose redundancy': continue even if the cluster then no longer survives the loss of a zone or region";
+
 /** Registers `env-cli member …`. */
 export function addMemberVerbs(program: Command, state: ProgramState): void {
   const member = program.command('member').description('List the members of the cluster, or change them without downtime');
@@ -28,20 +31,26 @@ function addAddVerb(member: Command, state: ProgramState): void {
     .argument('<peer-address>', 'peer address (host:port) of the new member, which must already run with --join')
     .argument('[more...]', 'id and address of each further member; the cluster adds all of them or none', memberOrAddressArgument)
     .description('Add one or more members; they become voters when they have caught up')
-    .option('--learner', 'keep the new members as learners, which do not count for the quorum, until you promote them');
+    .option('--learner', 'keep the new members as learners, which do not count for the quorum, until you promote them')
+    .option('--force <words>', redundancyHelp);
   addExamples(addOutputOption(add), [
     'env-cli-server --member-id 4 --join --members 1=10.0.0.1:7381,4=10.0.0.4:7381 …   # first, on the new machine',
     'env-cli member add 4 10.0.0.4:7381',
     'env-cli member add 4 10.0.0.4:7381 5 10.0.0.5:7381',
   ]);
-  setAction<{ learner?: boolean }>(add, state, async (invocation, { one, many }, { learner = false }) => {
-    const members = [{ memberId: Number(one(0)), peerAddress: one(1) }, ...toNewMembers(many(2))];
-    const verbs = await import('./members.ts');
-    await verbs.add(
-      invocation,
-      members.map((each) => ({ ...each, learner })),
-    );
-  });
+  setAction<{ learner?: boolean; force?: string }>(
+    add,
+    state,
+    async (invocation, { one, many }, { learner = false, force = '' }) => {
+      const members = [{ memberId: Number(one(0)), peerAddress: one(1) }, ...toNewMembers(many(2))];
+      const verbs = await import('./members.ts');
+      await verbs.add(
+        invocation,
+        members.map((each) => ({ ...each, learner })),
+        force,
+      );
+    },
+  );
 }
 
 function addReplaceVerb(member: Command, state: ProgramState): void {
@@ -53,14 +62,15 @@ function addReplaceVerb(member: Command, state: ProgramState): void {
       '<peer-address>',
       'peer address (host:port) of the new member, which must already run with --join; may be the address of the old member',
     )
-    .description('Replace a member with a new one, as soon as the new member has caught up');
+    .description('Replace a member with a new one, as soon as the new member has caught up')
+    .option('--force <words>', redundancyHelp);
   addExamples(addOutputOption(replace), [
     'env-cli-server --member-id 4 --join --members 1=10.0.0.1:7381,4=10.0.0.3:7381 …   # first, on the new machine',
     'env-cli member replace 3 4 10.0.0.3:7381',
   ]);
-  setAction(replace, state, async (invocation, { one }) => {
+  setAction<{ force?: string }>(replace, state, async (invocation, { one }, { force = '' }) => {
     const verbs = await import('./members.ts');
-    await verbs.replace(invocation, { memberId: Number(one(0)), newMemberId: Number(one(1)), peerAddress: one(2) });
+    await verbs.replace(invocation, { memberId: Number(one(0)), newMemberId: Number(one(1)), peerAddress: one(2) }, force);
   });
 }
 
@@ -68,10 +78,11 @@ function addPromoteVerb(member: Command, state: ProgramState): void {
   const promote = member
     .command('promote')
     .argument('<member>', 'id of the learner', memberIdArgument)
-    .description('Make a learner a voter');
+    .description('Make a learner a voter')
+    .option('--force <words>', redundancyHelp);
   addExamples(addOutputOption(promote), ['env-cli member promote 4']);
-  setAction(promote, state, async (invocation, { one }) => {
-    await (await import('./members.ts')).promote(invocation, Number(one(0)));
+  setAction<{ force?: string }>(promote, state, async (invocation, { one }, { force = '' }) => {
+    await (await import('./members.ts')).promote(invocation, Number(one(0)), force);
   });
 }
 
@@ -82,7 +93,7 @@ function addRemoveVerb(member: Command, state: ProgramState): void {
     .description('Remove one or more members; their ids cannot be used again')
     .option(
       '--force <words>',
-      "with 'lose the quorum': remove the members even if the remaining members that respond are not a majority",
+      `${redundancyHelp}; with 'lose the quorum': also if the remaining members that respond are not a majority`,
     );
   addExamples(addOutputOption(remove), [
     'env-cli member remove 3',

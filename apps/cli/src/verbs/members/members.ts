@@ -11,6 +11,8 @@ const columns: readonly Column[] = [
   { title: 'PEERS' },
   { title: 'ROLE' },
   { title: 'CONNECTED' },
+  { title: 'REGION', optional: true },
+  { title: 'ZONE', optional: true },
 ];
 
 /** Used in the message for a change with an unknown outcome. */
@@ -23,13 +25,15 @@ export async function list(invocation: Invocation): Promise<void> {
 }
 
 /** `env-cli member add MEMBER ADDRESS [MEMBER ADDRESS]...`. */
-export async function add(invocation: Invocation, members: readonly Required<NewMember>[]): Promise<void> {
+export async function add(invocation: Invocation, members: readonly Required<NewMember>[], force: string): Promise<void> {
   invocation.attempt = membershipChange;
   const [one, ...more] = members as [Required<NewMember>, ...Required<NewMember>[]];
   const { answer: response, known } = await withClient(invocation, async ({ cluster }) => {
     // The response to a repeated call does not show whether the members existed before the first call.
     const before = await cluster.members();
-    const after = await (more.length === 0 ? cluster.addMember(one) : cluster.changeMembers({ add: members }));
+    const after = await (more.length === 0
+      ? cluster.addMember(one, { force })
+      : cluster.changeMembers({ add: members }, { force }));
     return { answer: after, known: before.members.map(({ memberId }) => memberId) };
   });
   if (await printAsData(invocation, response)) return;
@@ -63,10 +67,11 @@ function repeatedMessage(memberId: number, { members }: MembersAnswer): string {
 export async function replace(
   invocation: Invocation,
   replaced: { readonly memberId: number; readonly newMemberId: number; readonly peerAddress: string },
+  force: string,
 ): Promise<void> {
   invocation.attempt = membershipChange;
   const { memberId, newMemberId } = replaced;
-  const response = await withClient(invocation, (client) => client.cluster.replaceMember(replaced));
+  const response = await withClient(invocation, (client) => client.cluster.replaceMember(replaced, { force }));
   if (await printAsData(invocation, response)) return;
   const isMember = (id: number): boolean => response.members.some((member) => member.memberId === id);
   // The call was repeated after the replacement had finished.
@@ -78,9 +83,9 @@ export async function replace(
 }
 
 /** `env-cli member promote MEMBER`. */
-export async function promote(invocation: Invocation, memberId: number): Promise<void> {
+export async function promote(invocation: Invocation, memberId: number, force: string): Promise<void> {
   invocation.attempt = membershipChange;
-  const response = await withClient(invocation, (client) => client.cluster.promoteMember(memberId));
+  const response = await withClient(invocation, (client) => client.cluster.promoteMember(memberId, { force }));
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, `Member ${memberId} is a voter.`);
 }
 
@@ -104,12 +109,14 @@ function formatList(numbers: readonly number[]): string {
 }
 
 async function printMembers(invocation: Invocation, { members }: MembersAnswer): Promise<void> {
-  const rows = members.map(({ memberId, apiAddress, peerAddress, role, connected, replaces }) => [
+  const rows = members.map(({ memberId, apiAddress, peerAddress, role, connected, replaces, region, zone }) => [
     String(memberId),
     cell(apiAddress),
     cell(peerAddress),
     replaces === 0 ? role : `${role}, replaces ${replaces}`,
     connected ? 'yes' : invocation.style.red('no'),
+    cell(region),
+    cell(zone),
   ]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
 }

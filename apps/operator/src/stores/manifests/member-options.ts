@@ -1,11 +1,12 @@
 import { Blocked } from '../blocked.ts';
-import { memberAddress, partName, ports } from '../names.ts';
+import { memberAddress, partName, ports, regionPort } from '../names.ts';
 import type { Store } from '../store-access.ts';
-import type { Strings } from '../store-spec.ts';
+import type { RegionSpec, Strings } from '../store-spec.ts';
 import { durationMs } from '../units.ts';
 import { clientVariables, dataFolder, dataMount, envOf } from './pod.ts';
 
 export const tlsMount = '/etc/env-cli/tls';
+export const regionMount = '/etc/env-cli/region';
 export const masterKeyMount = '/etc/env-cli/master-key';
 export const masterKeyFile = 'master.key';
 
@@ -69,9 +70,22 @@ function fixedOptions(store: Store, id: number): Strings {
     'security.tls_cert_file': `${tlsMount}/tls.crt`,
     'security.tls_key_file': `${tlsMount}/tls.key`,
     ...(masterKeyOf(store) && { 'security.master_key_file': `${masterKeyMount}/${masterKeyFile}` }),
+    ...(store.spec.region && regionOptions(store.spec.region)),
     'observability.enabled': 'true',
     'observability.metrics_host': '0.0.0.0',
     'observability.metrics_port': String(ports.metrics),
+  };
+}
+
+function regionOptions({ name, advertise, principals }: RegionSpec): Strings {
+  return {
+    'distributed.region': name,
+    'distributed.region_listen': `0.0.0.0:${regionPort}`,
+    'distributed.region_advertise': advertise.join(','),
+    'distributed.region_ca_file': `${regionMount}/ca.crt`,
+    'distributed.region_cert_file': `${regionMount}/tls.crt`,
+    'distributed.region_key_file': `${regionMount}/tls.key`,
+    ...(principals && { 'distributed.region_principals': principals.join(',') }),
   };
 }
 

@@ -2,12 +2,14 @@ import { type PlannedMember, roleOf } from '@env-cli/operating';
 
 import type { Manifest } from '../../kube/kube.ts';
 import { hashOf } from '../ensure.ts';
-import { annotations, labels, metadataOf, partName, ports } from '../names.ts';
+import { annotations, labels, metadataOf, partName, ports, regionPort } from '../names.ts';
+import type { NodeSpread } from '../observing/store-objects.ts';
 import type { StatefulSet } from '../resources.ts';
 import type { Store } from '../store-access.ts';
 import type { StoreSpec } from '../store-spec.ts';
 import { memberClaim } from './claim.ts';
-import { masterKeyFile, masterKeyMount, masterKeyOf, memberEnv, tlsMount } from './member-options.ts';
+import { locationMount, locationScript, locationVolume } from './member-location.ts';
+import { masterKeyFile, masterKeyMount, masterKeyOf, memberEnv, regionMount, tlsMount } from './member-options.ts';
 import { clientMount, containerFields, dataMount, podFields, secretVolume } from './pod.ts';
 
 const restartingFields = [
@@ -36,11 +38,20 @@ const script = ['mkdir -p "$ENV_CLI_SERVER_DATA_DIR"', 'chmod 700 "$ENV_CLI_SERV
 
 /** A hash of the settings and not of the template, so that a new version of the operator restarts nothing. */
 export function revisionOf(spec: StoreSpec): string {
-  return hashOf([Object.fromEntries(restartingFields.map((field) => [field, spec[field]])), spec.upgrade.soak]);
+  const region = spec.region && { ...spec.region, service: undefined };
+  return hashOf([{ ...Object.fromEntries(restartingFields.map((field) => [field, spec[field]])), region }, spec.upgrade.soak]);
 }
 
-/** `strictZones`: the pod waits for a node in the zone with the fewest voters. */
-export function memberSet(store: Store, member: PlannedMember, existing: StatefulSet | null, strictZones: boolean): Manifest {
+/** A cluster survives the loss of a region only with voters in this many regions. */
+const stretchedRegionsMin = 3;
+
+interface Scheduling {
+  readonly nodes: NodeSpread;
+  /** Whether the pod waits for a node in the region or zone with the fewest voters. */
+  readonly isUnplaced: boolean;
+}
+
+export function memberSet(store: Store, member: PlannedMember, existing: StatefulSet | null, scheduling: Scheduling): Manifest {
   const { spec } = store;
   const metadata = metadataOf(store.metadata, partName(store.metadata, member.id), { [labels.member]: String(member.id) });
   const claim = memberClaim(store, member.id, member.kind);
@@ -62,22 +73,25 @@ export function memberSet(store: Store, member: PlannedMember, existing: Statefu
           annotations: { ...spec.podAnnotations, [annotations.revision]: revisionOf(spec) },
         },
         spec: {
-          ...memberPod(store, member.id),
-          ...placementOf(store, member, strictZones),
+          ...memberPod(store, member.id, scheduling.nodes),
+          ...placementOf(store, member, scheduling),
         },
       },
     },
   };
 }
 
-function memberPod(store: Store, id: number): object {
+function memberPod(store: Store, id: number, nodes: NodeSpread): object {
   const { metadata, spec } = store;
   const masterKey = masterKeyOf(store);
   const container = {
-    ...containerFields(spec, script),
+    ...containerFields(spec, [...locationScript(nodes.regions + nodes.zones > 0), ...script]),
     env: memberEnv(store, id),
     envFrom: spec.envFrom,
-    ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
+    ports: Object.entries({ ...ports, ...(spec.region && { region: regionPort }) }).map(([name, containerPort]) => ({
+      name,
+      containerPort,
+    })),
     // Neither a slow disk nor a slow start on a busy node must cause a restart.
     startupProbe: { ...probeOf('/livez'), periodSeconds: 2, failureThreshold: 150 },
     livenessProbe: { ...probeOf('/livez'), periodSeconds: 10, failureThreshold: 6 },
@@ -90,6 +104,8 @@ function memberPod(store: Store, id: number): object {
       { name: 'tls', mountPath: tlsMount, readOnly: true },
       { name: 'client', mountPath: clientMount, readOnly: true },
       ...(masterKey ? [{ name: 'master-key', mountPath: masterKeyMount, readOnly: true }] : []),
+      locationMount,
+      ...(spec.region ? [{ name: 'region', mountPath: regionMount, readOnly: true }] : []),
       ...(spec.volumeMounts ?? []),
     ],
   };
@@ -102,6 +118,8 @@ function memberPod(store: Store, id: number): object {
       secretVolume('tls', partName(metadata, `member-${id}`).name),
       secretVolume('client', partName(metadata, 'admin').name),
       ...(masterKey ? [secretVolume('master-key', masterKey.name, [{ key: masterKey.key, path: masterKeyFile }])] : []),
+      locationVolume,
+      ...(spec.region ? [secretVolume('region', spec.region.tlsSecretName)] : []),
       ...(spec.volumes ?? []),
     ],
   };
@@ -111,7 +129,7 @@ function probeOf(path: string): object {
   return { httpGet: { path, port: ports.metrics, scheme: 'HTTPS' }, timeoutSeconds: 5 };
 }
 
-function placementOf({ metadata, spec }: Store, member: PlannedMember, strictZones: boolean): object {
+function placementOf({ metadata, spec }: Store, member: PlannedMember, { nodes, isUnplaced }: Scheduling): object {
   const { affinity, topologySpreadConstraints } = spec;
   if (topologySpreadConstraints) return { affinity, topologySpreadConstraints };
   const labelSelector = {
@@ -123,12 +141,15 @@ function placementOf({ metadata, spec }: Store, member: PlannedMember, strictZon
     ],
   };
   const spread = { maxSkew: 1, labelSelector, nodeTaintsPolicy: 'Honor' };
+  const topologyKeys = nodes.regions >= stretchedRegionsMin ? [labels.region, labels.zone] : [labels.zone];
+  // Only the widest rule is strict. Two rules can exclude all nodes if regions have different numbers of zones.
+  const isStrict = isUnplaced && (nodes.zones > 0 || nodes.regions >= stretchedRegionsMin);
   // This is no spread constraint, because the scheduler would then ignore the one for hosts on nodes without a zone.
-  const otherZone = { weight: 100, podAffinityTerm: { labelSelector, topologyKey: labels.zone } };
+  const elsewhere = topologyKeys.map((topologyKey) => ({ weight: 100, podAffinityTerm: { labelSelector, topologyKey } }));
   return {
-    affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [otherZone] }, ...affinity },
+    affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: elsewhere }, ...affinity },
     topologySpreadConstraints: [
-      ...(strictZones ? [{ ...spread, topologyKey: labels.zone, whenUnsatisfiable: 'DoNotSchedule' }] : []),
+      ...(isStrict ? [{ ...spread, topologyKey: topologyKeys[0], whenUnsatisfiable: 'DoNotSchedule' }] : []),
       { ...spread, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' },
     ],
   };

@@ -2,7 +2,8 @@ import { type Plan, votersAvailableMin } from '@env-cli/operating';
 
 import type { Manifest } from '../../kube/kube.ts';
 import type { ObjectName } from '../../kube/resource.ts';
-import { labels, metadataOf, partName, ports } from '../names.ts';
+import { labels, metadataOf, partName, ports, regionPort } from '../names.ts';
+import type { RegionSpec } from '../store-spec.ts';
 
 export function storeServices(store: ObjectName): Manifest[] {
   const selector = { [labels.store]: store.name };
@@ -20,6 +21,16 @@ export function storeServices(store: ObjectName): Manifest[] {
       spec: { selector: { ...selector, [labels.role]: 'reader' }, ports: [api] },
     },
   ];
+}
+
+/** The Service at which the other regions of a federation reach any ready member. */
+export function regionService(store: ObjectName, { service = {} }: RegionSpec): Manifest {
+  const { type = 'LoadBalancer', annotations, loadBalancerSourceRanges } = service;
+  const port = { name: 'region', port: regionPort, appProtocol: 'tls' };
+  return {
+    metadata: { ...metadataOf(store, partName(store, 'region')), annotations },
+    spec: { type, loadBalancerSourceRanges, selector: { [labels.store]: store.name }, ports: [port] },
+  };
 }
 
 /** `maxUnavailable` would allow a second eviction while a pod is missing, because it counts only the StatefulSets of existing pods. */

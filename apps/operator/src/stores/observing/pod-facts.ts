@@ -24,6 +24,7 @@ export function podFacts(id: number, pod: Pod, node: Conditioned | null, nowMs: 
     id,
     role: metadata.labels?.[labels.role] as PodRole,
     revision: metadata.annotations?.[annotations.revision] ?? '',
+    region: node?.metadata.labels?.[labels.region] ?? '',
     zone: node?.metadata.labels?.[labels.zone] ?? '',
     running: containerOf(pod)?.state?.running !== undefined && !(terminating && isAbandoned),
     ready,

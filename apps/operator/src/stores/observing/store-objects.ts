@@ -43,10 +43,19 @@ export async function readObjects(kube: Kube, store: ObjectName): Promise<StoreO
   };
 }
 
-export async function nodesHaveZones(kube: Kube, nodeSelector: Strings = {}): Promise<boolean> {
-  const labelSelector = [labels.zone, ...Object.entries(nodeSelector).map((pair) => pair.join('='))].join(',');
-  const zoned = await kube.list(nodes, { namespace: '', labelSelector, metadataOnly: true }).catch(nullIfForbidden);
-  return zoned !== null && zoned.length > 0;
+/** The number of regions and zones of the nodes. Both are 0 if the operator may not read nodes. */
+export interface NodeSpread {
+  readonly regions: number;
+  readonly zones: number;
+}
+
+export async function readNodeSpread(kube: Kube, nodeSelector: Strings = {}): Promise<NodeSpread> {
+  const labelSelector = Object.entries(nodeSelector)
+    .map((pair) => pair.join('='))
+    .join(',');
+  const selected = await kube.list(nodes, { namespace: '', labelSelector, metadataOnly: true }).catch(nullIfForbidden);
+  const count = (label: string): number => new Set(selected?.flatMap(({ metadata }) => metadata.labels?.[label] ?? [])).size;
+  return { regions: count(labels.region), zones: count(labels.zone) };
 }
 
 /** Ignores copies with the same labels and another name, such as a clone of a claim. */

@@ -65,6 +65,17 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   raft_inbox_dropped_total: counter('Messages of peers that were dropped because the inbox was full.'),
   raft_handovers_total: counter('Leadership transfers that this member started because it was paused or slow.'),
 
+  location_loss_survived: gauge('1 if a quorum remains after the loss of any one more member, zone or region, otherwise 0.', {
+    details: 'It counts the voters that are connected to this member. A scope is missing if one of them has no location in it.',
+    labels: { scope: '`member`, `zone`, `region`' },
+  }),
+  location_spread: gauge('Number of zones or regions in which this member knows voters.', {
+    labels: { scope: '`zone`, `region`' },
+  }),
+  location_transfers_total: counter('Leadership transfers of this member to a preferred location, by outcome.', {
+    labels: { outcome: '`done`, `failed`' },
+  }),
+
   peers_connected: gauge('Connected peers.'),
   peers_connected_directly: gauge('Peers that receive the messages of this member on a direct connection, without HTTP/2.'),
   peers_dropped_messages_total: counter('Messages to peers that were dropped.', {

@@ -1,4 +1,5 @@
 import { regionLimits, regionNamePattern } from '@env-cli/regions';
+import { leaderRankLast, locationNamePattern } from '@env-cli/replica';
 import { durationUnitsMs, parseDurationMs, parseSizeBytes, sizeUnitsBytes } from '@env-cli/support';
 
 // A named import would put the messages of all languages into the package.
@@ -226,6 +227,24 @@ const memberSchema = z
 export const names: OptionKind<readonly string[]> = kind(
   'a list of names, or nothing',
   z.preprocess(splitAtCommas, z.array(z.string().regex(/^[!-+\--~]{1,512}$/)).max(8)),
+  (value) => JSON.stringify(value),
+);
+
+/** The name of a region or zone, or an empty string for none. */
+export const locationName: OptionKind<string> = optionalString(
+  locationNamePattern,
+  'a name of at most 63 letters, digits, dots, hyphens and underscores',
+);
+
+function isLocation(text: string): boolean {
+  const parts = text.split('/');
+  return parts.length <= 2 && parts.every((part) => locationNamePattern.test(part));
+}
+
+/** Regions and zones: a list in TOML, a comma-separated string in flags and variables. */
+export const locations: OptionKind<readonly string[]> = kind(
+  `a list of at most ${leaderRankLast} entries REGION or REGION/ZONE, such as eu/eu-1a,eu,us, or nothing`,
+  z.preprocess(splitAtCommas, z.array(z.string().refine(isLocation)).max(leaderRankLast)),
   (value) => JSON.stringify(value),
 );
 

@@ -13,6 +13,8 @@ import {
   flag,
   initialMembers,
   integer,
+  locationName,
+  locations,
   names,
   oneOf,
   optionalAddress,
@@ -242,6 +244,26 @@ export const optionTable = {
     0,
     'Age at which the leader deletes changes from the history (docs/operating.md). Use the same value on all members. 0s keeps the whole history.',
   ),
+  'location.region': option(
+    'location-region',
+    locationName,
+    '',
+    'The region in which this member runs. The members of one cluster can run in several regions: see docs/stretched-cluster.md.',
+  ),
+  'location.zone': option('location-zone', locationName, '', 'The zone in which this member runs, within its region.'),
+  'location.leader_preference': option(
+    'leader-preference',
+    locations,
+    [],
+    'The locations in which the leader should run, the best one first. Set the same list on all members. Without a list, leadership stays where an election puts it.',
+  ),
+  'location.recovery_threshold': option(
+    'recovery-threshold',
+    integer(10, 100_000),
+    300,
+    'Number of heartbeats for which a voter in a better location must be connected and current before it receives leadership. The number doubles after each failed transfer and each repeated loss of that location, up to 64 times this value.',
+  ),
+
   'backup.directory': option(
     'backup-dir',
     optionalPath,

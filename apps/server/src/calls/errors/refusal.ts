@@ -116,6 +116,8 @@ export type ApiOnlyRefusal =
   | { readonly code: 'member-not-found'; readonly memberId: number }
   /** After the change, too few voters would respond. */
   | { readonly code: 'quorum-needed'; readonly memberIds: readonly number[]; readonly answering: number; readonly needed: number }
+  /** After the change, the cluster would no longer survive the loss of each zone or region. `needed` is empty if that is unknown. */
+  | { readonly code: 'redundancy-needed'; readonly scope: string; readonly needed: readonly string[] }
   /** The learner is too far behind to become a voter. */
   | { readonly code: 'member-behind'; readonly memberId: number; readonly lackingEntries: number }
   /** A membership change or a leadership transfer is in progress. */

@@ -301,6 +301,14 @@ export const refusalRows: Rows = {
       `after this change of ${memberIds.length === 1 ? 'member' : 'members'} ${memberIds.join(', ')}, a quorum needs ${needed} voters, and only ${answering} would respond`,
     metadata: ({ memberIds, answering, needed }) => ({ member_id: memberIds.join(','), answering, needed }),
   },
+  'redundancy-needed': {
+    reason: 'REDUNDANCY_NEEDED',
+    problem: ({ scope, needed }) =>
+      needed.length === 0
+        ? `a new voter has no location.${scope}, so the cluster might no longer survive the loss of a ${scope}`
+        : `after this change, the cluster would no longer survive the loss of the ${scope} ${needed.join(' or ')}`,
+    metadata: ({ scope, needed }) => ({ scope, needed: needed.join(',') }),
+  },
   'member-behind': {
     reason: 'MEMBER_BEHIND',
     problem: ({ memberId, lackingEntries }) =>

@@ -76,6 +76,7 @@ export function headerOf(member: Member, appliedIndex: number, revision: number,
     token: encodeReadToken(issuerOf(member), appliedIndex, revision, marks),
     memberId: member.identity.memberId,
     leaderAddress: member.view().leaderApiAddress ?? '',
+    stretched: member.view().isStretched,
   };
 }
 

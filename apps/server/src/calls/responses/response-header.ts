@@ -12,6 +12,8 @@ export interface Header {
   readonly memberId: number;
   /** Empty if no leader is known. */
   readonly leaderAddress: string;
+  /** Whether the members run in more than one region. */
+  readonly stretched: boolean;
 }
 
 /** Every response starts with its header, in this field. */
@@ -25,6 +27,7 @@ export function writeHeader(writer: ProtoWriter, header: Header): void {
   writer.string(2, header.token);
   writer.uint(3, header.memberId);
   writer.string(4, header.leaderAddress);
+  writer.bool(5, header.stretched);
   writer.end(start);
 }
 

@@ -134,9 +134,15 @@ const clouds = {
 const cluster = {
   status: { requires: inspect, fields: {} },
   members: { requires: inspect, fields: {} },
-  addMember: { requires: operate, fields: { memberId: 'harmless', peerAddress: 'harmless', learner: 'harmless' } },
-  replaceMember: { requires: operate, fields: { memberId: 'harmless', newMemberId: 'harmless', peerAddress: 'harmless' } },
-  promoteMember: { requires: operate, fields: { memberId: 'harmless' } },
+  addMember: {
+    requires: operate,
+    fields: { memberId: 'harmless', peerAddress: 'harmless', learner: 'harmless', force: 'harmless' },
+  },
+  replaceMember: {
+    requires: operate,
+    fields: { memberId: 'harmless', newMemberId: 'harmless', peerAddress: 'harmless', force: 'harmless' },
+  },
+  promoteMember: { requires: operate, fields: { memberId: 'harmless', force: 'harmless' } },
   removeMember: { requires: operate, fields: { memberId: 'harmless', force: 'harmless' } },
   changeMembers: { requires: operate, fields: { add: 'harmless', remove: 'harmless', force: 'harmless' } },
   transferLeader: { requires: operate, fields: { memberId: 'harmless' } },

@@ -39,7 +39,8 @@ export class LeadershipTransfer {
   }
 }
 
-function acceptsConnections(address: string | null): Promise<boolean> {
+/** Whether the API of a member listens, which shows that the member has its keys. */
+export function acceptsConnections(address: string | null): Promise<boolean> {
   if (address === null) return Promise.resolve(false);
   const { hostname, port } = new URL(`tcp://${address}`);
   return new Promise((resolve) => {

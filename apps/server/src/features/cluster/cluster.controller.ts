@@ -23,6 +23,7 @@ import {
   ClusterSetQuotaResponseSchema,
   type ClusterStatusRequest,
   ClusterStatusResponseSchema,
+  LossScope as WireLossScope,
 } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -45,6 +46,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { Backups } from './backup/backups.ts';
 import { confirmedRead } from './confirmed-read.ts';
 import { KeyRotation, keysResponse } from './key-rotation.ts';
+import { type LossScope, survivalOf } from './locations/survival.ts';
 import { roles } from './member-roles.ts';
 import { quotaBytesMaxFor } from './quota-capacity.ts';
 
@@ -98,6 +100,11 @@ export class ClusterController {
       stateBytes: BigInt(position.stateBytes),
       quotaBytes: BigInt(quotaBytes),
       featureLevelMax,
+      survival: survivalOf(view.members).map(({ scope, survives, needed }) => ({
+        scope: wireLossScopes[scope],
+        survives,
+        needed: [...needed],
+      })),
     });
   }
 
@@ -209,6 +216,12 @@ export class ClusterController {
     return this.reads.readLocal(context, { freshness: { kind: 'any' }, appliedIndex: 0 }, work);
   }
 }
+
+const wireLossScopes: Readonly<Record<LossScope, WireLossScope>> = {
+  member: WireLossScope.MEMBER,
+  zone: WireLossScope.ZONE,
+  region: WireLossScope.REGION,
+};
 
 /** More alarms than the largest cluster can have. */
 const clearMax = 64;

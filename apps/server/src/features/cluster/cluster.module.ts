@@ -15,6 +15,7 @@ import { IntegrityWatch } from './integrity/integrity-watch.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { LevelWatch } from './levels/level-watch.ts';
 import { LevelsController } from './levels/levels.controller.ts';
+import { LocationWatch } from './locations/location-watch.ts';
 import { MembersController } from './members.controller.ts';
 import { Membership } from './membership.ts';
 import { ReplacedMembers } from './replaced-members.ts';
@@ -35,6 +36,7 @@ import { ReplacedMembers } from './replaced-members.ts';
     })),
     service(LevelWatch, [MEMBER, OPTIONS, LOG], levelService),
     background([MEMBER, OPTIONS, LOG, FAIL], integrityService),
+    background([MEMBER, OPTIONS, LOG], locationService),
     background([MEMBER, LOG], replacedMembersService),
     background([MEMBER, OPTIONS, STORAGE_BYTES, LOG], scheduledBackupService),
   ],
@@ -65,6 +67,20 @@ function integrityService(
         log,
         repaired: { index: readRepaired(dataDir), forget: () => forgetRepaired(dataDir) },
         stop: fail,
+      }),
+    stop: (watch) => watch.stop(),
+    figures: (watch) => watch.figures(),
+  };
+}
+
+function locationService(member: Member, options: OptionValues, log: Log): Service<LocationWatch> {
+  return {
+    start: () =>
+      new LocationWatch(member, {
+        tickMs: options['distributed.heartbeat_interval'],
+        electionTicks: options['distributed.election_ticks'],
+        recoveryTicks: options['location.recovery_threshold'],
+        log,
       }),
     stop: (watch) => watch.stop(),
     figures: (watch) => watch.figures(),

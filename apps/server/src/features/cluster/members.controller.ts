@@ -68,7 +68,7 @@ export class MembersController {
   @GrpcMethod(service, 'AddMember')
   addMember(request: ClusterAddMemberRequest, context: CallContext): Promise<Encoded> {
     const forwardedRequest = forwardedCall('AddMember', ClusterAddMemberRequestSchema, request);
-    const change = { add: [newMemberOf(request)], remove: [], force: '' };
+    const change = { add: [newMemberOf(request)], remove: [], force: request.force };
     return this.#changeMembers(context, forwardedRequest, change, ClusterAddMemberResponseSchema);
   }
 
@@ -77,7 +77,11 @@ export class MembersController {
     const forwardedRequest = forwardedCall('ReplaceMember', ClusterReplaceMemberRequestSchema, request);
     const replaces = memberIdOf(request.memberId, 'member_id');
     const memberId = memberIdOf(request.newMemberId, 'new_member_id');
-    const change = { add: [{ memberId, address: request.peerAddress, learner: false, replaces }], remove: [], force: '' };
+    const change = {
+      add: [{ memberId, address: request.peerAddress, learner: false, replaces }],
+      remove: [],
+      force: request.force,
+    };
     return this.#changeMembers(context, forwardedRequest, change, ClusterReplaceMemberResponseSchema);
   }
 
@@ -85,7 +89,7 @@ export class MembersController {
   promoteMember(request: ClusterPromoteMemberRequest, context: CallContext): Promise<Encoded> {
     const memberId = memberIdOf(request.memberId);
     return this.#atLeader(context, forwardedCall('PromoteMember', ClusterPromoteMemberRequestSchema, request), async () => {
-      await this.membership.promote(context, memberId);
+      await this.membership.promote(context, memberId, request.force);
       return this.#membersResponse(context, ClusterPromoteMemberResponseSchema);
     });
   }
@@ -168,6 +172,8 @@ export function membersOf(view: MemberView) {
       replaces: BigInt(peer.replaces ?? 0),
       connected: peer.connected || peer.memberId === view.memberId,
       featureLevelMax: peer.featureLevelMax ?? 0,
+      region: peer.location?.region ?? '',
+      zone: peer.location?.zone ?? '',
     }))
     .toSorted((a, b) => Number(a.memberId - b.memberId));
 }

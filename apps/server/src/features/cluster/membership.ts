@@ -1,6 +1,7 @@
 import { type CommandBody, memberIdStepMax, membersMax } from '@env-cli/environments';
 import { type MemberIdentity, readRoster, type Roster } from '@env-cli/keyspace';
 import type { MemberId, MembershipChange } from '@env-cli/raft';
+import type { MemberLocation } from '@env-cli/replica';
 import { equalBytes, unreachable } from '@env-cli/support';
 import { namesPendingLookup } from '@env-cli/wire/host-lookup';
 import { Inject, Injectable } from '@nestjs/common';
@@ -14,6 +15,7 @@ import { MEMBER, type Member, MemberUnavailable, type MemberView } from '../../m
 import { loseQuorumConfirmation } from '../../member/membership/change-check.ts';
 import type { MemberReply, MemberRequestRefusal } from '../../member/membership/member-requests.ts';
 import { confirmedRead, noLeaderMessage } from './confirmed-read.ts';
+import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from './locations/survival.ts';
 
 /** A member to add. */
 export interface NewMember {
@@ -31,8 +33,14 @@ export interface NewMember {
 export interface MembersChange {
   readonly add: readonly NewMember[];
   readonly remove: readonly number[];
-  /** With `lose the quorum`, the change is made even if too few voters are connected afterwards. */
+  /** With `lose the quorum`, the change is made even if too few voters are connected afterwards. See also `lose redundancy`. */
   readonly force: string;
+}
+
+/** What a new member reports about itself. */
+interface Greeting {
+  readonly diskId: Uint8Array;
+  readonly location: MemberLocation | null;
 }
 
 /** Timeout in milliseconds for the hello of a new member. */
@@ -81,8 +89,17 @@ export class Membership {
     // Contact all new members before the first one is added. If one does not respond, nothing is changed.
     const identities = await Promise.all(add.map((member) => this.#identityOf(context, roster, member)));
     refuseSharedDisks(identities);
+    const added = identities.map((one) => ({ ...one, voter: false, isJoining: !one.learner, connected: true }));
+    // A repeated call names members that are already in the configuration.
+    const kept = view.members.filter(({ memberId, takesPart }) => takesPart && !remove.includes(memberId));
+    refuseLosingRedundancy(
+      view,
+      [...kept, ...added.filter((one) => !kept.some(({ memberId }) => memberId === one.memberId))],
+      force,
+    );
     if (remove.includes(view.memberId)) return await this.#transferAway(context, remove, staying);
-    for (const { replaces, ...member } of identities.toSorted((a, b) => a.memberId - b.memberId)) {
+    for (const { replaces, memberId, address, diskId } of identities.toSorted((a, b) => a.memberId - b.memberId)) {
+      const member = { memberId, address, diskId };
       const body: CommandBody = replaces === null ? { kind: 'add-member', member } : { kind: 'replace-member', member, replaces };
       await this.#propose(context, body);
     }
@@ -101,10 +118,15 @@ export class Membership {
   }
 
   /** Makes a learner a voter. If it replaces a member, that one is removed in the same change. */
-  async promote(context: CallContext, memberId: number): Promise<void> {
+  async promote(context: CallContext, memberId: number, force: string): Promise<void> {
     const view = this.member.view();
     const replacedId = (await this.#roster(context)).replacements.get(memberId);
     const isMember = view.members.some((member) => member.memberId === replacedId && member.takesPart);
+    refuseLosingRedundancy(
+      view,
+      view.members.map((member) => (member.memberId === memberId ? { ...member, voter: true } : member)),
+      force,
+    );
     const refusal = await this.#requestChange(context, [
       { kind: 'promote', member: memberId as MemberId },
       ...(replacedId !== undefined && isMember ? [{ kind: 'remove', member: replacedId as MemberId } as const] : []),
@@ -153,23 +175,22 @@ export class Membership {
     }
   }
 
-  async #identityOf(
-    context: CallContext,
-    { members }: Roster,
-    { memberId, address, replaces }: NewMember,
-  ): Promise<MemberIdentity & Pick<NewMember, 'replaces'>> {
+  async #identityOf(context: CallContext, { members }: Roster, added: NewMember): Promise<NewMember & Greeting> {
+    const { memberId, address } = added;
     // A member that was already added does not wait for it any more.
     const known = members.find((member) => member.memberId === memberId);
-    return { replaces, memberId, address, diskId: known?.diskId ?? (await this.#diskOf(context, memberId, address)) };
+    if (known === undefined) return { ...added, ...(await this.#greet(context, memberId, address)) };
+    const location = this.member.view().members.find((member) => member.memberId === memberId)?.location ?? null;
+    return { ...added, diskId: known.diskId, location };
   }
 
-  async #diskOf(context: CallContext, memberId: number, address: string): Promise<Uint8Array> {
+  async #greet(context: CallContext, memberId: number, address: string): Promise<Greeting> {
     const withinMs = Math.max(1, Math.min(helloTimeoutMs, context.deadline - performance.now()));
     const reply = await this.member.request({ kind: 'send-hello', memberId, address, withinMs }, context.deadline);
-    if (reply.kind === 'hello-received') return reply.diskId;
+    if (reply.kind === 'hello-received') return { diskId: reply.diskId, location: reply.location };
     // The next attempt uses the result of this lookup.
     if (reply.kind === 'unreachable' && namesPendingLookup(reply.problem) && withinMs === helloTimeoutMs)
-      return this.#diskOf(context, memberId, address);
+      return this.#greet(context, memberId, address);
     const problem =
       reply.kind === 'rejected' ? reply.refusal.message : `no response${reply.kind === 'unreachable' ? reply.problem : ''}`;
     throw new Refused({ code: 'member-unreached', memberId, address, problem });
@@ -297,6 +318,13 @@ function refuseLosingQuorum(left: MemberView['members'], memberIds: readonly num
   const answering = left.filter(({ connected }) => connected).length;
   const needed = Math.floor(left.length / 2) + 1;
   if (answering < needed) throw new Refused({ code: 'quorum-needed', memberIds, answering, needed });
+}
+
+/** Refuses a change that ends the survival of a zone or region, unless `force` confirms it. */
+function refuseLosingRedundancy({ members }: MemberView, after: readonly LocatedMember[], force: string): void {
+  if (force === loseRedundancyConfirmation || force === loseQuorumConfirmation) return;
+  const ended = endedSurvival({ before: members, after });
+  if (ended !== null) throw new Refused({ code: 'redundancy-needed', ...ended });
 }
 
 function throwIfUnknown(reply: MemberReply): void {

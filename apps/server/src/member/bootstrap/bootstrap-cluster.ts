@@ -8,9 +8,10 @@ import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, helloPr
 import type { KnownCluster } from './known-cluster.ts';
 import type { RestoredMark } from './restored-mark.ts';
 
-/** Interval in milliseconds between two hellos to a member, and the timeout of each. */
+/** Interval in milliseconds between two hellos to a member. */
 const retryIntervalMs = 200;
-const helloTimeoutMs = 1_000;
+/** A hello on a new connection with TLS takes four round trips, which can cross continents. */
+const helloTimeoutMs = 3_000;
 /** Interval in milliseconds between two log messages about missing members. */
 const reportMs = 10_000;
 

@@ -1,5 +1,12 @@
 import type { GrpcPeers, SnapshotLease, PeersHost, SnapshotSink } from '@env-cli/peers-grpc';
-import { type Hello, type HelloReply, type HelloRefusal, noDiskClaims, type DiskClaims } from '@env-cli/replica';
+import {
+  type Hello,
+  type HelloReply,
+  type HelloRefusal,
+  type MemberLocation,
+  noDiskClaims,
+  type DiskClaims,
+} from '@env-cli/replica';
 import { namesPendingLookup } from '@env-cli/wire/host-lookup';
 
 import type { TlsPaths } from '../../base/tls/tls-files.ts';
@@ -66,6 +73,7 @@ export abstract class HelloOnlyAdmission implements PeersHost {
 /** Options of {@link listenForHellos}. */
 export interface HelloListenerOptions {
   readonly memberId: number;
+  readonly location: MemberLocation;
   readonly listen: { readonly host: string; readonly port: number };
   /** Null: connections between members are neither encrypted nor authenticated. */
   readonly tls: TlsPaths | null;
@@ -76,14 +84,14 @@ export interface HelloListenerOptions {
 
 /** Listens on the peer address until `work` settles. Rejects with the errors of {@link listenForPeers} and of `work`. */
 export async function listenForHellos<T>(
-  { memberId, listen, tls, log, onListening }: HelloListenerOptions,
+  { memberId, location, listen, tls, log, onListening }: HelloListenerOptions,
   admission: HelloOnlyAdmission,
   work: (peers: GrpcPeers) => Promise<T>,
 ): Promise<T> {
   const security = tls === null ? null : new TlsIdentity(tls, { memberId, log: (level, message) => log({ level, message }) });
   try {
     const peers = await listenForPeers(
-      { listen, ...(security === null ? {} : { security }), nowMs: processMs, random: Math.random },
+      { listen, location, ...(security === null ? {} : { security }), nowMs: processMs, random: Math.random },
       admission,
     );
     onListening(peers);

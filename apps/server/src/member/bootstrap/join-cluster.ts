@@ -9,9 +9,10 @@ import { type BootstrapFiles, readFirstEntry } from './first-entry.ts';
 import { listenForHellos, HelloOnlyAdmission, type HelloListenerOptions, helloProblemOf } from './hello-only-admission.ts';
 import type { KnownCluster } from './known-cluster.ts';
 
-/** Interval in milliseconds between two hellos to a member, and the timeout of each. */
+/** Interval in milliseconds between two hellos to a member. */
 const retryIntervalMs = 200;
-const helloTimeoutMs = 1_000;
+/** A hello on a new connection with TLS takes four round trips, which can cross continents. */
+const helloTimeoutMs = 3_000;
 /** Interval in milliseconds between two log messages about the wait. */
 const reportMs = 10_000;
 

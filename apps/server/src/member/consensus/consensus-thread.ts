@@ -168,12 +168,14 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
       startNonce,
       firstEntry,
     });
+    peerRegistry.recordLocation(memberId, start.location);
     const admission = new PeerAdmission(memberId, peerRegistry, host);
     const security =
       start.tls === null ? null : new TlsIdentity(start.tls, { memberId, log: (level, text) => host.log(level, text) });
     const peers = await listenForPeers(
       {
         listen: start.listen,
+        location: start.location,
         ...(security === null ? {} : { security }),
         nowMs: processMs,
         random: Math.random,
@@ -366,6 +368,7 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
       lastLogIndex: view.lastLogIndex,
       logBytes: this.#log.bytes,
       featureLevel: this.#peerRegistry.featureLevel,
+      isStretched: this.#peerRegistry.isStretched,
       members: this.#peerRegistry.members.map((member) => ({
         memberId: member.memberId,
         peerAddress: member.address,
@@ -375,6 +378,9 @@ export class ConsensusThread implements ThreadService<ConsensusReport> {
         replaces: this.#peerRegistry.replacements.get(member.memberId) ?? null,
         connected: member.memberId === memberId || connected.has(member.memberId),
         featureLevelMax: this.#peerRegistry.featureLevelMax(member.memberId),
+        isJoining: view.learnersJoining.includes(member.memberId as MemberId),
+        location: this.#peerRegistry.location(member.memberId),
+        acknowledgedIndex: view.followers.find(({ id, active }) => id === member.memberId && active)?.matchIndex ?? null,
       })),
     };
   }

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { MemberId, Status } from '@env-cli/raft';
-import { type Hello, noDiskClaims, type Replica } from '@env-cli/replica';
+import { type Hello, noDiskClaims, noLocation, type Replica } from '@env-cli/replica';
 
 import type { MemberReply } from '../membership/member-requests.ts';
 import { MemberRequestHandler } from './member-request-handler.ts';
@@ -29,7 +29,7 @@ function helloReply(featureLevel: number): Promise<MemberReply> {
 }
 
 test('a hello to a waiting member returns its disk id', async () => {
-  expect(await helloReply(2)).toEqual({ kind: 'hello-received', diskId: hello.diskId, apiAddress: 'd:7371' });
+  expect(await helloReply(2)).toEqual({ kind: 'hello-received', diskId: hello.diskId, apiAddress: 'd:7371', location: noLocation });
 });
 
 test('a waiting member is refused if it does not support the feature level of the cluster', async () => {

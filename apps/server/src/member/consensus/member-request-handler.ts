@@ -1,6 +1,6 @@
 import type { GrpcPeers } from '@env-cli/peers-grpc';
 import type { MemberId } from '@env-cli/raft';
-import { refuseFeatureLevel, type Replica } from '@env-cli/replica';
+import { noLocation, refuseFeatureLevel, type Replica } from '@env-cli/replica';
 
 import { helloProblemOf } from '../bootstrap/hello-only-admission.ts';
 import { type UnsafeChange, unsafeChange } from '../membership/change-check.ts';
@@ -66,7 +66,10 @@ export class MemberRequestHandler {
     { memberId, address, withinMs }: Extract<MemberRequest, { readonly kind: 'send-hello' }>,
     done: (reply: MemberReply) => void,
   ): Promise<void> {
-    const reply = await this.#peers.hello({ memberId, address }, withinMs).catch(helloProblemOf);
+    let location = noLocation;
+    const reply = await this.#peers
+      .hello({ memberId, address }, withinMs, (announced) => (location = announced))
+      .catch(helloProblemOf);
     if (typeof reply === 'string') return done({ kind: 'unreachable', problem: reply });
     if ('refusal' in reply) return done({ kind: 'rejected', refusal: reply.refusal });
     const { hello } = reply.welcome;
@@ -74,6 +77,6 @@ export class MemberRequestHandler {
     const refusal = refuseFeatureLevel(this.#featureLevel(), hello);
     if (refusal !== null) return done({ kind: 'rejected', refusal });
     const { diskId, apiAddress } = hello;
-    return done({ kind: 'hello-received', diskId, apiAddress });
+    return done({ kind: 'hello-received', diskId, apiAddress, location });
   }
 }

@@ -8,6 +8,7 @@ import {
   type HelloReply,
   type HelloRefusal,
   type Introduction,
+  type MemberLocation,
   type Replica,
   PeerProcess,
   type DiskClaims,
@@ -88,8 +89,10 @@ export class PeerAdmission implements PeersHost {
     return this.#peerRegistry.introduction(toMemberId);
   }
 
-  streamOpened(hello: Hello): void {
+  streamOpened(hello: Hello, location: MemberLocation): void {
     this.#peerProcesses.set(hello.memberId, new PeerProcess(hello));
+    this.#peerRegistry.recordLocation(hello.memberId, location);
+    this.#services?.connectionsChanged();
   }
 
   received(from: MemberId, message: PeerMessage): void {

@@ -54,7 +54,13 @@ export async function startRaft(
   }
   if (plan.kind === 'reset-log') await new Promise<void>((done) => log.reset(plan.index, plan.term, done));
   return new Raft(
-    { id: memberId as MemberId, electionTicks, entryBytesMax, random: (boundExclusive) => randomInt(boundExclusive) },
+    {
+      id: memberId as MemberId,
+      electionTicks,
+      entryBytesMax,
+      yieldsPreVote: start.location.region !== '',
+      random: (boundExclusive) => randomInt(boundExclusive),
+    },
     plan.initial,
   );
 }

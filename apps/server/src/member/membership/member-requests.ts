@@ -1,5 +1,5 @@
 import type { ChangeRefusal, MembershipChange, TransferRefusal } from '@env-cli/raft';
-import type { HelloRefusal } from '@env-cli/replica';
+import type { HelloRefusal, MemberLocation } from '@env-cli/replica';
 
 import type { UnsafeChange } from './change-check.ts';
 
@@ -25,7 +25,12 @@ export type MemberRequestRefusal = ChangeRefusal | TransferRefusal | UnsafeChang
 
 /** The reply to a member request. */
 export type MemberReply =
-  | { readonly kind: 'hello-received'; readonly diskId: Uint8Array; readonly apiAddress: string }
+  | {
+      readonly kind: 'hello-received';
+      readonly diskId: Uint8Array;
+      readonly apiAddress: string;
+      readonly location: MemberLocation;
+    }
   /** There is no response from the address. */
   | { readonly kind: 'unreachable'; readonly problem: string }
   /** The process at the address is another member, or it refuses this cluster. */

@@ -6,6 +6,7 @@ import {
   type Introduction,
   introductionOf,
   isProven,
+  type MemberLocation,
   protocolRange,
   refuseHello,
   type DiskClaims,
@@ -48,6 +49,7 @@ export class PeerRegistry {
   readonly #apiAddresses = new Map<number, string>();
   /** The highest feature level that each member supports, from its hello. */
   readonly #featureLevelsMax = new Map<number, number>();
+  readonly #locations = new Map<number, MemberLocation>();
   #members: readonly MemberIdentity[] = [];
   #memberIdLast = 0;
   #featureLevel = 0;
@@ -126,7 +128,7 @@ export class PeerRegistry {
     this.#replacements = replacements;
     this.#hasNoState = false;
     for (const memberId of this.#unverifiedPeers.keys()) if (memberId <= memberIdLast) this.#unverifiedPeers.delete(memberId);
-    for (const announced of [this.#apiAddresses, this.#featureLevelsMax])
+    for (const announced of [this.#apiAddresses, this.#featureLevelsMax, this.#locations])
       for (const memberId of announced.keys()) if (!this.#isReachable(memberId)) announced.delete(memberId);
   }
 
@@ -152,6 +154,20 @@ export class PeerRegistry {
   /** The highest feature level that a member supports, from its hello; null before the first hello. */
   featureLevelMax(memberId: number): number | null {
     return this.#featureLevelsMax.get(memberId) ?? null;
+  }
+
+  /** The location that a member announced last; null before its first connection. */
+  location(memberId: number): MemberLocation | null {
+    return this.#locations.get(memberId) ?? null;
+  }
+
+  recordLocation(memberId: number, location: MemberLocation): void {
+    this.#locations.set(memberId, location);
+  }
+
+  /** Whether the members have announced more than one region. */
+  get isStretched(): boolean {
+    return new Set([...this.#locations.values()].flatMap(({ region }) => region || [])).size > 1;
   }
 
   recordHello(hello: Hello): void {

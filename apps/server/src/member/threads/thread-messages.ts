@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 
 import type { StateHashes } from '@env-cli/environments';
 import type { MemberIdentity } from '@env-cli/keyspace';
-import type { ProposalRefusedCode, ReadRefusedCode } from '@env-cli/replica';
+import type { ProposalRefusedCode, ReadRefusedCode, MemberLocation } from '@env-cli/replica';
 
 import type { TlsPaths } from '../../base/tls/tls-files.ts';
 import type { MemberView, ScrubResult } from '../member.ts';
@@ -47,6 +47,7 @@ export interface ConsensusStart extends WorkerStart {
   readonly isBootstrapped: boolean;
   readonly listen: { readonly host: string; readonly port: number };
   readonly apiAddress: string;
+  readonly location: MemberLocation;
   /** Null: connections between members are neither encrypted nor authenticated. */
   readonly tls: TlsPaths | null;
   readonly tickMs: number;
