@@ -15,7 +15,7 @@ import { CallPath } from './call-path.ts';
 import { FAULTS } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
-import { KnownFederation } from './regions/known-federation.ts';
+import { KnownFederation } from './reads/known-federation.ts';
 import { RegionCalls } from './regions/region-calls.ts';
 import { RegionReads } from './regions/region-reads.ts';
 import { RegionWrites } from './regions/region-writes.ts';
@@ -96,12 +96,16 @@ const providers = [
       return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag, regions });
     },
   ),
-  service(Writes, [MEMBER, SECRETS, AccessControl, Reads, RegionCalls], (member, secrets, access, reads, calls) => {
-    if (reads.regions === null) return { start: () => new Writes(member, secrets, access) };
-    const { known, seen } = reads.regions;
-    const writes = new RegionWrites({ member, secrets, access, reads, calls, known, seen });
-    return { start: () => writes, stop: () => writes.homeSessions.stop() };
-  }),
+  service(
+    Writes,
+    [MEMBER, SECRETS, AccessControl, Reads, RegionCalls, REGION_READS],
+    (member, secrets, access, reads, calls, regions) => {
+      if (regions === null) return { start: () => new Writes(member, secrets, access) };
+      const { known, seen } = regions;
+      const writes = new RegionWrites({ member, secrets, access, reads, calls, known, seen });
+      return { start: () => writes, stop: () => writes.homeSessions.stop() };
+    },
+  ),
 ];
 
 /** What the calls of all features use: the path of a call, rights, secrets, reads and writes. */

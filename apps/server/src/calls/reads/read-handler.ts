@@ -1,7 +1,7 @@
 import type { ReadOptions } from '@env-cli/wire';
 
 import type { ForwardedCall } from '../leader-calls.ts';
-import type { ReadSelection } from '../regions/copy-read.ts';
+import type { ReadSelection } from '../requests/selection.ts';
 import type { Encoded } from '../requests/service-definition.ts';
 import type { Demands } from '../rights/demand.ts';
 import type { ReadRequirements } from './read-requirements.ts';

@@ -6,8 +6,8 @@ import type { Audit } from '../audit/audit.ts';
 import { ClientReveals, type Reveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
 import type { ForwardedCall, LeaderCalls } from '../leader-calls.ts';
-import { homeWithoutPlacement } from '../regions/placed-names.ts';
-import type { RegionReads } from '../regions/region-reads.ts';
+import { homeWithoutPlacement } from '../requests/selection.ts';
+import type { PlacedReads } from './placed-reads.ts';
 import type { Encoded } from '../requests/service-definition.ts';
 import type { Header } from '../responses/response-header.ts';
 import type { AccessControl } from '../rights/access-control.ts';
@@ -34,12 +34,12 @@ export interface ReadServices {
   readonly audit: Audit;
   readonly revocationLag: RevocationLag;
   /** Defaults to null: the member has no `distributed.region`. */
-  readonly regions?: RegionReads | null;
+  readonly regions?: PlacedReads | null;
 }
 
 /** Serves reads with the requested consistency: from the local state if possible, and otherwise through the leader. */
 export class Reads {
-  readonly regions: RegionReads | null;
+  readonly regions: PlacedReads | null;
   readonly #member: Member;
   readonly #leader: LeaderCalls;
   readonly #defaultLevel: DefaultConsistency;

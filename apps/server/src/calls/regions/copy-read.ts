@@ -16,6 +16,7 @@ import {
 
 import type { MonotonicMs, ReadNeed } from '../../member/member.ts';
 import type { Refused } from '../errors/refusal.ts';
+import type { ReadSelection, Selection } from '../requests/selection.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Confirmation, HomeConfirmations } from './home-confirmations.ts';
 import {
@@ -30,15 +31,11 @@ import {
   placementsOf,
   placementsOfOneHome,
   requireRejoined,
-  type Selection,
 } from './placed-names.ts';
 import type { SeenMark } from './seen-marks.ts';
 
 /** Time for the feed to reach a token of the home. Then the read asks the home, because the token can be from after a move. */
 const tokenWaitMs = 500;
-
-/** `isPast`: the read names its revisions, so no later write changes its result. */
-export type ReadSelection = Selection & { readonly isPast: boolean };
 
 /** Why a state cannot serve a read yet. */
 export interface Obstacle {

@@ -15,7 +15,7 @@ import { forwardedChange } from '../leader-calls.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import { shownEnvironment } from '../rights/shown-refusal.ts';
 import { mirrorWaitMsDefault, type ProposalResult } from '../writes/proposal-result.ts';
-import { type KnownFederation, regionWaitMsMax } from './known-federation.ts';
+import { type KnownFederation, regionWaitMsMax } from '../reads/known-federation.ts';
 import { MarkSearch, type PlacedState, rowOf } from './mark-search.ts';
 import { homeUnreached, isUnfilled, lackOf } from './placed-names.ts';
 import { isLeaderless, pathOf, type RegionCalls } from './region-calls.ts';

@@ -5,7 +5,7 @@ import { readProgress } from '@env-cli/keyspace';
 import { type Copy, type Federation, idShape, placedById, type Region, regionLimits, shape } from '@env-cli/regions';
 
 import type { MonotonicMs } from '../../member/member.ts';
-import { regionWaitMsMax } from './known-federation.ts';
+import { regionWaitMsMax } from '../reads/known-federation.ts';
 import { exchange, requestOf } from './region-exchange.ts';
 import type { MemberRegion } from './region.ts';
 

@@ -4,7 +4,7 @@ import { Sessions, SessionsCloseRequestSchema } from '@env-cli/wire';
 
 import type { CallContext } from '../admission/call-context.ts';
 import { forwardedChange } from '../leader-calls.ts';
-import { regionWaitMsMax } from './known-federation.ts';
+import { regionWaitMsMax } from '../reads/known-federation.ts';
 import { base64Of } from './received-call.ts';
 import { pathOf, type RegionCalls } from './region-calls.ts';
 

@@ -8,7 +8,7 @@ import type { Reads } from '../reads/reads.ts';
 import { defaultNamespace } from '../requests/requested-names.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
 import type { Writes } from '../writes/writes.ts';
-import type { KnownFederation } from './known-federation.ts';
+import type { KnownFederation } from '../reads/known-federation.ts';
 import { MarkSearch } from './mark-search.ts';
 import { requireHomeFor } from './placed-names.ts';
 import type { Hop } from './region-calls.ts';

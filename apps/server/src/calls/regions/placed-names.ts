@@ -18,10 +18,7 @@ import {
 } from '@env-cli/regions';
 
 import { Refused } from '../errors/refusal.ts';
-
-/** The environments that a call concerns. */
-export type Selection =
-  { readonly namespace: string; readonly names: readonly string[] } | { readonly namespace: string; readonly prefix: string };
+import { homeWithoutPlacement, type Selection } from '../requests/selection.ts';
 
 /** Why a region cannot give the guarantees of a copy. */
 export type CopyLack = 'none' | 'delayed' | 'stopped';
@@ -127,8 +124,4 @@ export function requireNamedHome(federation: Federation | null, selection: Selec
   const lack = lackOf(federation!, placed);
   if (lack !== null) throw notHome(placed.placement, lack, mayForward(settings, ownRegion(federation!)));
   throw new Refused({ code: 'not-home', environment: prefix, home: tenure.homeName });
-}
-
-export function homeWithoutPlacement(): Refused {
-  return new Refused({ code: 'invalid', field: 'home', problem: 'is allowed only if all names are in placements with one home' });
 }

@@ -5,14 +5,16 @@ import { Consistency } from '@env-cli/wire';
 import type { Member, MonotonicMs } from '../../member/member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { Refused } from '../errors/refusal.ts';
+import type { LocalReads, PlacedReads } from '../reads/placed-reads.ts';
 import type { ReadHandler } from '../reads/read-handler.ts';
 import type { ReadRequirements } from '../reads/read-requirements.ts';
 import type { Snapshot } from '../reads/snapshot.ts';
+import type { ReadSelection, Selection } from '../requests/selection.ts';
 import type { Encoded } from '../requests/service-definition.ts';
-import { type Header, splitHeader, withHeader } from '../responses/response-header.ts';
-import { CopyRead, type Obstacle, type ReadSelection, visiblePlacements } from './copy-read.ts';
+import { splitHeader, withHeader } from '../responses/response-header.ts';
+import { CopyRead, type Obstacle, visiblePlacements } from './copy-read.ts';
 import { HomeConfirmations } from './home-confirmations.ts';
-import { type KnownFederation, regionWaitMsMax, waitEndOf } from './known-federation.ts';
+import { type KnownFederation, regionWaitMsMax, waitEndOf } from '../reads/known-federation.ts';
 import {
   homeOf,
   homeUnreached,
@@ -20,7 +22,6 @@ import {
   requireHomeFor,
   requireNamedHome,
   requireRejoined,
-  type Selection,
   stayOf,
 } from './placed-names.ts';
 import { isLeaderless, type RegionCalls } from './region-calls.ts';
@@ -33,18 +34,8 @@ const recheckMs = 50;
 
 const strong = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
 
-/** The reads of the own cluster. */
-interface LocalReads {
-  readLocal<T>(
-    context: CallContext,
-    need: Pick<ReadRequirements, 'freshness' | 'appliedIndex'>,
-    work: (snapshot: Snapshot) => T,
-  ): Promise<T>;
-  headerOf(context: CallContext, progress: Snapshot['progress']): Header;
-}
-
 /** Gives reads of placed environments their consistency. Each decision uses the state that serves the read. */
-export class RegionReads {
+export class RegionReads implements PlacedReads {
   readonly known: KnownFederation;
   readonly seen = new SeenMarks();
   readonly #member: Member;

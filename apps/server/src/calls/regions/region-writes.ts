@@ -17,7 +17,7 @@ import { type WriteCallbacks, Writes } from '../writes/writes.ts';
 import { ForwardedWrites, type ForwardingParts } from './forwarded-writes.ts';
 import { HomeSessions } from './home-sessions.ts';
 import { HomeWrites } from './home-writes.ts';
-import { waitEndOf } from './known-federation.ts';
+import { waitEndOf } from '../reads/known-federation.ts';
 import { homeUnreached, requireNamedHome } from './placed-names.ts';
 import { base64Of } from './received-call.ts';
 import { isWrittenHere, routeOf, type WriteRoute, writtenNames } from './write-route.ts';

@@ -2,17 +2,17 @@ import { Environments, Sessions } from '@env-cli/wire';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import type { Handler } from '../../calls/call-path.ts';
-import type { Selection } from '../../calls/regions/placed-names.ts';
 import type { Hop, RegionCalls } from '../../calls/regions/region-calls.ts';
-import type { RegionReads } from '../../calls/regions/region-reads.ts';
+import type { PlacedReads } from '../../calls/reads/placed-reads.ts';
 import type { RegionWrites } from '../../calls/regions/region-writes.ts';
+import type { Selection } from '../../calls/requests/selection.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import type { EnvironmentsController } from './environments.controller.ts';
 import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
 import type { SessionsController } from './sessions/sessions.controller.ts';
 
 interface HomeParts {
-  readonly reads: RegionReads;
+  readonly reads: PlacedReads;
   readonly writes: RegionWrites;
   readonly environments: EnvironmentsController;
   readonly sessions: SessionsController;

@@ -1,7 +1,7 @@
 import type { BatchGetRequest, DiffRequest, HistoryRequest, ListRequest, ReadOptions } from '@env-cli/wire';
 
-import type { ReadSelection } from '../../calls/regions/copy-read.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
+import type { ReadSelection } from '../../calls/requests/selection.ts';
 
 type OneRequest = Pick<HistoryRequest, 'namespace' | 'name' | 'options'> & { readonly pageToken?: string };
 

@@ -17,11 +17,11 @@ import { forwardedRead, type ForwardedCall } from '../../../calls/leader-calls.t
 import type { ReadRequirements } from '../../../calls/reads/read-requirements.ts';
 import type { Reads } from '../../../calls/reads/reads.ts';
 import { issuerOf, type Snapshot } from '../../../calls/reads/snapshot.ts';
-import type { ReadSelection } from '../../../calls/regions/copy-read.ts';
 import { isFrequent } from '../../../calls/requests/frequent-requests.ts';
 import { callsMax } from '../../../calls/requests/list-limits.ts';
 import { refusedCalls } from '../../../calls/requests/oversized-calls.ts';
 import { namespaceOf } from '../../../calls/requests/requested-names.ts';
+import type { ReadSelection } from '../../../calls/requests/selection.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { splitHeader, withHeader } from '../../../calls/responses/response-header.ts';
 import type { Demands } from '../../../calls/rights/demand.ts';

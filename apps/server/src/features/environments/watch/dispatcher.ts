@@ -3,7 +3,7 @@ import { readProgress, toRevision } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
-import type { KnownFederation } from '../../../calls/regions/known-federation.ts';
+import type { KnownFederation } from '../../../calls/reads/known-federation.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
 import { SecretHistory } from '../../../calls/secrets/later-secrets.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';

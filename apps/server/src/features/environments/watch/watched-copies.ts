@@ -2,7 +2,7 @@ import type { ChangeReader } from '@env-cli/keyspace';
 import { type Federation, placedAt, storedOrigin } from '@env-cli/regions';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
-import type { KnownFederation } from '../../../calls/regions/known-federation.ts';
+import type { KnownFederation } from '../../../calls/reads/known-federation.ts';
 import { lackOf, notHome, placementsOf } from '../../../calls/regions/placed-names.ts';
 import type { WatchScope } from './scope.ts';
 

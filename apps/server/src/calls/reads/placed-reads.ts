@@ -1,0 +1,31 @@
+import type { Mark, RegionIdentity } from '@env-cli/regions';
+
+import type { CallContext } from '../admission/call-context.ts';
+import type { ReadSelection, Selection } from '../requests/selection.ts';
+import type { Encoded } from '../requests/service-definition.ts';
+import type { Header } from '../responses/response-header.ts';
+import type { KnownFederation } from './known-federation.ts';
+import type { ReadHandler } from './read-handler.ts';
+import type { ReadRequirements } from './read-requirements.ts';
+import type { Snapshot } from './snapshot.ts';
+
+/** The reads of the own cluster. */
+export interface LocalReads {
+  readLocal<T>(
+    context: CallContext,
+    need: Pick<ReadRequirements, 'freshness' | 'appliedIndex'>,
+    work: (snapshot: Snapshot) => T,
+  ): Promise<T>;
+  headerOf(context: CallContext, progress: Snapshot['progress']): Header;
+}
+
+/** What reads need in a region of a federation. `RegionReads` implements and describes it. */
+export interface PlacedReads {
+  readonly known: KnownFederation;
+  /** The writes of other regions that the connection of a call has seen. */
+  readonly seen: { of(context: CallContext): readonly Mark[]; note(context: CallContext, mark: Mark): unknown };
+  isServedBy(snapshot: Snapshot, selection: ReadSelection, requirements: ReadRequirements): boolean;
+  absentIn(snapshot: Snapshot, selection: Selection): string[];
+  admit(context: CallContext, selection: Selection, peer: RegionIdentity): Promise<void>;
+  serve(reads: LocalReads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded>;
+}

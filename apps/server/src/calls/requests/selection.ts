@@ -1,0 +1,12 @@
+import { Refused } from '../errors/refusal.ts';
+
+/** The environments that a call concerns. */
+export type Selection =
+  { readonly namespace: string; readonly names: readonly string[] } | { readonly namespace: string; readonly prefix: string };
+
+/** `isPast`: the read names its revisions, so no later write changes its result. */
+export type ReadSelection = Selection & { readonly isPast: boolean };
+
+export function homeWithoutPlacement(): Refused {
+  return new Refused({ code: 'invalid', field: 'home', problem: 'is allowed only if all names are in placements with one home' });
+}
