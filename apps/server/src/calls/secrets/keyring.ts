@@ -192,11 +192,12 @@ export class Keyring implements Secrets {
     return sealValue(key.key, this.#reserved.keyId, place, text);
   }
 
-  open(place: SecretPlace, cursor: VariableCursor): Uint8Array {
+  open(place: SecretPlace, cursor: VariableCursor, use?: 'once'): Uint8Array {
     const { value } = cursor;
     // The cluster had no keys when this secret was written. The resealer encrypts it later.
     if (value.kind === 'plain') return value.bytes;
-    const known = cursor.secret ? null : this.#decryptedValues.find(value.nonce, place);
+    const isCached = !cursor.secret && use !== 'once';
+    const known = isCached ? this.#decryptedValues.find(value.nonce, place) : null;
     if (known !== null) return known;
     const { environment, variable } = place;
     const key = this.#dataKeys.get(value.keyId);
@@ -207,7 +208,7 @@ export class Keyring implements Secrets {
     this.decryptions++;
     const text = openValue(key.key, place, value);
     if (text === null) throw new Refused({ code: 'secret-broken', environment, variable, keyId: value.keyId });
-    if (!cursor.secret) this.#decryptedValues.add(value.nonce, place, text);
+    if (isCached) this.#decryptedValues.add(value.nonce, place, text);
     return text;
   }
 

@@ -39,8 +39,8 @@ export interface Secrets {
   /** Encrypts a value for a proposal. Throws {@link Refused}. */
   seal(place: SecretPlace, text: Uint8Array): VariableValue;
 
-  /** Decrypts the value at the cursor. Throws {@link Refused}. */
-  open(place: SecretPlace, cursor: VariableCursor): Uint8Array;
+  /** Decrypts the value at the cursor. With `once`, it does not displace cached values. Throws {@link Refused}. */
+  open(place: SecretPlace, cursor: VariableCursor, use?: 'once'): Uint8Array;
 }
 
 /** The plain value at the cursor, decrypted if necessary. Throws {@link Refused}. */

@@ -9,7 +9,7 @@ import { rpcStatusOf } from '../../calls/errors/status.ts';
 import type { RegionTransport } from '../../calls/regions/region.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { keyedHash } from '../../calls/requests/secret-marks.ts';
-import { plaintextOf, type Secrets } from '../../calls/secrets/secrets.ts';
+import type { Secrets } from '../../calls/secrets/secrets.ts';
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
 
 /** Shorter than the time for which another region waits, so that it learns the cause. */
@@ -96,7 +96,8 @@ function regionKeysOf(secrets: Secrets, member: RegionMember): RegionKeys {
   let knownHashKey: KeyObject | undefined;
   return {
     mode: secrets.seals ? 'encrypted' : secrets.isOpen ? 'plain' : 'locked',
-    open: (place, cursor) => withRegionErrors(() => plaintextOf(secrets, place, cursor)),
+    open: (place, cursor) =>
+      cursor.secret || cursor.sealed ? withRegionErrors(() => secrets.open(place, cursor, 'once')) : cursor.valueBytes,
     sealer: async (count) => {
       const hashKey = (knownHashKey ??= await member.read('any', (tables) => secrets.hashKeyIn(tables)));
       await secrets.ensureSeals(count)?.catch(throwAsRegionError);
