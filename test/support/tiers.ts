@@ -64,7 +64,7 @@ const patterns = {
     'test/regions/admin/*',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/regions/sdk-calls',
-    'libs/simulation/src/{shrink,state-store}',
+    'libs/simulation/src/{regions/{copies,refusals,residency,restores,seeds},shrink,state-store}',
     // These suites need Linux, root or openssl.
     'apps/cli/src/verbs/{agent/output-file,run/child}',
     'apps/server/src/base/{observability/http,tls/*}',

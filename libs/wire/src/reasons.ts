@@ -112,7 +112,7 @@ export const clusterReasons = {
     code: 'UNAVAILABLE',
     remedy: 'again',
     meaning: 'A region cannot serve the call now, for example during an election.',
-    next: 'Try again. Changes of regions and placements are safe to repeat.',
+    next: 'Try again, which is safe for changes of regions and placements.',
   },
   REGION_REJECTED: {
     code: 'FAILED_PRECONDITION',
@@ -154,7 +154,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The call would take a placement out of the jurisdictions that it must stay in.',
-    next: 'Choose a region in such a jurisdiction. `env-cli region list` shows them.',
+    next: 'Choose a region that has such a jurisdiction in `env-cli region list`.',
   },
   PLACEMENT_ELSEWHERE: {
     code: 'FAILED_PRECONDITION',
@@ -166,7 +166,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The state of a region or of a copy does not allow the call.',
-    next: 'Follow the message, or check `env-cli region status`.',
+    next: 'Check `env-cli region status`.',
   },
   CONFLICT_NOT_FOUND: {
     code: 'NOT_FOUND',
@@ -185,13 +185,13 @@ export const clusterReasons = {
     remedy: 'again',
     meaning:
       'The call needs the home region, which does not respond, or whose changes have not arrived. The request was not executed.',
-    next: 'Check `env-cli region status`. Eventual reads without a maximum lag need no other region.',
+    next: 'Check `env-cli region status`, or use eventual reads without a maximum lag, which need no other region.',
   },
   COPY_INCOMPLETE: {
     code: 'UNAVAILABLE',
     remedy: 'again',
     meaning: 'This region is filling or deleting its copy, so a name that it lacks can exist at the home.',
-    next: 'Try again later, or send the call to the home. `env-cli region status` shows the progress.',
+    next: 'Send the call to the home, or try again when `env-cli region status` shows a complete copy.',
   },
   PRINCIPAL_NOT_ACCEPTED: {
     code: 'PERMISSION_DENIED',

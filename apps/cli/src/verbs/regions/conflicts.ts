@@ -84,7 +84,7 @@ export async function show(invocation: Invocation, text: string): Promise<void> 
     io,
     oneLine(`${name} was ${deleted ? 'deleted' : 'written'} by ${principal} in ${origin} at ${formatTime(time)}.`),
   );
-  if (!response.presentExists) await printMessage(io, 'This region does not have the environment now.');
+  if (!response.presentExists) await printMessage(io, 'The environment does not exist now, or this region has no copy of it.');
   await printMessage(
     io,
     lines === '' ? 'The variables and labels do not differ.' : 'Changes from the present state to the lost one:',

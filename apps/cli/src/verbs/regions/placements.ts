@@ -152,7 +152,8 @@ export async function move(invocation: Invocation, prefix: string, { to, force, 
       await printChange(invocation, response, described(response.placement));
       return;
     }
-    await printPositions(invocation, await regions.status({ prefix }));
+    const before = await regions.status({ prefix }).catch(unlessDenied);
+    if (before !== null) await printPositions(invocation, before);
     const response = await regions.movePlacement(prefix, to, {
       ...changeOptions(invocation),
       force,
@@ -163,6 +164,12 @@ export async function move(invocation: Invocation, prefix: string, { to, force, 
   });
 }
 
+/** The refusal of the move itself names the right that is needed, and the audit log records the attempt. */
+function unlessDenied(error: unknown): null {
+  if (error instanceof EnvCliError && error.reason === 'ACCESS_DENIED') return null;
+  throw error;
+}
+
 function proposeForce(error: unknown): never {
   if (!(error instanceof EnvCliError) || error.reason !== 'REGION_UNREACHED') throw error;
   const next = 'If the home is lost, add --force REASON (docs/regions-runbook.md).';
@@ -171,10 +178,10 @@ function proposeForce(error: unknown): never {
 
 async function printPositions(invocation: Invocation, status: FederationStatus): Promise<void> {
   const { io } = invocation;
-  await printMessage(io, copiesMessage(status, invocation));
+  await printMessage(io, `Before the move:\n${copiesMessage(status, invocation)}`);
   const home = status.regions.find(({ name }) => name === status.placements[0]!.placement.home);
   if (home === undefined || home.reached) return;
-  const since = home.silentMs === null ? '' : `, since ${formatTime(new Date(io.now().getTime() - home.silentMs))}`;
+  const since = home.silentMs === null ? '' : `, since ${formatTime(new Date(io.now().getTime() - home.silentMs))} or earlier`;
   await printMessage(io, oneLine(`Seen from ${status.region}, the home ${home.name} has been ${formatSilence(home)}${since}.`));
 }
 

@@ -66,7 +66,8 @@ export async function rejoin(invocation: Invocation, alone: boolean): Promise<vo
   await withClient(invocation, async ({ regions }) => {
     const before = await regions.status();
     const isRestored = before.alarms.some(({ kind, region }) => kind === 'restored' && region === before.region);
-    if (isRestored && before.placements.length > 0) await printMessage(invocation.io, copiesMessage(before, invocation));
+    if (isRestored && before.placements.length > 0)
+      await printMessage(invocation.io, `Before the rejoin:\n${copiesMessage(before, invocation)}`);
     const response = await regions.rejoin({ ...changeOptions(invocation), alone });
     await printChange(
       invocation,

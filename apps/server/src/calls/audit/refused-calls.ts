@@ -1,5 +1,6 @@
 import type { IncomingCall } from '../admission/call-context.ts';
 import type { Caller, Gate } from '../admission/gate.ts';
+import { recordedVia } from '../admission/via-region.ts';
 import { isRefusal, reasonOf } from '../errors/error-reason.ts';
 import type { Refused } from '../errors/refusal.ts';
 import type { Audit, AuditedEvent } from './audit.ts';
@@ -16,7 +17,7 @@ export function recordRefusal(
   request?: unknown,
 ): void {
   if (!isRefusal(error)) return;
-  const caller = { ...callerOf(gate, call), path: call.getPath(), clientAddress: () => call.clientAddress() };
+  const caller = { ...callerOf(gate, call, error), path: call.getPath(), clientAddress: () => call.clientAddress() };
   const missing = missingRightOf(error);
   // Callers without an identity must not fill the log with different records.
   const object = request === undefined || missing.verb === 'authenticate' ? '' : requestedBy(caller.path, request);
@@ -31,7 +32,9 @@ function missingRightOf({ refusal }: Refused): Pick<AuditedEvent, 'verb' | 'name
   return { verb, namespace, environments };
 }
 
-function callerOf(gate: Gate, call: IncomingCall): typeof unprovenCaller {
+function callerOf(gate: Gate, call: IncomingCall, { refusal }: Refused): typeof unprovenCaller {
+  if (refusal.code === 'principal-not-accepted')
+    return { ...unprovenCaller, principal: recordedVia(refusal.principal, refusal.region) };
   try {
     return gate.callerOf(call);
   } catch {

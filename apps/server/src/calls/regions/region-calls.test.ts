@@ -156,6 +156,7 @@ test('both regions check a forwarded call by their own rules, and the home recor
   const { audited } = regions.all.get('eu');
   expect(audited).toContainEqual(expect.objectContaining({ principal: 'alice via us', verb: 'reveal', address: 'region us' }));
   expect(audited).toContainEqual(expect.objectContaining({ principal: 'at-copy via us', outcome: 'refused' }));
+  expect(audited).toContainEqual(expect.objectContaining({ principal: 'bob via us', reason: 'PRINCIPAL_NOT_ACCEPTED' }));
 });
 
 test('narrower rights in the called region limit what the home shows and restores', async () => {
