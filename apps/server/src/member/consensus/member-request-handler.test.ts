@@ -29,7 +29,12 @@ function helloReply(featureLevel: number): Promise<MemberReply> {
 }
 
 test('a hello to a waiting member returns its disk id', async () => {
-  expect(await helloReply(2)).toEqual({ kind: 'hello-received', diskId: hello.diskId, apiAddress: 'd:7371', location: noLocation });
+  expect(await helloReply(2)).toEqual({
+    kind: 'hello-received',
+    diskId: hello.diskId,
+    apiAddress: 'd:7371',
+    location: noLocation,
+  });
 });
 
 test('a waiting member is refused if it does not support the feature level of the cluster', async () => {
