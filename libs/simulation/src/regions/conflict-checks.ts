@@ -10,6 +10,8 @@ import { conflictsOf, type Step, type Write, type WriteRecord } from './write-re
 export class ConflictChecks {
   readonly #scheduler: Scheduler;
   readonly #record: WriteRecord;
+  /** A restore loses the conflicts after its backup, and the region does not list them a second time (decision 101). */
+  readonly #listed = new Set<Step>();
   #hasFork = false;
   /** A home began without knowing exactly which writes it has. Regions then list states in case of doubt. */
   #hasDoubt = false;
@@ -36,9 +38,10 @@ export class ConflictChecks {
       if (replaced === undefined) continue;
       const what = `${name} in ${cluster.name}`;
       if (conflictsOf(cluster, name).some((conflict) => conflict.name === name && conflict.revision === replaced.revision)) {
+        this.#listed.add(replaced);
         this.#scheduler.count(before === null ? 'conflict of a deletion' : 'conflict of a write');
         if (!this.#hasFork || (!this.#hasDoubt && hasSeen(write, before))) throw new Violation('a conflict has a cause', what);
-      } else if (before === null && replaced.isOwn && hasSeen(replaced.before, write)) {
+      } else if (before === null && replaced.isOwn && !this.#listed.has(replaced) && hasSeen(replaced.before, write)) {
         const { held } = placedAt(federation, namespace, name)!.placement;
         if (replaced.revision > Math.max(cluster.progress.floor, held!.fromRevision))
           throw new Violation('no deletion is lost silently', what);
