@@ -60,7 +60,9 @@ async function recoverPlacements(world: World, cluster: Cluster): Promise<void> 
   const exists = (number: number): boolean => world.clusters.some(({ federation }) => federation!.number === number);
   for (const { placement, holding } of all) {
     const { settings, tenure } = placement;
-    const hasNoHome = !exists(tenure.home) || (tenure.start === null && !exists(tenure.previous!.home));
+    // A planned move must not end if the settings from the other side of a cut exclude its target.
+    const isExcluded = !isAllowed(settings, world.cluster(tenure.homeName).identity);
+    const hasNoHome = !exists(tenure.home) || (tenure.start === null && (isExcluded || !exists(tenure.previous!.home)));
     if (holding.kind === 'blocked') {
       if (holding.by === 'placement') continue;
       if (isAllowed(settings, cluster.identity))
