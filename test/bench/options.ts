@@ -57,6 +57,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --no-etcd      with --scale: measure only env-cli
   --regions      measure a federation instead: ${regionLineNames.join(', ')} (--only and --seconds apply)
   --members 1    with --regions: members of each region
+  --no-loss      with --regions: no chunk is late
   --moves 10     with --regions: number of planned moves
   --rate 5000    with --regions: writes per second of the backlog
   --fill 100000,1000000  with --regions: environments of each fill
@@ -71,6 +72,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       due: { type: 'string' },
+      'no-loss': { type: 'boolean', default: false },
       quick: { type: 'boolean', default: false },
       profile: { type: 'boolean', default: false },
       curve: { type: 'boolean', default: false },
@@ -93,6 +95,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     values.seconds === undefined ? null : within('--seconds', Number(values.seconds), values.regions ? 3600 : 60) * 1000;
   const regionSizes: RegionSizes = {
     durationMs,
+    hasLoss: !values['no-loss'],
     memberCount: within('--members', Number(values.members), 5),
     moves: within('--moves', Number(values.moves), 1000),
     rate: within('--rate', Number(values.rate), 100_000),

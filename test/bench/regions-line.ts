@@ -10,6 +10,8 @@ export interface RegionSizes {
   /** Replaces the duration of each line. */
   readonly durationMs: number | null;
   readonly memberCount: number;
+  /** Whether some chunks are late. */
+  readonly hasLoss: boolean;
   /** Writes per second of `backlog`. */
   readonly rate: number;
   readonly moves: number;

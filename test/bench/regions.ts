@@ -9,8 +9,8 @@ import { measureBacklog, measureFill } from './regions-volume.ts';
 import { textTable } from './text-table.ts';
 
 /** 100 ms in each direction. One chunk in a hundred is 200 ms late, like a lost packet. */
-function delayMs(): number {
-  return Math.random() < 0.01 ? 300 : 100;
+function delayMs(hasLoss: boolean): number {
+  return hasLoss && Math.random() < 0.01 ? 300 : 100;
 }
 
 type Measure = (federation: LocalFederation, sizes: RegionSizes) => Promise<RegionRow[]>;
@@ -24,7 +24,7 @@ export async function measureRegions(data: string, { only, regions }: BenchOptio
     const federation = await LocalFederation.start({
       regions: names,
       memberCount: sizes.memberCount,
-      delayMs,
+      delayMs: () => delayMs(sizes.hasLoss),
       parent: data,
       cluster: () => ({ flags: [] }),
     });
