@@ -116,8 +116,9 @@ describeWhere('a cluster in three regions that are 100 ms apart', proxiesMissing
     const before = world.proxies.bytesTo(4);
     for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 40 }, write));
     expect((await inSa.environments.get('load', { consistency: 'strong' })).header.memberId).toBe(4);
-    // A write that the client repeats on a busy machine is a further entry.
-    expect(Math.round((world.proxies.bytesTo(4) - before) / (200 * 16_000))).toBe(1);
+    const copies = (world.proxies.bytesTo(4) - before) / (200 * 16_000);
+    expect(copies).toBeGreaterThanOrEqual(1);
+    expect(copies).toBeLessThan(1.1);
     await world.cutOff('sa');
     // This is more than the leader sends to a member without a reply.
     for (let round = 0; round < 15; round++) await Promise.all(Array.from({ length: 40 }, write));
