@@ -68,7 +68,14 @@ function readCall(reader: FieldReader, end: number): PipelineCall {
 }
 
 function readGet(reader: FieldReader, end: number): GetRequest {
-  const request: GetRequest = { $typeName: 'envcli.v1.GetRequest', namespace: '', name: '', variables: [], options: undefined };
+  const request: GetRequest = {
+    $typeName: 'envcli.v1.GetRequest',
+    namespace: '',
+    name: '',
+    variables: [],
+    options: undefined,
+    unlessRevision: 0n,
+  };
   while (reader.hasField(end)) {
     const tag = reader.tag();
     if (tag === bytesTag(1)) request.namespace = reader.name();

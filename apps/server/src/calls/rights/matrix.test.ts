@@ -122,7 +122,7 @@ const requests: readonly (readonly [form: string, method: DescMethod, request: R
 ];
 
 /** Streams have no rule of their own: their requests need the same rights as the unary calls. */
-const streams = new Set(['Watch', 'Pipeline', 'Backup', 'Audit']);
+const streams = new Set(['WatchSet', 'Watch', 'Pipeline', 'Backup', 'Audit']);
 
 const scoped: readonly Role[] = ['viewer', 'consumer', 'editor', 'developer', 'maintainer'];
 /** The roles for environments come first. */

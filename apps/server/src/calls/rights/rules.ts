@@ -44,7 +44,7 @@ const operate = (): readonly Demand[] => forCluster('operate');
 const administer = (): readonly Demand[] => forCluster('administer');
 
 const environments = {
-  get: { requires: readsOne, fields: { ...named, variables: 'harmless', options: 'checked' } },
+  get: { requires: readsOne, fields: { ...named, variables: 'harmless', unlessRevision: 'harmless', options: 'checked' } },
   batchGet: {
     requires: readsMany,
     fields: { namespace: 'checked', names: 'checked', options: 'checked' },
@@ -59,8 +59,11 @@ const environments = {
       pageToken: 'harmless',
       options: 'checked',
       namesOnly: 'checked',
+      delimiter: 'harmless',
+      variable: 'checked',
     },
   },
+  namespaces: { requires: 'identity', fields: { pageToken: 'harmless', options: 'harmless' } },
   write: {
     requires: demandsOfWrite,
     fields: {
@@ -82,6 +85,7 @@ const environments = {
     fields: { ...named, revision: 'harmless', otherName: 'checked', otherRevision: 'harmless', options: 'checked' },
   },
   watch: { requires: 'identity', fields: { watchId: 'harmless', action: 'checked' } },
+  watchSet: { requires: 'identity', fields: { requests: 'checked' } },
   pipeline: { requires: 'identity', fields: { calls: 'checked' } },
   sealingKey: { requires: 'identity', fields: { first: 'harmless' } },
   // The handler compares values only for a caller with the right `reveal`.
@@ -161,7 +165,7 @@ const clouds = {
 
 /** Rights apply to the whole cluster, so no field selects a part of it. Only the field `clear` changes the required rights. */
 const cluster = {
-  status: { requires: inspect, fields: {} },
+  status: { requires: inspect, fields: { allMembers: 'harmless' } },
   defaults: { requires: 'identity', fields: {} },
   // The handler requires `inspect` of clients. The leader calls it without a client.
   load: { requires: 'identity', fields: {} },
