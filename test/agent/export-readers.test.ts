@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { afterAll, expect, jest, test } from '@jest/globals';
 
-import { misreadersOf, type DotenvReader } from '../../apps/cli/src/formats/dotenv-export.ts';
-import { formatExport, type ExportFormat } from '../../apps/cli/src/formats/export-format.ts';
+import { misreadersOf, type DotenvReader } from '../../libs/formats/src/dotenv-export.ts';
+import { formatExport, type ExportFormat } from '../../libs/formats/src/export-format.ts';
 import { describeWhere } from '../support/capability.ts';
 import { javaProperties, node, npmDotenv, pythonDotenv, sh, systemd, type Reader } from './export-readers.ts';
 

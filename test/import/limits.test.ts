@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import { defaultLimits } from '@env-cli/environments';
 import { afterAll, expect, test } from '@jest/globals';
 
-import { variablesMax } from '../../apps/cli/src/formats/variable-limits.ts';
-import { parseVariables, type ImportFormat } from '../../apps/cli/src/formats/variables-file.ts';
+import { variablesMax } from '../../libs/formats/src/variable-limits.ts';
+import { parseVariables, type ImportFormat } from '../../libs/formats/src/variables-file.ts';
 import { parseManifests } from '../../apps/cli/src/verbs/manifests/parse-manifests.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-limits-'));

@@ -2,12 +2,12 @@ import { expect } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { CliError } from '../../apps/cli/src/errors/cli-error.ts';
-import { parseDotenv, quotedDotenvAssignment } from '../../apps/cli/src/formats/dotenv.ts';
+import { parseDotenv, quotedDotenvAssignment } from '../../libs/formats/src/dotenv.ts';
 import { parseEnvironmentLine } from '../../apps/cli/src/formats/environment-line.ts';
-import { LineError } from '../../apps/cli/src/formats/line-error.ts';
-import { findUnresolved, resolveReferences } from '../../apps/cli/src/formats/references.ts';
+import { LineError } from '../../libs/formats/src/line-error.ts';
+import { findUnresolved, resolveReferences } from '../../libs/formats/src/references.ts';
 import { linesOf } from '../../apps/cli/src/formats/text-lines.ts';
-import { parseVariables, type ImportFormat } from '../../apps/cli/src/formats/variables-file.ts';
+import { parseVariables, type ImportFormat } from '../../libs/formats/src/variables-file.ts';
 import { fuzz, mutated } from '../support/fuzz.ts';
 
 /** Stands for a secret. It starts with a digit, so it is never a valid name. */

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
-import { LineError } from '../../apps/cli/src/formats/line-error.ts';
-import { parseProperties } from '../../apps/cli/src/formats/properties.ts';
-import { parseSystemd } from '../../apps/cli/src/formats/systemd.ts';
-import type { FileVariable } from '../../apps/cli/src/formats/variable-limits.ts';
+import { LineError } from '../../libs/formats/src/line-error.ts';
+import { parseProperties } from '../../libs/formats/src/properties.ts';
+import { parseSystemd } from '../../libs/formats/src/systemd.ts';
+import type { FileVariable } from '../../libs/formats/src/variable-limits.ts';
 import { javaProperties, systemd } from '../agent/export-readers.ts';
 import { describeWhere } from '../support/capability.ts';
 

@@ -14,7 +14,7 @@ const rules = 'libs/environments/src/validation/name-rules.ts';
 
 // These workspaces cannot import the rules: see .dependency-cruiser.mjs.
 test.each([
-  ['apps/cli/src/formats/variable-limits.ts', 'variablePattern', patternIn(rules, 'variablePattern')],
+  ['libs/formats/src/variable-limits.ts', 'variablePattern', patternIn(rules, 'variablePattern')],
   ['apps/cli/src/verbs/import/import-folder.ts', 'environmentPattern', patternIn(rules, 'environmentPattern')],
   // One segment of the name of an environment.
   ['libs/providers/file/src/names.ts', 'segment', patternIn(rules, 'environmentPattern').replace(/\(\?:.*\)\*/, '')],

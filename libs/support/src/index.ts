@@ -11,4 +11,5 @@ export { shellWord } from './shell-word.ts';
 export { parseSizeBytes, sizeUnitsBytes } from './size.ts';
 export { storedSubject } from './subject-spelling.ts';
 export { decodeName, decodeUtf8, encodeUtf8, encodeUtf8Into, isUtf8 } from './utf8.ts';
+export { escapeHidden, hiddenCharacters, oneLine } from './visible-text.ts';
 export { wordsOf } from './words.ts';

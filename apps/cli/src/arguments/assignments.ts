@@ -1,8 +1,9 @@
 import { ReadStream } from 'node:tty';
 
+import { requestBytesMax, tooManyBytes, variablePattern } from '@env-cli/formats';
+
 import { refusedError, usageError } from '../errors/cli-error.ts';
 import { inputLimits, inputName, readInput } from '../formats/bounded-input.ts';
-import { requestBytesMax, tooManyBytes, variablePattern } from '../formats/variable-limits.ts';
 import type { Io } from '../output/io.ts';
 import { promptHidden } from './hidden-prompt.ts';
 

@@ -52,6 +52,8 @@ export interface Failure {
 /** Returns a message that says what was wrong, where it was wrong, and what to do next. Throws the error again if it is a bug. */
 export function failureOf(error: unknown, attempt: Attempt, now: Date): Failure {
   if (error instanceof CliError) return { message: error.message, exitCode: error.exitCode };
+  // An import of the class would load all formats at each start.
+  if (error instanceof Error && error.name === 'FormatError') return { message: error.message, exitCode: exitCodes.refused };
   if (!isEnvCliError(error)) throw error;
   const exitCode = exitCodeByReason[error.reason] ?? exitCodeByStatus[error.code] ?? exitCodes.refused;
   return { message: oneLine(messageOf(error, attempt, now)), exitCode };

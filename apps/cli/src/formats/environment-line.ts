@@ -1,9 +1,5 @@
 import type { Updates, VariableType, VariableUpdate } from '@env-cli/client';
-
-import { parseJson } from './json-file.ts';
-import { checkJsonLimits, duplicateName } from './json-text.ts';
-import { LineError } from './line-error.ts';
-import { Assignments } from './variable-limits.ts';
+import { Assignments, checkJsonLimits, duplicateName, LineError, parseJson } from '@env-cli/formats';
 
 /** An environment in one line of JSON. */
 export interface EnvironmentLine {

@@ -1,8 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 
-import { LineError } from './line-error.ts';
-import { detectUtf16 } from './text-file.ts';
+import { detectUtf16, LineError } from '@env-cli/formats';
 
 /** A line without its line break. */
 export interface TextLine {

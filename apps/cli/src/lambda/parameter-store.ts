@@ -1,6 +1,5 @@
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
-
-import type { RevealedVariable } from '../formats/export-format.ts';
+import type { RevealedVariable } from '@env-cli/formats';
 
 const attemptsMax = 3;
 

@@ -1,6 +1,6 @@
 import type { EnvCliError, Environment } from '@env-cli/client';
+import type { RevealedVariable } from '@env-cli/formats';
 
-import type { RevealedVariable } from '../formats/export-format.ts';
 import { valuesOf, waiting, withdrawalOf, type Served, type ServedEnvironment } from '../verbs/agent/served.ts';
 
 export interface Readers {

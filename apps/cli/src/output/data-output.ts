@@ -24,5 +24,5 @@ export async function formatDataLine(form: string, value: unknown): Promise<stri
 
 /** Loads the YAML library on first use. */
 export async function formatYaml(value: unknown): Promise<string> {
-  return (await import('../formats/yaml.ts')).writeYaml(value);
+  return (await import('@env-cli/formats/yaml')).writeYaml(value);
 }

@@ -1,22 +1,15 @@
 import { stripVTControlCharacters } from 'node:util';
 
 import type { Variable } from '@env-cli/client';
+import { oneLine } from '@env-cli/support';
 import { eastAsianWidth } from 'get-east-asian-width';
 
 import type { Style } from './style.ts';
 
+export { oneLine };
+
 /** Default maximum width of a value. */
 const valueCharactersMax = 120;
-
-/** Escapes line breaks and control characters, so that stored text cannot control the terminal. */
-export function oneLine(text: string): string {
-  return text.replace(
-    /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,
-    (character) => escapes[character] ?? `\\u{${character.codePointAt(0)!.toString(16)}}`,
-  );
-}
-
-const escapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** Whether the cluster concealed the length of a secret, because the user lacks the right `reveal`. */
 export function isLengthConcealed({ valueBytes, valueHash }: Pick<Variable, 'valueBytes'> & Partial<Variable>): boolean {

@@ -3,7 +3,7 @@ import { shellWord } from '@env-cli/support';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName } from '../../formats/bounded-input.ts';
-import { readText } from '../../formats/text-file.ts';
+import { readText } from '../../formats/read-text.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { formatData, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';

@@ -1,11 +1,10 @@
 import type { Grant, NewGrant } from '@env-cli/client';
+import { LineError } from '@env-cli/formats';
+import { parseYamlDocument, stringOf, type YamlDocument, yamlLimits } from '@env-cli/formats/yaml';
 import { storedSubject } from '@env-cli/support';
 import { isMap, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import { LineError } from '../../formats/line-error.ts';
-import { parseYamlDocument, stringOf, type YamlDocument } from '../../formats/yaml.ts';
-import { yamlLimits } from '../../formats/yaml-limits.ts';
 import { oneLine } from '../../output/text.ts';
 import { isClusterRole, roles } from './roles.ts';
 

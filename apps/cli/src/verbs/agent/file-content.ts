@@ -1,5 +1,5 @@
-import { formatExport, type RevealedVariable } from '../../formats/export-format.ts';
-import { exportWarnings } from '../../formats/export-warnings.ts';
+import { exportWarnings, formatExport, type RevealedVariable } from '@env-cli/formats';
+
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
 import type { FileOptions } from './file-options.ts';
 

@@ -1,8 +1,7 @@
+import { type ExportFormat, exportFormats, foreignFormatOf, formatByEnding } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
-import { exportFormats, type ExportFormat } from '../../formats/export-format.ts';
-import { foreignFormatOf, formatByEnding } from '../../formats/file-endings.ts';
 import { formatNamed } from './served.ts';
 
 export interface FileFlags {

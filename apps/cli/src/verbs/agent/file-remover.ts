@@ -2,8 +2,9 @@ import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
 
 import type { Client, LiveStatus } from '@env-cli/client';
+import { formatExport, type RevealedVariable } from '@env-cli/formats';
 
-import { formatExport, requireRevealed, type RevealedVariable } from '../../formats/export-format.ts';
+import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { AgentOptions } from './agent-options.ts';
 import type { OutputFile, Removal } from './output-file.ts';
 import type { NoValues } from './served.ts';

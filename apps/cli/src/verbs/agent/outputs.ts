@@ -1,3 +1,5 @@
+import { FormatError } from '@env-cli/formats';
+
 import { CliError } from '../../errors/cli-error.ts';
 import { codeVariableNotice, type CodeVariableRule } from '../run/code-variables.ts';
 import { UpdateNotices } from '../run/update-notices.ts';
@@ -102,7 +104,7 @@ export class Outputs {
       this.#written.add(file);
       return lines.map((line) => `${options.path}: ${line}`);
     } catch (error) {
-      if (!(error instanceof CliError)) throw error;
+      if (!(error instanceof CliError || error instanceof FormatError)) throw error;
       this.#written.delete(file);
       return [`${options.path} is not up to date: ${error.message}`];
     }

@@ -1,8 +1,9 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
+import { exportFormats, FormatError, formatExport } from '@env-cli/formats';
+
 import { CliError } from '../../errors/cli-error.ts';
-import { exportFormats, formatExport } from '../../formats/export-format.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
 import { requestProblem } from './request-guard.ts';
 import { formatNamed, type NoValues, type ServedEnvironment, type ServedPrefix, type Values } from './served.ts';
@@ -123,7 +124,7 @@ async function valuesReply(
       headers: { ...headers, ...(format === 'json' ? json : {}) },
     };
   } catch (error) {
-    if (error instanceof CliError) return errorReply(422, code, error.message);
+    if (error instanceof CliError || error instanceof FormatError) return errorReply(422, code, error.message);
     throw error;
   }
 }

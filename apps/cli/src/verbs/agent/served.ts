@@ -1,6 +1,5 @@
 import type { EnvCliError, Environment, Reason } from '@env-cli/client';
-
-import { exportFormats, type ExportFormat, type RevealedVariable } from '../../formats/export-format.ts';
+import { type ExportFormat, exportFormats, type RevealedVariable } from '@env-cli/formats';
 
 export interface Values {
   readonly kind: 'values';

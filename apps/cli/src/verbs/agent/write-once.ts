@@ -1,6 +1,6 @@
 import type { EnvCliError } from '@env-cli/client';
 
-import { requireRevealed } from '../../formats/export-format.ts';
+import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';

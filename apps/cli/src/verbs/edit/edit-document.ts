@@ -1,9 +1,8 @@
 import type { Environment, Operation, Updates, Variable, VariableType, VariableUpdate } from '@env-cli/client';
+import { LineError, parseDotenv, quotedDotenvAssignment } from '@env-cli/formats';
+import { parseYaml, writeYaml, type YamlEntry } from '@env-cli/formats/yaml';
 
-import { quotedDotenvAssignment, parseDotenv } from '../../formats/dotenv.ts';
-import { LineError } from '../../formats/line-error.ts';
 import { formatCount, isLengthConcealed, oneLine } from '../../output/text.ts';
-import { parseYaml, writeYaml, type YamlEntry } from '../../formats/yaml.ts';
 
 export type EditFormat = 'dotenv' | 'yaml';
 

@@ -1,5 +1,6 @@
-import { formatExport, requireRevealed, type ExportFormat, type RevealedVariable } from '../../formats/export-format.ts';
-import { exportWarnings } from '../../formats/export-warnings.ts';
+import { type ExportFormat, exportWarnings, formatExport, type RevealedVariable } from '@env-cli/formats';
+
+import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import type { CodeVariableFlags } from '../run/code-variable-options.ts';

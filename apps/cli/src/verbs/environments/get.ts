@@ -1,7 +1,7 @@
 import type { Variable } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { requireRevealed } from '../../formats/export-format.ts';
+import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { columnsOf, printData, printMessage } from '../../output/io.ts';
 import { formatData } from '../../output/data-output.ts';

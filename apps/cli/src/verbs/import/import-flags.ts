@@ -1,4 +1,5 @@
-import type { ImportFormat } from '../../formats/variables-file.ts';
+import type { ImportFormat } from '@env-cli/formats';
+
 import type { WriteFlags } from '../environments/write.ts';
 
 export interface ImportFlags extends WriteFlags {

@@ -1,9 +1,9 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { formatByEnding, type ImportFormat } from '@env-cli/formats';
+
 import { refusedError, usageError } from '../../errors/cli-error.ts';
-import { formatByEnding } from '../../formats/file-endings.ts';
-import type { ImportFormat } from '../../formats/variables-file.ts';
 import { oneLine } from '../../output/text.ts';
 
 /** A file of a folder that becomes an environment. */

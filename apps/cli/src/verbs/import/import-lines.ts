@@ -2,13 +2,12 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates } from '@env-cli/client';
+import { assertNotEncoded, LineError } from '@env-cli/formats';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { failureOf, type Failure } from '../../errors/failure.ts';
 import { inputName } from '../../formats/bounded-input.ts';
-import { assertNotEncoded } from '../../formats/encoded-file.ts';
 import { parseEnvironmentLine } from '../../formats/environment-line.ts';
-import { LineError } from '../../formats/line-error.ts';
 import { linesOf } from '../../formats/text-lines.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';

@@ -1,13 +1,18 @@
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
+import {
+  type FileVariables,
+  foreignFormatOf,
+  type ImportFormat,
+  importFormatOf,
+  parseVariables,
+  variablePattern,
+} from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, inputName, InputTotal, readInput } from '../../formats/bounded-input.ts';
-import { foreignFormatOf } from '../../formats/file-endings.ts';
-import { variablePattern } from '../../formats/variable-limits.ts';
-import { importFormatOf, parseVariables, type FileVariables, type ImportFormat } from '../../formats/variables-file.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';

@@ -1,4 +1,5 @@
-import { tooManyVariables, variablesMax } from '../../formats/variable-limits.ts';
+import { tooManyVariables, variablesMax } from '@env-cli/formats';
+
 import type { Field } from './field.ts';
 import { type DeclaredVariable, type EnvironmentManifest, refusedAt, sealedPrefix, sopsPrefix } from './manifest.ts';
 import { environmentRule, labelPartRule, variableRule } from './name-rules.ts';

@@ -1,7 +1,7 @@
 import { type Client, type Environment, seal } from '@env-cli/client';
+import { writeYaml } from '@env-cli/formats/yaml';
 
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
-import { writeYaml } from '../../formats/yaml.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatJson } from '../../output/json.ts';

@@ -1,7 +1,7 @@
+import { stringOf, stringProblem, type YamlOrigin } from '@env-cli/formats/yaml';
 import { isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
 
 import type { CliError } from '../../errors/cli-error.ts';
-import { stringOf, stringProblem, type YamlOrigin } from '../../formats/yaml.ts';
 import { similarWord } from '../access/similar-word.ts';
 import { refusedAt, type Source } from './manifest.ts';
 import type { NameRule } from './name-rules.ts';

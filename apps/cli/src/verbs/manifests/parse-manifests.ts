@@ -1,6 +1,6 @@
-import { LineError } from '../../formats/line-error.ts';
-import { yamlLimits } from '../../formats/yaml-limits.ts';
-import { yamlDocumentsOf } from '../../formats/yaml.ts';
+import { LineError } from '@env-cli/formats';
+import { yamlDocumentsOf, yamlLimits } from '@env-cli/formats/yaml';
+
 import { environmentManifestOf } from './environment-manifest.ts';
 import { Field } from './field.ts';
 import { apiVersion, type Manifest, refusedAt } from './manifest.ts';

@@ -2,7 +2,7 @@ import { EnvCliError, seal } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits } from '../../formats/bounded-input.ts';
-import { readText } from '../../formats/text-file.ts';
+import { readText } from '../../formats/read-text.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 
 export interface KeyFlags {

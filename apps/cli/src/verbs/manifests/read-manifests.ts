@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, InputTotal } from '../../formats/bounded-input.ts';
-import { readText } from '../../formats/text-file.ts';
+import { readText } from '../../formats/read-text.ts';
 import type { Io } from '../../output/io.ts';
 import { declaresNothing, formatSource, type Manifest, refusedAt } from './manifest.ts';
 import { parseManifests } from './parse-manifests.ts';

@@ -1,8 +1,8 @@
 import { parseEnv } from 'node:util';
 
+import { formatExport } from '@env-cli/formats';
 import { expect, test } from '@jest/globals';
 
-import { formatExport } from '../../formats/export-format.ts';
 import { checkCodeVariables } from './code-variables.ts';
 
 const check = (name: string, value = '/tmp/value'): string | null => checkCodeVariables('shop', [{ name, value }], {});

@@ -1,8 +1,7 @@
+import { type ExportFormat, misreadersOf, type RevealedVariable } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
-import { misreadersOf } from '../../formats/dotenv-export.ts';
-import type { ExportFormat, RevealedVariable } from '../../formats/export-format.ts';
 import { loadsCode } from './code-variable-names.ts';
 import type { CodeVariableFlags } from './code-variable-options.ts';
 

@@ -1,8 +1,9 @@
 import type { Client, TrafficRouter } from '@env-cli/client';
+import type { RevealedVariable } from '@env-cli/formats';
 
+import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { ProcessEnv } from './child.ts';
 import { refusedError } from '../../errors/cli-error.ts';
-import { requireRevealed, type RevealedVariable } from '../../formats/export-format.ts';
 import { readOptions, type Invocation } from '../../invocation.ts';
 
 export interface CommandEnv {

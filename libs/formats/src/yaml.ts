@@ -1,5 +1,4 @@
-import { isUtf8 } from 'node:buffer';
-
+import { hiddenCharacters, isUtf8 } from '@env-cli/support';
 import {
   Composer,
   Document,
@@ -14,9 +13,11 @@ import {
   type YAMLMap,
 } from 'yaml';
 
-import { hiddenCharacters } from '../output/json.ts';
+import { decodeUnicode } from './encodings.ts';
 import { LineError } from './line-error.ts';
 import { checkYamlLimit, yamlLimits, type YamlLimit } from './yaml-limits.ts';
+
+export { yamlLimits };
 
 /** An entry of a mapping. */
 export interface YamlEntry {
@@ -130,7 +131,7 @@ function entriesOf(map: YAMLMap, origin: YamlOrigin): YamlEntry[] {
 }
 
 export function stringOf({ value }: Scalar): string {
-  return value instanceof Uint8Array ? new TextDecoder().decode(value) : String(value);
+  return value instanceof Uint8Array ? decodeUnicode(value, 'utf-8') : String(value);
 }
 
 /** Tags that do not change the meaning of the visible text. `!` alone marks a string. */

@@ -1,6 +1,6 @@
 import { envFileProblem, isUnquotedValue } from '@env-cli/support';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { FormatError } from './format-error.ts';
 import { quotedDotenvAssignment } from './dotenv.ts';
 import { isShellName } from './shell-assignment.ts';
 import { hasNoncharacter } from './systemd-export.ts';
@@ -70,5 +70,5 @@ function hasBracedReference(value: string): boolean {
 export function formatEnvFileAssignment(name: string, value: string): string {
   const problem = envFileProblem(name, value);
   if (problem === null) return `${name}=${value}\n`;
-  throw refusedError(`${name} cannot be written: ${problem}. Use -o json or 'env-cli run'.`);
+  throw new FormatError(`${name} cannot be written: ${problem}. Use -o json or 'env-cli run'.`);
 }

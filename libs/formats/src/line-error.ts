@@ -1,4 +1,4 @@
-import { oneLine } from '../output/text.ts';
+import { oneLine } from '@env-cli/support';
 
 /** A message can contain a name from the file, which can have any length. */
 const messageCharactersMax = 600;

@@ -1,8 +1,7 @@
-import { isUtf8 } from 'node:buffer';
+import { isUtf8, unreachable } from '@env-cli/support';
 
-import { unreachable } from '@env-cli/support';
-
-import { refusedError } from '../errors/cli-error.ts';
+import { decodeLatin1 } from './encodings.ts';
+import { FormatError } from './format-error.ts';
 import { parseDotenv } from './dotenv.ts';
 import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './encoded-file.ts';
 import { parseEnvFile } from './env-file.ts';
@@ -49,7 +48,7 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
   const named = options.format ?? importFormatOf(from.replace(/\.(?:age|gpg|asc|enc|sops|gz|zst|xz|bz2)$/i, ''));
   const command = `env-cli import - ENVIRONMENT${named === null ? '' : ` --format ${named}`}`;
   assertNotEncoded(from, bytes, command);
-  const text = named === 'properties' && isLatin1(bytes) ? Buffer.from(bytes).toString('latin1') : decodeText(from, bytes);
+  const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
   const format = named === null || named === 'jsonl' ? (/^\s*\{/.test(text) ? 'json' : 'dotenv') : named;
   try {
     const { variables, warnings = [] } = await parse(text, format, options.resolveReferences);
@@ -62,7 +61,7 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
     if (!(error instanceof LineError)) throw error;
     if (hasSopsChecksum(text)) throw sopsError(from, command);
     const advice = formatAdvice(text, format, { line: error.line, isAssumed: named === null });
-    throw refusedError(
+    throw new FormatError(
       `${from}, line ${error.line}: ${error.message}. ${advice === null ? '' : `${advice} `}Nothing was written.`,
     );
   }

@@ -1,16 +1,7 @@
-import { isUtf8 } from 'node:buffer';
+import { encodeUtf8, isUtf8 } from '@env-cli/support';
 
-import { refusedError } from '../errors/cli-error.ts';
-import type { Io } from '../output/io.ts';
-import { inputName, readInput, type InputLimit } from './bounded-input.ts';
-import { assertNotEncoded } from './encoded-file.ts';
-
-/** Reads a file, or standard input for `-`, with {@link decodeText}. All errors are refusals. `command`: the verb as it reads standard input. */
-export async function readText(io: Pick<Io, 'stdin'>, file: string, limit: InputLimit, command = 'env-cli … -'): Promise<string> {
-  const bytes = await readInput(io, file, limit);
-  assertNotEncoded(inputName(file), bytes, command);
-  return decodeText(inputName(file), bytes);
-}
+import { decodeLatin1, decodeUnicode } from './encodings.ts';
+import { FormatError } from './format-error.ts';
 
 /**
  * Decodes UTF-8, or UTF-16, which `>` writes in Windows PowerShell 5. The result has no byte order mark. Other encodings are rejected with the
@@ -26,17 +17,17 @@ export function decodeText(from: string, bytes: Uint8Array): string {
 
 function decode(from: string, bytes: Uint8Array): string {
   const encoding = detectUtf16(bytes);
-  if (encoding !== null) return new TextDecoder(encoding).decode(bytes);
-  if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
+  if (encoding !== null) return decodeUnicode(bytes, encoding);
+  if (isUtf8(bytes)) return decodeUnicode(bytes, 'utf-8');
   const line = lineOfInvalidUtf8(bytes);
   throw invalidTextError(from, line, 'the text is not UTF-8. An editor may have saved it as Windows-1252.');
 }
 
 function lineOfInvalidUtf8(bytes: Uint8Array): number {
   // The decoder replaces invalid bytes, so the first difference is in the first invalid character.
-  const repaired = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
+  const repaired = encodeUtf8(decodeUnicode(bytes, 'utf-8', { keepsMark: true }));
   const at = repaired.findIndex((byte, index) => byte !== bytes[index]);
-  return lineCount(repaired.toString('latin1', 0, at));
+  return lineCount(decodeLatin1(repaired.subarray(0, at)));
 }
 
 /** Detects UTF-16 by its byte order mark, or by a zero byte next to the first character, which is ASCII in all supported formats. */
@@ -47,7 +38,7 @@ export function detectUtf16([first, second]: Uint8Array): 'utf-16le' | 'utf-16be
 }
 
 function invalidTextError(from: string, line: number, cause: string): Error {
-  return refusedError(`${from}, line ${line}: ${cause} Save the file as UTF-8. Nothing was written.`);
+  return new FormatError(`${from}, line ${line}: ${cause} Save the file as UTF-8. Nothing was written.`);
 }
 
 /** Returns the number of the line that contains a position, from 1. LF, CRLF and CR are line breaks. */

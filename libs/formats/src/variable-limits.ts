@@ -1,3 +1,5 @@
+import { encodeUtf8 } from '@env-cli/support';
+
 import { LineError } from './line-error.ts';
 
 /** The limit of an environment. No option or call changes it, so a longer list need not be read or sent. */
@@ -31,7 +33,7 @@ export class Assignments {
     const first = this.#found.get(name);
     if (first !== undefined) throw new LineError(line, `${name} is already set in line ${first.line}`);
     if (this.#found.size === variablesMax) throw new LineError(line, tooManyVariables);
-    this.#bytes += name.length + Buffer.byteLength(value);
+    this.#bytes += name.length + (/[\u0080-\uFFFF]/.test(value) ? encodeUtf8(value) : value).length;
     if (this.#bytes > requestBytesMax) throw new LineError(line, tooManyBytes);
     if (/\p{Surrogate}/u.test(value)) throw new LineError(line, `${name} contains half of a surrogate pair`);
     this.#found.set(name, { value, line });

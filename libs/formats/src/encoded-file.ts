@@ -1,6 +1,7 @@
-import { isUtf8 } from 'node:buffer';
+import { isUtf8 } from '@env-cli/support';
 
-import { type CliError, refusedError } from '../errors/cli-error.ts';
+import { decodeLatin1 } from './encodings.ts';
+import { FormatError } from './format-error.ts';
 
 /** A way to encrypt or compress a whole file. */
 interface Encoding {
@@ -38,7 +39,7 @@ const sops = { state: 'encrypted by SOPS', opener: 'sops -d' };
 
 /** Refuses a file that is encrypted or compressed as a whole. `command` reads the content from standard input. */
 export function assertNotEncoded(from: string, bytes: Uint8Array, command: string): void {
-  const start = Buffer.from(bytes.subarray(0, 64)).toString('latin1');
+  const start = decodeLatin1(bytes.subarray(0, 64));
   const found = encodings.find((encoding) => encoding.start.test(start));
   if (found !== undefined) throw encodedError(from, found, command);
   if (binaryPgp.start.test(start) && !isUtf8(bytes)) throw encodedError(from, binaryPgp, command);
@@ -49,12 +50,12 @@ export function hasSopsChecksum(text: string): boolean {
   return /(?:\b|sops_)mac"? *[=:] *"?ENC\[AES256_GCM,/.test(text);
 }
 
-export function sopsError(from: string, command: string): CliError {
+export function sopsError(from: string, command: string): FormatError {
   return encodedError(from, sops, command);
 }
 
-function encodedError(from: string, { state, opener }: Omit<Encoding, 'start'>, command: string): CliError {
-  return refusedError(`${from}, line 1: the file is ${state}. Run '${opener} FILE | ${command}'. Nothing was written.`);
+function encodedError(from: string, { state, opener }: Omit<Encoding, 'start'>, command: string): FormatError {
+  return new FormatError(`${from}, line 1: the file is ${state}. Run '${opener} FILE | ${command}'. Nothing was written.`);
 }
 
 const valueEncryptions = [

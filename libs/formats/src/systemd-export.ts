@@ -1,6 +1,6 @@
 import { isUnquotedValue } from '@env-cli/support';
 
-import { refusedError } from '../errors/cli-error.ts';
+import { FormatError } from './format-error.ts';
 import { isShellName } from './shell-assignment.ts';
 
 /** systemd rejects a whole file with such a code point as invalid UTF-8. */
@@ -18,6 +18,6 @@ export function systemdProblem(name: string, value: string): string | null {
 /** An assignment for `EnvironmentFile=` (systemd.exec(5)). It has the same meaning in sh. */
 export function formatSystemdAssignment(name: string, value: string): string {
   const problem = systemdProblem(name, value);
-  if (problem !== null) throw refusedError(`${name} cannot be written: ${problem}. Use -o json or 'env-cli run'.`);
+  if (problem !== null) throw new FormatError(`${name} cannot be written: ${problem}. Use -o json or 'env-cli run'.`);
   return isUnquotedValue(value) ? `${name}=${value}\n` : `${name}="${value.replace(/["\\`$]/g, '\\$&')}"\n`;
 }

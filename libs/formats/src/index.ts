@@ -1,0 +1,22 @@
+// `@env-cli/formats/yaml` is a separate entry, so that programs load the YAML library only on use.
+export { misreadersOf } from './dotenv-export.ts';
+export { parseDotenv, quotedDotenvAssignment } from './dotenv.ts';
+export { assertNotEncoded } from './encoded-file.ts';
+export { type ExportFormat, exportFormats, formatExport, type RevealedVariable } from './export-format.ts';
+export { exportWarnings } from './export-warnings.ts';
+export { foreignFormatOf, formatByEnding } from './file-endings.ts';
+export type { FileWarning } from './file-warnings.ts';
+export { FormatError } from './format-error.ts';
+export { parseJson } from './json-file.ts';
+export { checkJsonLimits, duplicateName } from './json-text.ts';
+export { LineError } from './line-error.ts';
+export { decodeText, detectUtf16 } from './text-file.ts';
+export {
+  Assignments,
+  requestBytesMax,
+  tooManyBytes,
+  tooManyVariables,
+  variablePattern,
+  variablesMax,
+} from './variable-limits.ts';
+export { type FileVariables, type ImportFormat, importFormatOf, parseVariables } from './variables-file.ts';
