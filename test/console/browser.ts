@@ -1,0 +1,24 @@
+import { existsSync } from 'node:fs';
+
+import { type Browser, chromium } from 'playwright-core';
+
+export const chromiumPath = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
+
+/** The requirement for `describeWhere`. */
+export const chromiumMissing: string | null = existsSync(chromiumPath)
+  ? null
+  : 'it needs the Debian package chromium, or a path in CHROMIUM';
+
+/** Starts a browser that resolves only loopback names. Each name that ends in `.test` is another site on this machine. */
+export function launchChromium(args: readonly string[] = []): Promise<Browser> {
+  return chromium.launch({
+    executablePath: chromiumPath,
+    args: [
+      '--no-proxy-server',
+      '--disable-gpu',
+      '--font-render-hinting=none',
+      '--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
+      ...args,
+    ],
+  });
+}
