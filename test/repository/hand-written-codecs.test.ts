@@ -121,6 +121,7 @@ async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
     return [
       [wire.ListResponseSchema, await regions.call('us', 'list', { options: { home: '*' } })],
       [wire.ListResponseSchema, await regions.call('us', 'list', {})],
+      [wire.ListResponseSchema, await regions.call('us', 'list', { delimiter: '/' })],
       [wire.HistoryResponseSchema, await regions.call('us', 'history', { name: 'copied/a' })],
     ];
   } finally {

@@ -1,3 +1,6 @@
+/** Number of variables that a record can name. With more, it names none. */
+export const auditedVariablesMax = 100;
+
 export type AuditOutcome = 'allowed' | 'refused' | 'failed';
 
 /**
@@ -22,6 +25,8 @@ export interface AuditEvent {
   readonly verb: string;
   readonly namespace: string;
   readonly environments: readonly string[];
+  /** The names of the revealed secrets, if a call selected some. Absent: the event can concern all. */
+  readonly variables?: readonly string[] | undefined;
   /** Another object of the event, such as `mirror files` or `member 4`. Empty if there is none. */
   readonly object: string;
   /** The revision of the environment whose values were revealed or delivered. Otherwise 0. */

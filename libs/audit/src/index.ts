@@ -7,7 +7,7 @@ export {
   headerLineOf,
   type TextHash,
 } from './chain.ts';
-export type { AuditEvent, AuditOutcome, CountedEvent } from './event.ts';
+export { auditedVariablesMax, type AuditEvent, type AuditOutcome, type CountedEvent } from './event.ts';
 export { checkFile, type FileCheck, headerIn, lastBatchIn } from './file-check.ts';
 export { type CheckedMember, FilesCheck, type NamedGap } from './files-check.ts';
 export { MergedEvents, mergeMs } from './merged-events.ts';

@@ -90,3 +90,18 @@ test('the counts of the records are the number of events, even above the limit o
   const ofMany = distinct.map((event, at) => ({ ...event, principal: `p${at % 25_000}` }));
   expect(recordsOf(ofMany).reduce((sum, { count }) => sum + count, 0)).toBe(50_000);
 });
+
+test('each single variable has a record of its own, and combinations share one that names them all', () => {
+  const records = recordsOf(
+    [undefined, ['A'], ['B'], ['A', 'B'], ['B', 'C'], ['C', 'D']].map((variables) => reveal({ variables })),
+  );
+  expect(records.map(({ variables }) => variables)).toEqual([undefined, ['A'], ['B'], ['A', 'B'], ['B', 'C', 'D']]);
+});
+
+test('a record of more than 100 variables names none, so that it does not look complete', () => {
+  const records = recordsOf(Array.from({ length: 101 }, (_, at) => reveal({ variables: ['A', `V${at}`] })));
+  expect(records.map(({ count, variables }) => [count, variables])).toEqual([
+    [1, ['A', 'V0']],
+    [100, undefined],
+  ]);
+});

@@ -1,4 +1,4 @@
-import type { AuditEvent, CountedEvent } from './event.ts';
+import { auditedVariablesMax, type AuditEvent, type CountedEvent } from './event.ts';
 
 /** Equal events share one record for this time in milliseconds. */
 export const mergeMs = 60_000;
@@ -20,6 +20,8 @@ interface Repetitions {
   readonly sinceMs: number;
   /** The names in the refused requests. Null for other events, because equal ones name the same environment. */
   readonly refusedNames: Set<string> | null;
+  /** Null if the events name no variables. */
+  readonly variables: Set<string> | null;
   count: number;
   untilMs: number;
   firstRevision: number;
@@ -32,7 +34,7 @@ interface Repetitions {
  *
  * These events are equal:
  *
- * - reveals and deliveries of one environment by one identity or mirror, with any revision;
+ * - reveals and deliveries of one environment by one identity or mirror, with any revision, of the same variable or of several;
  * - refusals with one identity or address, one method and one reason, with any environment.
  */
 export class MergedEvents {
@@ -82,11 +84,13 @@ export class MergedEvents {
   /** Equal events have the same key. Null: the event has its own record. */
   #keyOf(event: AuditEvent): string | null {
     if (event.outcome !== 'allowed') return keyOfRefusal(event);
-    const { environments } = event;
+    const { environments, variables } = event;
     if (environments.length !== 1) return null;
     // A client reads many environments in a row. Comparing the other fields takes less time than joining them for each one.
     if (this.#lastSource === null || !isFrom(this.#lastSource, event)) this.#lastSource = this.#sourceOf(event);
-    return `${this.#lastSource.number}\n${environments[0]}`;
+    // A key for each combination of variables would let one client fill the files.
+    const selection = variables === undefined ? '' : `\n${variables.length === 1 ? variables[0] : ''}`;
+    return `${this.#lastSource.number}\n${environments[0]}${selection}`;
   }
 
   #sourceOf(event: AuditEvent): Source {
@@ -113,9 +117,15 @@ export class MergedEvents {
   #end(key: string, { event, repetitions }: Recorded): void {
     this.#recent.delete(key);
     if (repetitions === null) return;
-    const { sinceMs, refusedNames, ...counted } = repetitions;
+    const { sinceMs, refusedNames, variables, ...counted } = repetitions;
     const environments = refusedNames === null ? event.environments : [...refusedNames];
-    this.#record({ ...event, ...counted, timeMs: sinceMs, environments });
+    this.#record({
+      ...event,
+      ...counted,
+      timeMs: sinceMs,
+      environments,
+      ...(variables && { variables: variables.size > auditedVariablesMax ? undefined : [...variables] }),
+    });
   }
 }
 
@@ -141,16 +151,19 @@ function keyOfRefusal({ principal, proof, address, method, verb, namespace, obje
   return `${reason}\n${principal === '' ? address : `${principal}\n${proof}`}\n${method}\n${verb}\n${namespace}\n${object}`;
 }
 
-function repeat(recent: Recorded, { timeMs, revision, environments, outcome }: AuditEvent): void {
+function repeat(recent: Recorded, { timeMs, revision, environments, variables, outcome }: AuditEvent): void {
   const repetitions = (recent.repetitions ??= {
     sinceMs: timeMs,
     refusedNames: outcome === 'allowed' ? null : new Set(),
+    variables: variables === undefined ? null : new Set(),
     count: 0,
     untilMs: timeMs,
     firstRevision: revision,
     revision,
   });
   repetitions.count++;
+  if (repetitions.variables !== null && repetitions.variables.size <= auditedVariablesMax)
+    for (const name of variables ?? []) repetitions.variables.add(name);
   repetitions.untilMs = timeMs;
   repetitions.revision = Math.max(repetitions.revision, revision);
   repetitions.firstRevision = Math.min(repetitions.firstRevision, revision);

@@ -62,6 +62,7 @@ export function otlpRecordOf(record: AuditRecord, source: OtlpSource): object {
       ...text('env_cli.outcome', outcome),
       ...text('env_cli.namespace', record.namespace),
       ...texts('env_cli.environments', environments),
+      ...texts('env_cli.variables', record.variables ?? []),
       ...text('env_cli.object', record.object),
       ...(revision === 0 ? [] : number('env_cli.revision', revision)),
       ...(firstRevision === revision ? [] : number('env_cli.first_revision', firstRevision)),

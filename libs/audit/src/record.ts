@@ -30,6 +30,7 @@ export function lineOf(record: AuditRecord): string {
     field('verb', record.verb) +
     field('namespace', record.namespace) +
     names +
+    (record.variables === undefined ? '' : `,"variables":[${record.variables.map(quoted).join(',')}]`) +
     field('object', record.object) +
     revisions +
     (revision === 0 ? '' : `,"revision":${revision}`) +
@@ -61,6 +62,7 @@ export function recordOf(line: string): AuditRecord | null {
     verb: text('verb'),
     namespace: text('namespace'),
     environments: (fields['environments'] ?? []) as unknown as readonly string[],
+    ...(Array.isArray(fields['variables']) && { variables: fields['variables'] as readonly string[] }),
     object: text('object'),
     revision,
     firstRevision: fields['firstRevision'] === undefined ? revision : number('firstRevision'),

@@ -148,6 +148,7 @@ export type {
   ClusterStatus,
   LevelAnswer,
   MemberInfo,
+  MemberReport,
   MemberListAnswer,
   MembersAnswer,
   MemberRole,

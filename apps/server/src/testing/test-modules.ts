@@ -35,6 +35,7 @@ export const idleWorker: OutboxView = {
   plan: (_mirror, environments) =>
     Promise.resolve(environments.map((environment) => ({ environment, items: [], refusedBecause: null }))),
   expedite: () => undefined,
+  monthlyCostUsd: () => null,
   usage: () => null,
   withTarget: () => Promise.reject(new TargetError('refused', 'this test has no store')),
 };

@@ -48,6 +48,8 @@ export interface AuditRecord {
   readonly verb: string;
   readonly namespace: string;
   readonly environments: readonly string[];
+  /** The revealed secrets, if a `get` selected some. */
+  readonly variables?: readonly string[];
   /** Another object, such as `mirror files` or `member 4`. */
   readonly object: string;
   /** The lowest revision of the environment in the events. */
@@ -104,6 +106,7 @@ function recordOf(record: WireRecord): AuditRecord {
     verb,
     namespace,
     environments,
+    ...(record.variables.length > 0 && { variables: record.variables }),
     object,
     firstRevision: numberOf(record.firstRevision),
     revision: numberOf(record.revision),

@@ -434,6 +434,8 @@ const listOptionsShape: Shape = {
   properties: {
     'prefix?': 'string',
     'selector?': 'string',
+    'variable?': 'string',
+    'delimiter?': { values: ['/'] },
     'pageSize?': 'count',
     'namesOnly?': 'boolean',
     'consistency?': consistencyShape,
@@ -469,8 +471,8 @@ const diffOptionsShape: Shape = {
     'timeoutMs?': 'limit',
     'signal?': 'signal',
     'view?': viewShape,
-    'namespace?': 'string',
     'home?': { either: [{ values: [false] }, 'string'] },
+    'namespace?': 'string',
   },
 };
 const variableTypeShape: Shape = { values: ['boolean', 'bytes', 'duration', 'json', 'number', 'string', 'url'] };
@@ -876,6 +878,7 @@ export const methodSignatures = {
         'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'address?': 'string' } },
       },
     },
+    statusOfAll: { rejects: true, parameters: { 'options?': callOptionsShape } },
     defaults: { rejects: true, parameters: { 'options?': callOptionsShape } },
     members: { rejects: true, parameters: { 'options?': callOptionsShape } },
     addMember: {
@@ -995,6 +998,20 @@ export const methodSignatures = {
     },
     batchGet: { rejects: true, parameters: { names: { items: 'string' }, 'options?': readOptionsShape } },
     list: { rejects: false, parameters: { 'options?': listOptionsShape } },
+    namespaces: {
+      rejects: false,
+      parameters: {
+        'options?': {
+          properties: {
+            'consistency?': consistencyShape,
+            'token?': 'string',
+            'timeoutMs?': 'limit',
+            'signal?': 'signal',
+            'namespace?': 'string',
+          },
+        },
+      },
+    },
     history: { rejects: false, parameters: { name: 'string', 'options?': historyOptionsShape } },
     diff: { rejects: true, parameters: { name: 'string', 'options?': diffOptionsShape } },
     write: {
@@ -1141,6 +1158,8 @@ export const methodSignatures = {
           properties: {
             'prefix?': 'string',
             'selector?': 'string',
+            'variable?': 'string',
+            'delimiter?': { values: ['/'] },
             'pageSize?': 'count',
             'namesOnly?': 'boolean',
             'consistency?': consistencyShape,

@@ -122,6 +122,9 @@ export interface Alarm {
   /** The log index at which the problem was found. */
   readonly index: number;
   readonly raisedTime: Date | null;
+  /** The fault, and what an operator should do. Absent from earlier versions. */
+  readonly description?: string;
+  readonly nextStep?: string;
 }
 
 const alarmNames: Readonly<Record<number, AlarmKind>> = {
@@ -135,6 +138,13 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
 
 /** The alarm kinds that can be cleared. */
 export const alarmKinds: readonly AlarmKind[] = Object.values(alarmNames);
+
+/** The status of a member, or the reason why it is missing. */
+export interface MemberReport {
+  readonly member: MemberInfo;
+  readonly status: ClusterStatus | null;
+  readonly error: string | null;
+}
 
 /** A member as another member sees it. */
 export interface MemberInfo {
@@ -257,6 +267,22 @@ export class Cluster {
       return statusOf(await this.#calls.unary(Service.method.status, request, bounds, how));
     }
     return statusOf(await this.#calls.unaryAt(options.address, Service.method.status, request, bounds));
+  }
+
+  /** Returns the status of all members. The connected member asks the others, so the client need not reach them. */
+  async statusOfAll(options: CallOptions = {}): Promise<{ readonly header: Header; readonly members: readonly MemberReport[] }> {
+    const request = create(ClusterStatusRequestSchema, { allMembers: true });
+    const how = { repeatable: 'repeatable', began: -1 } as const;
+    const response = await this.#calls.unary(Service.method.status, request, this.#calls.bounds(options), how);
+    const { header, members } = membersOf({ ...response, members: response.members.map(({ member }) => member!) });
+    return {
+      header,
+      members: response.members.map(({ status, error }, at) => ({
+        member: members[at]!,
+        status: status === undefined ? null : statusOf(status),
+        error: error || null,
+      })),
+    };
   }
 
   /** Returns the provider of mirrors that `cloud.default_provider` of the connected member selects, such as `aws-ssm`, or null. */
@@ -512,12 +538,13 @@ function keysOf(response: ClusterKeysResponse): ClusterKeys {
   };
 }
 
-function alarmOf({ kind, memberId, index, raisedTime }: WireAlarm): Alarm {
+function alarmOf({ kind, memberId, index, raisedTime, description, nextStep }: WireAlarm): Alarm {
   return {
     kind: alarmNames[kind] ?? 'unknown',
     memberId: numberOf(memberId),
     index: numberOf(index),
     raisedTime: raisedTime === undefined ? null : timestampDate(raisedTime),
+    ...(description !== '' && { description, nextStep }),
   };
 }
 

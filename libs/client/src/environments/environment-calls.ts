@@ -26,6 +26,10 @@ export interface ListOptions extends ReadOptions {
   readonly prefix?: string;
   /** Only environments whose labels match, for example `team=payments,tier!=test,region in (eu,us),critical,!legacy`. */
   readonly selector?: string;
+  /** Only environments that have a variable with this name. */
+  readonly variable?: string;
+  /** Names with a `/` after the prefix appear as the `folders` of the pages, and not as items. */
+  readonly delimiter?: '/';
   /** Maximum number of environments in a page, up to 1,000. Defaults to the default of the cluster, 100. */
   readonly pageSize?: number;
   /** Omits the variables. Defaults to false. */
@@ -38,6 +42,8 @@ export interface ListPage extends Page<Environment> {
   readonly revision: number;
   /** The placements that the list omits, because this region has no copy of them. Absent if there are none. */
   readonly absentPrefixes?: readonly string[];
+  /** With `delimiter`: the full prefixes, such as `payments/`. */
+  readonly folders?: readonly string[];
 }
 
 export interface HistoryOptions extends ReadOptions {

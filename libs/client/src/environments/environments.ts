@@ -7,6 +7,7 @@ import {
   Environments as Service,
   HistoryRequestSchema,
   ListRequestSchema,
+  NamespacesRequestSchema,
   SealingKeyRequestSchema,
   WatchStartSchema,
 } from '@env-cli/wire';
@@ -148,7 +149,7 @@ export class Environments {
 
   /** Lists environments by name. All pages have the same revision, unless the list spans regions. */
   list(options: ListOptions = {}): Listing<Environment, ListPage> {
-    const { prefix = '', selector = '', pageSize = 0, namesOnly = false } = options;
+    const { prefix = '', selector = '', pageSize = 0, namesOnly = false, variable = '', delimiter = '' } = options;
     return new Listing(() =>
       this.#pages(
         options,
@@ -160,6 +161,8 @@ export class Environments {
             selector,
             pageSize,
             namesOnly,
+            variable,
+            delimiter,
             pageToken,
             options: wireReadOptions(read.options),
           });
@@ -172,10 +175,28 @@ export class Environments {
             nextPageToken: response.nextPageToken,
             revision: numberOf(response.listRevision),
             ...(response.absentPrefixes.length > 0 && { absentPrefixes: response.absentPrefixes }),
+            ...(delimiter !== '' && { folders: response.folders }),
           };
         },
         hasNoCopy,
       ),
+    );
+  }
+
+  /** Lists the namespaces that contain an environment which the caller may list. */
+  namespaces(options: Omit<ReadOptions, 'revision' | 'view' | 'home'> = {}): Listing<string> {
+    return new Listing(() =>
+      this.#pages(options, async (pageToken, read) => {
+        const request = create(NamespacesRequestSchema, { pageToken, options: wireReadOptions(read.options) });
+        const how = { repeatable: 'repeatable', began: read.began } as const;
+        const { names, nextPageToken } = await this.#calls.unary(
+          Service.method.namespaces,
+          request,
+          this.#calls.bounds(options),
+          how,
+        );
+        return { items: names, nextPageToken };
+      }),
     );
   }
 

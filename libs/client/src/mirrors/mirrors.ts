@@ -64,6 +64,8 @@ export interface MirrorStatusPage extends Page<EnvironmentDelivery> {
   readonly pendingCount: number;
   /** All selected environments are delivered up to this revision. */
   readonly deliveredRevision: number;
+  /** The estimated cost of a month in US dollars. Absent if it is not known. */
+  readonly monthlyCostUsd?: number;
 }
 
 export interface MirrorPlanAnswer {
@@ -190,6 +192,7 @@ export class Mirrors {
         mirror: mirrorOf(requireMirror(response.mirror)),
         pendingCount: numberOf(response.pendingCount),
         deliveredRevision: numberOf(response.deliveredRevision),
+        ...(response.monthlyCostUsd !== undefined && { monthlyCostUsd: response.monthlyCostUsd }),
       };
     });
   }

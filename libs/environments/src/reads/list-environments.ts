@@ -27,6 +27,10 @@ export interface ListRequest {
   readonly accepts?: ((name: string) => boolean) | undefined;
   /** Selector for the labels. Empty for all. */
   readonly labels: LabelSelector;
+  /** Selects environments that have this variable. Defaults to all. */
+  readonly variable?: string | undefined;
+  /** A name with a `/` at or after this index is listed as its folder, which ends with that `/`. Defaults to no folders. */
+  readonly foldersFrom?: number | undefined;
   /** The page starts after this name. Null for the first page. */
   readonly after: string | null;
   /** The revision to list. Pass the revision of the first page for later pages. Null for the newest one. */
@@ -45,6 +49,8 @@ export type ListResult =
       /** The listed revision. */
       readonly revision: Revision;
       readonly environments: readonly EnvironmentReader[];
+      /** Each contains a selected environment, and counts as a row. */
+      readonly folders: readonly string[];
       /** `after` of the next page, or null after the last one. A page can be empty and still have a next one. */
       readonly next: string | null;
     }
@@ -53,6 +59,13 @@ export type ListResult =
 const rebuildCost = 20;
 const firstRowsAtOnce = 8;
 const rowsAtOnceMax = 256;
+/** Bytes of a record that count as the work of one row, if they are searched for a variable or only read. */
+const bytesPerWork = { searched: 1024, read: 16 * 1024 } as const;
+
+/** The position after all names in a folder. `~` follows all characters of names. */
+export function endOfFolder(folder: string): string {
+  return `${folder}~`;
+}
 
 /** Lists environments by name. Limits on rows, bytes and work keep the thread responsive. */
 export function list(tables: ReadTables, request: ListRequest): ListResult {
@@ -63,7 +76,7 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
   const page = new Page(request);
   for (const row of rowsOf(tables, request, page)) {
     const name = nameOfKey(row.key);
-    if (page.isFull) return { kind: 'page', revision, environments: page.environments, next: page.last };
+    if (page.isFull) return { kind: 'page', revision, environments: page.environments, folders: page.folders, next: page.last };
     if (request.accepts?.(name) === false) {
       page.visit(name, null, 1);
       continue;
@@ -77,18 +90,25 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
     const environment = isNewest ? read.live : environmentAt(tables, request.namespace, name, read, revision, position.floor);
     page.visit(name, environment, isNewest ? 1 : rebuildCost);
   }
-  return { kind: 'page', revision, environments: page.environments, next: page.hasMore ? page.last : null };
+  return {
+    kind: 'page',
+    revision,
+    environments: page.environments,
+    folders: page.folders,
+    next: page.hasMore ? page.last : null,
+  };
 }
 
 /** Reads the rows in batches. The size of a batch is the number of rows that probably fit into the page. */
 function* rowsOf(tables: ReadTables, request: ListRequest, page: Page): IterableIterator<Row> {
-  const { namespace, after, ranges } = request;
+  const { namespace, ranges } = request;
   for (const { names, isPrefix } of ranges) {
+    const after = page.last;
     // A page after the last name of a range starts in a later one.
     if (after !== null && after >= names && !(isPrefix && after.startsWith(names))) continue;
     if (!page.enter(isPrefix ? names : null)) return;
     if (isPrefix) {
-      yield* rowsWithPrefix(tables, request, names, page);
+      yield* rowsWithPrefix(tables, { ...request, after }, names, page);
       continue;
     }
     const key = bytesOfBinaryString(environmentKey(namespace, names));
@@ -103,23 +123,37 @@ function* rowsWithPrefix(tables: ReadTables, request: ListRequest, prefix: strin
   const first = bytesOfBinaryString(environmentKey(namespace, prefix));
   let from = after === null || after < prefix ? first : keyAfter(bytesOfBinaryString(environmentKey(namespace, after)));
   const to = afterPrefix(namespace, prefix);
-  let limit = firstRowsAtOnce;
+  const hasFolders = request.foldersFrom !== undefined;
+  let limit = hasFolders ? 1 : firstRowsAtOnce;
   let bytes = 0;
   let count = 0;
   for (;;) {
     const rows = tables.range('environments', { from, to, limit });
-    yield* rows;
+    const folderCount = page.folders.length;
+    for (const row of rows) {
+      yield row;
+      if (page.folders.length > folderCount) break;
+    }
+    if (page.folders.length > folderCount) {
+      const folder = page.folders.at(-1)!;
+      if (prefix.startsWith(folder)) return;
+      from = afterPrefix(namespace, folder);
+      limit = 1;
+      continue;
+    }
     if (rows.length < limit) return;
     from = keyAfter(rows.at(-1)!.key);
     count += rows.length;
     for (const row of rows) bytes += row.value.length;
-    limit = Math.min(rowsAtOnceMax, Math.max(1, Math.floor(page.bytesLeft / (bytes / count))));
+    // The rows after the first one of a folder would be read in vain.
+    limit = Math.min(rowsAtOnceMax, hasFolders ? 2 * limit : Infinity, Math.max(1, Math.floor(page.bytesLeft / (bytes / count))));
   }
 }
 
 class Page {
   readonly environments: EnvironmentReader[] = [];
-  /** The last name that was checked. */
+  readonly folders: string[] = [];
+  /** The last name that was checked, or the end of its folder. */
   last: string | null;
   /** A range after {@link last} was not read. */
   hasMore = false;
@@ -139,7 +173,7 @@ class Page {
 
   get isFull(): boolean {
     const { rowsMax, scanMax } = this.#request;
-    return this.environments.length >= rowsMax || this.bytesLeft <= 0 || this.#work >= scanMax;
+    return this.environments.length + this.folders.length >= rowsMax || this.bytesLeft <= 0 || this.#work >= scanMax;
   }
 
   /**
@@ -159,7 +193,25 @@ class Page {
     this.#work += work;
     if (environment === null) return;
     if (this.#request.labels.length > 0 && !matchesLabels(this.#request.labels, environment.labels())) return;
+    const { variable, foldersFrom } = this.#request;
+    if (variable !== undefined) {
+      this.#work += Math.floor(environment.lengthBytes / bytesPerWork.searched);
+      if (!hasVariable(environment, variable)) return;
+    }
+    const folder = foldersFrom === undefined ? '' : name.slice(0, name.indexOf('/', foldersFrom) + 1);
+    if (folder !== '') {
+      this.#work += Math.floor(environment.lengthBytes / bytesPerWork.read);
+      this.folders.push(folder);
+      this.last = endOfFolder(folder);
+      return;
+    }
     this.environments.push(environment);
     this.#bytes += environment.lengthBytes;
   }
+}
+
+function hasVariable(environment: EnvironmentReader, name: string): boolean {
+  const cursor = environment.variables();
+  while (cursor.next()) if (cursor.name >= name) return cursor.name === name;
+  return false;
 }

@@ -64,7 +64,9 @@ function rowOf(record: AuditRecord): string[] {
   const { time, principal, verb, environments, object, revision, outcome, reason, address, count } = record;
   const [first, ...others] = environments;
   const named = first === undefined ? '' : `${first}${others.length === 0 ? '' : ` and ${others.length} others`}`;
-  const what = [named, revision === 0 ? '' : `@${revision}`, object].filter((part) => part !== '').join(' ');
+  const what = [named, revision === 0 ? '' : `@${revision}`, record.variables?.join(', ') ?? '', object]
+    .filter((part) => part !== '')
+    .join(' ');
   return [
     formatTime(time),
     cell(principal),

@@ -5,7 +5,7 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatTable, type Column } from '../../output/table.ts';
-import { formatTime } from '../../output/text.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
 
 const alarmColumns: readonly Column[] = [
   { title: 'ALARM' },
@@ -29,6 +29,8 @@ export async function alarms(invocation: Invocation, clear: readonly AlarmArgume
     formatTime(raisedTime),
   ]);
   await printData(invocation.io, formatTable(alarmColumns, rows, invocation));
+  for (const { description, nextStep } of response.alarms)
+    if (description !== undefined) await printMessage(invocation.io, oneLine(`${description} ${nextStep}`));
 }
 
 export function formatAlarm({ kind, memberId, index }: Alarm): string {

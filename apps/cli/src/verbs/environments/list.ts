@@ -29,16 +29,16 @@ const pageSize = 1000;
 export async function list(
   invocation: Invocation,
   prefix: string,
-  options: { readonly selector?: string; readonly names?: boolean },
+  options: { readonly selector?: string; readonly variable?: string; readonly names?: boolean },
 ): Promise<void> {
   const namesOnly = options.names === true;
-  const { selector = '' } = options;
+  const { selector = '', variable = '' } = options;
   const { reveal } = invocation.settings;
   if (reveal && namesOnly) throw usageError('--reveal cannot be used with --names, because it prints no values');
   if (reveal && invocation.output === 'table')
     throw usageError('--reveal requires -o json, yaml or jsonl, because the table contains no values');
   await withClient(invocation, async (client) => {
-    const query = { ...readOptions(invocation), prefix, selector, pageSize, namesOnly };
+    const query = { ...readOptions(invocation), prefix, selector, variable, pageSize, namesOnly };
     const listing = client.environments.list(query);
     let revealed: RevealedList | null = null;
     const table = new TableWriter(columns, invocation);
@@ -70,15 +70,19 @@ export async function list(
         `Not listed, because this region has no copy: ${oneLine(absent.join(', '))}. List each prefix by itself.`,
       );
     else if (invocation.output === 'table' && found === 0)
-      await printMessage(invocation.io, emptyListMessage(invocation.settings, prefix, selector));
+      await printMessage(invocation.io, emptyListMessage(invocation.settings, query));
   });
 }
 
-function emptyListMessage({ namespace, revision }: Settings, prefix: string, selector: string): string {
+function emptyListMessage(
+  { namespace, revision }: Settings,
+  { prefix, selector, variable }: Readonly<Record<'prefix' | 'selector' | 'variable', string>>,
+): string {
   const when = revision === 0 ? '' : ` at revision ${revision}`;
   const what = [
     ...(prefix === '' ? [] : [`whose name starts with '${oneLine(prefix)}'`]),
     ...(selector === '' ? [] : [`with labels that match '${oneLine(selector)}'`]),
+    ...(variable === '' ? [] : [`with the variable ${oneLine(variable)}`]),
   ].join(' and ');
   if (what !== '')
     return `Namespace ${namespace} has no environment ${what}${when}. To list all environments, run 'env-cli list'.`;

@@ -29,6 +29,7 @@ export function addListVerb(program: Command, state: ProgramState): void {
   const list = program.command('list [prefix]').description('List environments');
   addOutputOption(addRevealOption(addReadOptions(list)), 'table', 'jsonl')
     .option('-l, --selector <labels>', "only environments with these labels: 'team=payments,tier!=test,region in (eu,us)'")
+    .option('--variable <name>', 'only environments that have this variable')
     .option('--names', 'print only the names');
   addExamples(list, [
     'env-cli list',
@@ -37,7 +38,7 @@ export function addListVerb(program: Command, state: ProgramState): void {
     'env-cli list --names | wc -l',
     "env-cli list --reveal -o jsonl > all.jsonl   # one environment per line, for 'env-cli import'",
   ]);
-  setAction<{ selector?: string; names?: boolean }>(
+  setAction<{ selector?: string; variable?: string; names?: boolean }>(
     list,
     state,
     async (invocation, { optional }, flags) => (await import('./list.ts')).list(invocation, optional(0) ?? '', flags),

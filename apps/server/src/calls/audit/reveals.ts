@@ -7,9 +7,9 @@ import { callerIn } from './caller.ts';
 export interface Reveals {
   /**
    * Called before a secret is written into a response. Throws `Refused` if it must not be revealed without a record, or if the member
-   * may not know revoked rights.
+   * may not know revoked rights. `variables` are the secrets, if the caller selected some.
    */
-  add(namespace: string, environment: string, revision: number): void;
+  add(namespace: string, environment: string, revision: number, variables?: readonly string[]): void;
 }
 
 /** Records the secrets that a client receives. */
@@ -21,6 +21,7 @@ export class ClientReveals implements Reveals {
   #namespace = '';
   #environment = '';
   #revision = 0;
+  #variables: readonly string[] | undefined;
 
   constructor(audit: Audit, context: CallContext, lag: RevocationLag) {
     this.#lag = lag;
@@ -28,9 +29,15 @@ export class ClientReveals implements Reveals {
     this.#context = context;
   }
 
-  add(namespace: string, environment: string, revision: number): void {
+  add(namespace: string, environment: string, revision: number, variables?: readonly string[]): void {
     // Most environments contain several secrets.
-    if (environment === this.#environment && revision === this.#revision && namespace === this.#namespace) return;
+    if (
+      environment === this.#environment &&
+      revision === this.#revision &&
+      namespace === this.#namespace &&
+      variables === this.#variables
+    )
+      return;
     this.#lag.require();
     this.#audit.require();
     this.#caller ??= callerIn(this.#context);
@@ -44,11 +51,13 @@ export class ClientReveals implements Reveals {
       verb: 'reveal',
       namespace,
       environments,
+      variables,
       revision,
       outcome: 'allowed',
     });
     this.#namespace = namespace;
     this.#environment = environment;
     this.#revision = revision;
+    this.#variables = variables;
   }
 }

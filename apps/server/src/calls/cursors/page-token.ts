@@ -14,6 +14,7 @@ const pagedMethods = [
   'Access.Show',
   'Access.Tokens',
   'Regions.ListConflicts',
+  'Environments.Namespaces',
 ] as const;
 
 export type PagedMethod = (typeof pagedMethods)[number];

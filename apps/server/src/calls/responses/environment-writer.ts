@@ -1,3 +1,4 @@
+import { auditedVariablesMax } from '@env-cli/audit';
 import { type EnvironmentReader, type Label, type VariableCursor, type VariableType, variableTypes } from '@env-cli/keyspace';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
@@ -16,6 +17,8 @@ export interface VariableContext {
   readonly environment: string;
   /** The revision of the environment. */
   readonly revision: number;
+  /** The selected secrets of the environment, for the audit log. */
+  readonly selected?: readonly string[] | undefined;
 }
 
 /**
@@ -96,6 +99,7 @@ export function writeEnvironment(
       namespace: environment.namespace,
       environment: environment.name,
       revision: environment.modifyRevision,
+      selected: wanted !== null && view === 'full' ? secretsAmong(wanted, environment, isLaterSecret) : undefined,
     };
     let shownSecret: VariableContext | null = null;
     const cursor = environment.variables();
@@ -114,15 +118,27 @@ export function writeEnvironment(
   writer.uint(environmentField.version, environment.version);
 }
 
+/** Undefined if there are too many for an audit record. The requested names are no substitute: one can be a pasted value. */
+function secretsAmong(
+  wanted: ReadonlySet<string>,
+  environment: EnvironmentReader,
+  isLaterSecret: IsLaterSecret,
+): readonly string[] | undefined {
+  const names: string[] = [];
+  const cursor = environment.variables();
+  while (cursor.next()) if (wanted.has(cursor.name) && (cursor.secret || isLaterSecret(cursor))) names.push(cursor.name);
+  return names.length > auditedVariablesMax ? undefined : names;
+}
+
 /** Writes the variable at the cursor as the fields of an `envcli.v1.Variable`. */
 export function writeVariable(
   writer: ProtoWriter,
   cursor: VariableCursor,
-  { view, secrets, reveals, namespace, environment, revision }: VariableContext,
+  { view, secrets, reveals, namespace, environment, revision, selected }: VariableContext,
   secret: boolean = cursor.secret,
 ): void {
   writer.bytes(variableField.name, cursor.nameBytes);
-  if (secret && view === 'full') reveals.add(namespace, environment, revision);
+  if (secret && view === 'full') reveals.add(namespace, environment, revision, selected);
   if (view === 'full' || ((view === 'masked' || view === 'concealed') && !secret))
     writer.presentBytes(variableField.value, plaintextOf(secrets, { namespace, environment }, cursor));
   writer.bool(variableField.secret, secret);

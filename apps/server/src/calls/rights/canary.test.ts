@@ -65,9 +65,10 @@ beforeAll(async () => {
       principal,
     );
   // Requests name some of the hidden environments. Others can only be found.
-  for (const name of ['a', 'b', 'a/b', `payments-${marker}`, `a/${marker}`])
+  for (const name of ['a', 'b', 'a/b', `payments-${marker}`, `a/${marker}`, `${marker}/a`])
     await write('default', name, { ...hidden, variables });
   for (const name of ['payments/prod', `payments/${marker}`]) await write('other-space', name, { ...hidden, variables });
+  await write(marker, 'payments/prod', { variables });
   await write('default', 'payments/prod', { variables: [{ ...variables[1]!, name: 'DB_URL' }] }, 'root');
   await inProcess.call(
     Mirrors.method.create,
@@ -170,6 +171,11 @@ test('no response, error or token contains anything outside the rights of its ca
     ]);
   };
   for (const caller of Object.keys(callers)) {
+    // Random requests seldom have a valid delimiter.
+    for (const filter of [{}, { variable: 'DB_URL' }, { namesOnly: true, pageSize: 1 }]) {
+      const { list } = Environments.method;
+      inspect(list, await inProcess.callRaw(list, create(list.input, { delimiter: '/', ...filter }), caller));
+    }
     for (const { method } of unary) {
       for (let made = 0; made < requestsPerMethod; made += atOnce)
         await Promise.all(Array.from({ length: Math.min(atOnce, requestsPerMethod) }, () => callOnce(method, caller)));

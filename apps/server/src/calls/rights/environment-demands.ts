@@ -15,8 +15,9 @@ export function verbOf(options: ReadOptions | undefined): Verb {
 }
 
 /** The right for each environment in a list. */
-export function listVerbOf({ namesOnly, options }: Pick<ListRequest, 'namesOnly' | 'options'>): Verb {
-  return namesOnly ? 'list' : verbOf(options);
+export function listVerbOf({ namesOnly, variable, options }: Pick<ListRequest, 'namesOnly' | 'variable' | 'options'>): Verb {
+  if (!namesOnly) return verbOf(options);
+  return variable === '' ? 'list' : 'read';
 }
 
 /** The rights of a request that reads one environment. */

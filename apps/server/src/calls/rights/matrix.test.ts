@@ -68,6 +68,12 @@ const requests: readonly (readonly [form: string, method: DescMethod, request: R
   ['with secrets', Environments.method.get, read(View.FULL)],
   ['masked', Environments.method.batchGet, ({ namespace, name }) => ({ namespace, names: [name] })],
   ['names', Environments.method.list, ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true })],
+  [
+    'names by variable',
+    Environments.method.list,
+    ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true, variable: 'A' }),
+  ],
+  ['', Environments.method.namespaces, nothing],
   ['masked', Environments.method.list, ({ namespace, name }) => ({ namespace, prefix: name })],
   [
     'with secrets',

@@ -153,5 +153,20 @@ export class AuditLog implements Audit {
 function completed(event: AuditedEvent, timeMs: number): AuditEvent {
   const { principal = '', proof = '', address = '', method = '', verb, namespace = '', environments = [] } = event;
   const { object = '', revision = 0, outcome, reason = '', grant = '' } = event;
-  return { timeMs, principal, proof, address, method, verb, namespace, environments, object, revision, outcome, reason, grant };
+  return {
+    timeMs,
+    principal,
+    proof,
+    address,
+    method,
+    verb,
+    namespace,
+    environments,
+    variables: event.variables,
+    object,
+    revision,
+    outcome,
+    reason,
+    grant,
+  };
 }

@@ -108,7 +108,13 @@ describe('alarms', () => {
   test('an alarm stays in the status until an operator clears it, and clearing a missing alarm succeeds', async () => {
     expect(await activeAlarms()).toEqual([]);
     await raise('state-rotten', 1);
-    const alarm = { kind: AlarmKind.STATE_ROTTEN, memberId: 1n, index: 5n, raisedTime: { nanos: 0 } };
+    const alarm = {
+      kind: AlarmKind.STATE_ROTTEN,
+      memberId: 1n,
+      index: 5n,
+      raisedTime: { nanos: 0 },
+      nextStep: expect.stringContaining("Check the disk. Run 'env-cli-server repair'"),
+    };
     expect(await activeAlarms()).toMatchObject([alarm]);
     expect(await client.call(Cluster, 'status', {})).toMatchObject({ alarms: [alarm] });
     const clear = (kind: AlarmKind, memberId: bigint) => client.call(Cluster, 'alarms', { clear: [{ kind, memberId }] });

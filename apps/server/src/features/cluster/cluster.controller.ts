@@ -37,6 +37,7 @@ import { STORAGE_BYTES } from '../../base/storage.ts';
 import { softwareVersion } from '../../base/version.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
+import { LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural } from '../../calls/requests/integers.ts';
@@ -49,8 +50,10 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Backups } from './backup/backups.ts';
 import { confirmedRead } from './confirmed-read.ts';
+import { alarmSentences } from './integrity/alarm-messages.ts';
 import { KeyRotation, keysResponse } from './key-rotation.ts';
 import { type LossScope, survivalOf } from './locations/survival.ts';
+import { memberReports } from './member-reports.ts';
 import { roles } from './member-roles.ts';
 import { quotaBytesMaxFor } from './quota-capacity.ts';
 import { forCluster } from '../../calls/rights/demand.ts';
@@ -73,10 +76,11 @@ export class ClusterController {
     @Inject(STORAGE_BYTES) private readonly storageBytes: () => number,
     @Inject(KeyRotation) private readonly rotation: KeyRotation,
     @Inject(ReaderAdvice) private readonly advice: ReaderAdvice,
+    @Inject(LeaderCalls) private readonly calls: LeaderCalls,
   ) {}
 
   @GrpcMethod(service, 'Status')
-  async status(_request: ClusterStatusRequest, context: CallContext): Promise<Encoded> {
+  async status({ allMembers }: ClusterStatusRequest, context: CallContext): Promise<Encoded> {
     const { member, storageBytes } = this;
     const { snapshot, position, quotaBytes, hashes, integrity } = await this.#readLocal(context, (state) => ({
       snapshot: state,
@@ -87,7 +91,7 @@ export class ClusterController {
     }));
     const view = member.view();
     const readers = this.advice.current();
-    return responseOf(ClusterStatusResponseSchema, snapshot.header, {
+    const status = {
       clusterId: hexOf(member.identity.clusterId),
       epoch: BigInt(member.identity.epoch),
       memberId: BigInt(view.memberId),
@@ -117,7 +121,11 @@ export class ClusterController {
         survives,
         needed: [...needed],
       })),
-    });
+    };
+    const own = responseOf(ClusterStatusResponseSchema, snapshot.header, status);
+    if (!allMembers) return own;
+    const members = await memberReports(this.calls, view, own, context);
+    return responseOf(ClusterStatusResponseSchema, snapshot.header, { ...status, members });
   }
 
   @GrpcMethod(service, 'Defaults')
@@ -263,8 +271,10 @@ const wireAlarmKinds: Readonly<Record<Alarm['kind'], WireAlarmKind>> = {
   'audit-deleted-early': WireAlarmKind.AUDIT_DELETED_EARLY,
 };
 
-function wireAlarm({ kind, member, index, raisedAtMs }: Alarm) {
+function wireAlarm(alarm: Alarm) {
+  const { kind, member, index, raisedAtMs } = alarm;
   return {
+    ...alarmSentences(alarm),
     kind: wireAlarmKinds[kind],
     memberId: BigInt(member),
     index: BigInt(index),

@@ -14,6 +14,8 @@ import {
   HistoryRequestSchema,
   type ListRequest,
   ListRequestSchema,
+  type NamespacesRequest,
+  NamespacesRequestSchema,
   ProtoWriter,
   ReadOptionsSchema,
   type SealingKeyRequest,
@@ -24,6 +26,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { issuerOf } from '../../calls/reads/snapshot.ts';
@@ -40,6 +43,7 @@ import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../mirrors/await-mirrors.ts';
 import { MIRROR_WAITS, type WaitServices } from '../mirrors/wait.ts';
+import { respondToNamespaces } from './namespaces.ts';
 import { writeWriteResponse } from './pipeline/call-result.ts';
 import { selectionOfBatch, selectionOfDiff, selectionOfList, selectionOfOne } from './read-selections.ts';
 import { respondToBatchGet, respondToDiff, respondToGet, respondToHistory, respondToList } from './responses.ts';
@@ -104,6 +108,17 @@ export class EnvironmentsController {
           issuerOf(this.member),
           this.reads.regions?.omissionsOf(snapshot, selectionOfList(request), false, requirements.revision),
         ),
+    });
+  }
+
+  @GrpcMethod(service, 'Namespaces')
+  async namespaces(request: NamespacesRequest, context: CallContext): Promise<Encoded> {
+    if (request.options?.home !== undefined)
+      throw invalid('options.home', 'must be absent: each region lists its own namespaces');
+    return await this.reads.serve(context, {
+      ...forwardedRead(`/${service}/Namespaces`, NamespacesRequestSchema, request),
+      options: request.options,
+      respond: (snapshot) => respondToNamespaces(snapshot, request, issuerOf(this.member)),
     });
   }
 

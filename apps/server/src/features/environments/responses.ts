@@ -57,7 +57,7 @@ const writer = new ProtoWriter(64 * 1024);
 /** Field numbers of the responses, without the header. */
 const getField = { environment: 2 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
-const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6 } as const;
+const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6, folders: 7 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
@@ -137,12 +137,19 @@ export function requireBatchNames(names: readonly string[]): void {
 interface ListPart {
   readonly after: string | null;
   readonly accepts: (name: string) => boolean;
+  /** The length of the prefix that the client asked for. Defaults to that of the request. */
+  readonly prefixLength?: number;
   /** Limits the names that the caller may list. */
   readonly narrow?: (ranges: readonly NameRange[]) => readonly NameRange[];
 }
 
 export function listPageSize(request: ListRequest): number {
   return pageSize(request.pageSize, listSize.default, listSize.max);
+}
+
+/** The part of a page token for folders and variables. It is empty without them, as in the tokens of earlier versions. */
+export function browsingScopeOf({ delimiter, variable }: ListRequest): readonly string[] {
+  return delimiter === '' && variable === '' ? [] : [delimiter, variable];
 }
 
 /** Creates the response to `List`. */
@@ -156,10 +163,19 @@ export function respondToList(
   const namespace = namespaceOf(request);
   const prefix = namePrefix(request.prefix, 'prefix');
   const labels = selectorOf(request.selector, 'selector');
+  if (request.delimiter !== '' && request.delimiter !== '/') throw invalid('delimiter', 'must be "/" or empty');
   const rowsMax = listPageSize(request);
   const scope: PageScope = {
     method: 'Environments.List',
-    request: [namespace, prefix, request.selector, String(request.namesOnly), requirements.view, String(requirements.revision)],
+    request: [
+      namespace,
+      prefix,
+      request.selector,
+      String(request.namesOnly),
+      requirements.view,
+      String(requirements.revision),
+      ...browsingScopeOf(request),
+    ],
   };
   const from = request.pageToken === '' || part !== undefined ? null : decodePageToken(issuer, scope, request.pageToken);
   const revision = from === null ? revisionOf(requirements) : toRevision(from.revision);
@@ -169,6 +185,8 @@ export function respondToList(
     ranges: part?.narrow?.(ranges) ?? ranges,
     accepts: isHeld === undefined ? part?.accepts : (name) => isHeld(name, revision ?? Infinity) && part?.accepts(name) !== false,
     labels,
+    variable: request.variable === '' ? undefined : variableName(request.variable, 'variable'),
+    foldersFrom: request.delimiter === '' ? undefined : (part?.prefixLength ?? prefix.length),
     after: (part ?? from)?.after ?? null,
     revision,
     rowsMax,
@@ -204,6 +222,7 @@ export function respondToList(
   writer.uint(listField.listRevision, result.revision);
   for (const absent of absentPrefixes) writer.string(listField.absentPrefixes, absent);
   writer.bool(listField.canSpan, canSpan);
+  for (const folder of result.folders) if (next === null || folder < next) writer.string(listField.folders, folder);
   return writer.take();
 }
 

@@ -93,3 +93,10 @@ test('a mirror that cannot be opened causes no further count, and is counted onc
 test('a member that does not deliver a mirror reports no cost for it', async () => {
   expect(await figuresWith(null)).toEqual({});
 });
+
+test('the cost of one mirror is null if a price is not known', async () => {
+  const usage = { calls: 0, measuredMs: hourMs, callMs: null, recentCalls: 0, recentFailures: 0, freeQuotaShare: 1 };
+  const costs = new MirrorCosts(member, () => usage);
+  await costs.count();
+  expect([1, 2, 3].map((id) => costs.monthlyUsd(id))).toEqual([0, null, expect.closeTo(0.8)]);
+});

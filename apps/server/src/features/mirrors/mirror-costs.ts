@@ -50,21 +50,38 @@ export class MirrorCosts {
 
   /** The metrics from the last count. A mirror is missing if a price is not known, or if its calls were counted for less than an hour. */
   figures(): Readonly<Record<string, number>> {
-    // A new leader opens its mirrors a little later. A mirror that cannot be opened must not cause a count for each request.
-    const hasOpened = this.#closed.some((mirror) => this.#usage(mirror) !== null);
-    if (hasOpened || performance.now() - this.#countedMs > countAgeMsMax) void this.count();
     const figures: Record<string, number> = {};
-    for (const { mirror, objects, largeObjects } of this.#contents) {
-      const { id, namespace, definition } = mirror;
-      const usage = this.#usage(id);
-      if (usage === null) continue;
-      const calls = usage.measuredMs < measuredMsMin ? null : { count: usage.calls, measuredMs: usage.measuredMs };
-      const target = pricedTargetOf(definition);
-      const { usd } = costOf({ mirror: { name: definition.name, target }, objects, largeObjects, calls }, priceList);
+    for (const content of this.#counted()) {
+      const { namespace, definition } = content.mirror;
+      const usd = this.#usdOf(content);
       const labels = `mirror="${namespace}/${definition.name}",provider="${definition.provider}"`;
       if (usd !== null) figures[`mirror_monthly_cost_usd{${labels}}`] = usd;
     }
     return figures;
+  }
+
+  /** The cost of one mirror from the last count. Null if {@link figures} lacks it. */
+  monthlyUsd(id: number): number | null {
+    const content = this.#counted().find(({ mirror }) => mirror.id === id);
+    // The mirror is newer than the count.
+    if (content === undefined && this.#usage(id) !== null) void this.count();
+    return content === undefined ? null : this.#usdOf(content);
+  }
+
+  /** Returns the last count, and starts a new one if it is outdated. */
+  #counted(): readonly DeliveredContent[] {
+    // A new leader opens its mirrors a little later. A mirror that cannot be opened must not cause a count for each request.
+    const hasOpened = this.#closed.some((mirror) => this.#usage(mirror) !== null);
+    if (hasOpened || performance.now() - this.#countedMs > countAgeMsMax) void this.count();
+    return this.#contents;
+  }
+
+  #usdOf({ mirror: { id, definition }, objects, largeObjects }: DeliveredContent): number | null {
+    const usage = this.#usage(id);
+    if (usage === null) return null;
+    const calls = usage.measuredMs < measuredMsMin ? null : { count: usage.calls, measuredMs: usage.measuredMs };
+    const target = pricedTargetOf(definition);
+    return costOf({ mirror: { name: definition.name, target }, objects, largeObjects, calls }, priceList).usd;
   }
 
   /** Counts the objects of all mirrors. Never rejects. After an error, the next request for metrics starts again. */

@@ -50,6 +50,7 @@ beforeEach(async () => {
     plan: (id, environments) => planned(id, environments),
     withTarget: idleWorker.withTarget,
     expedite: (_mirror, environment) => void expedited.push(environment),
+    monthlyCostUsd: () => null,
     usage: idleWorker.usage,
   };
   serving = await TestServer.of(member, {

@@ -21,6 +21,7 @@ const disabledOutbox: Outbox = {
   plan: () => Promise.reject(new NotDelivering('mirrors are turned off on this member')),
   withTarget: () => Promise.reject(new TargetError('refused', 'mirrors are turned off on this member (mirrors.enabled)')),
   expedite: () => undefined,
+  monthlyCostUsd: () => null,
   usage: () => null,
   figures: () => Promise.resolve({}),
   stop: () => Promise.resolve(),

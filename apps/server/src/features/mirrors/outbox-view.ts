@@ -16,6 +16,8 @@ export interface OutboxView {
   expedite(mirror: number, environment: string): void;
   /** The calls of a mirror since this member leads; null if it does not. */
   readonly usage: OutboxWorker['usage'];
+  /** The cost of a mirror in US dollars; null if it is not known. */
+  monthlyCostUsd(mirror: number): number | null;
 }
 
 export const OUTBOX = token<OutboxView>('outbox');

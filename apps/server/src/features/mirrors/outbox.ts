@@ -107,6 +107,10 @@ export class MemberOutbox implements OutboxView {
 
   readonly usage: OutboxWorker['usage'] = (mirror) => this.#worker.usage(mirror);
 
+  monthlyCostUsd(mirror: number): number | null {
+    return this.#costs.monthlyUsd(mirror);
+  }
+
   async figures(): Promise<Record<string, number>> {
     const { deliveriesInFlight, deliveriesWaiting, callsHanging, givesWay } = this.#worker.gauges();
     const stored = await this.#storedFigures().catch(() => null);

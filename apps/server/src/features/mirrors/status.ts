@@ -115,12 +115,15 @@ export function statusResponse(
     bytes += delivery.variables.reduce((sum, { name, error }) => sum + name.length + error.length + 16, 0);
     page.push(delivery);
   }
+  // The cost tells the size of all environments of the mirror.
+  const monthlyCostUsd = showsErrors ? worker.monthlyCostUsd(mirror.id) : null;
   return responseOf(MirrorsStatusResponseSchema, snapshot.header, {
     mirror: wireMirrorOf(snapshot, mirror),
     environments: page,
     nextPageToken: next,
     pendingCount: BigInt(mirror.pendingCount),
     deliveredRevision: BigInt(deliveredUpTo(snapshot, mirror)),
+    ...(monthlyCostUsd !== null && { monthlyCostUsd }),
   });
 }
 

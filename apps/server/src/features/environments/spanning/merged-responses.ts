@@ -1,4 +1,5 @@
 import { toBinary } from '@bufbuild/protobuf';
+import { endOfFolder } from '@env-cli/environments';
 import { type BatchGetResponse, type Environment, EnvironmentSchema, type ListResponse } from '@env-cli/wire';
 
 import { responseBytesMax } from '../responses.ts';
@@ -7,14 +8,24 @@ import { responseBytesMax } from '../responses.ts';
 export function mergedPage(
   parts: readonly ListResponse[],
   rowsMax: number,
-): { readonly environments: Environment[]; readonly next: string | null } {
+): { readonly environments: Environment[]; readonly folders: string[]; readonly next: string | null } {
   const [bound = null] = parts.flatMap(({ nextPageToken }) => nextPageToken || []).toSorted();
-  const covered = parts
-    .flatMap((part) => part.environments)
+  const folders = [...new Set(parts.flatMap((part) => part.folders))].map((name) => ({ name, environment: null }));
+  const environments = parts.flatMap((part) => part.environments).map((environment) => ({ name: environment.name, environment }));
+  const covered = [...folders, ...environments]
     .filter(({ name }) => bound === null || name <= bound)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const environments = covered.slice(0, rowsMax).filter(sizeLimit());
-  return { environments, next: environments.length < covered.length ? environments.at(-1)!.name : bound };
+  const fits = sizeLimit();
+  const end = covered.findIndex(({ environment }, at) => at === rowsMax || (environment !== null && !fits(environment)));
+  const page = end === -1 ? covered : covered.slice(0, end);
+  const last = page.at(-1);
+  const reached = last?.environment === null ? endOfFolder(last.name) : (last?.name ?? '');
+  return {
+    environments: page.flatMap(({ environment }) => environment ?? []),
+    folders: page.flatMap(({ name, environment }) => (environment === null ? [name] : [])),
+    // The bound can lie within the last folder, which must not appear again.
+    next: end !== -1 || (bound !== null && reached > bound) ? reached : bound,
+  };
 }
 
 /** Merges the batches of several regions in the order of the names, up to the first name that none has read. */

@@ -30,7 +30,7 @@ import { homeWithoutPlacement, type Selection } from '../../../calls/requests/se
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import { listVerbOf } from '../../../calls/rights/environment-demands.ts';
-import { listPageSize, requireBatchNames, respondToBatchGet, respondToList } from '../responses.ts';
+import { browsingScopeOf, listPageSize, requireBatchNames, respondToBatchGet, respondToList } from '../responses.ts';
 import { mergedBatch, mergedPage } from './merged-responses.ts';
 import {
   callHolder,
@@ -44,7 +44,14 @@ import {
   strongRead,
 } from './slot-calls.ts';
 
-const partShape = shape.object({ ids: slotIdsShape, after: shape.nullable(boundShape), ranges: rangesShape });
+/** A name, a prefix, or the end of a folder. */
+const positionShape = shape.text(512, /^[a-z0-9._/-]*~?$/);
+const partShape = shape.object({
+  ids: slotIdsShape,
+  after: shape.nullable(positionShape),
+  ranges: rangesShape,
+  prefixLength: shape.natural,
+});
 type Part = shape.Of<typeof partShape>;
 
 /** A region returns this many times its even share of a page, so that few pages end early. */
@@ -62,7 +69,10 @@ export class SpanningReads {
     const { member, regions } = this.#parts;
     const issuer = issuerOf(member);
     const { namespace, prefix } = { ...request, namespace: namespaceOf(request) };
-    const scope: PageScope = { method: 'Environments.List', request: [anyHome, namespace, prefix, request.selector] };
+    const scope: PageScope = {
+      method: 'Environments.List',
+      request: [anyHome, namespace, prefix, request.selector, ...browsingScopeOf(request)],
+    };
     const after = request.pageToken === '' ? null : decodePageToken(issuer, scope, request.pageToken).after;
     const selection = { namespace, prefix };
     const own = await this.#readOwn(request, context, selection, (snapshot, requirements, accepts) =>
@@ -79,13 +89,17 @@ export class SpanningReads {
       const ranges = own.rights.rangesOf(listVerbOf(request), { namespace, name });
       // `~` follows all characters of names.
       if (ranges.length === 0 || (after ?? '') > `${name}~` || (first.nextPageToken || '~') < name) return [];
+      if (first.folders.some((folder) => name.startsWith(folder))) return [];
       const share = name.includes('/', placed.length) ? 1 : (shareFactor * group.slots.length) / slot!.count;
       const sent = { ...request, prefix: name, pageToken: '', pageSize: Math.ceil(rowsMax * Math.min(1, share)) };
-      return [await this.#readOther(Environments.method.list, sent, own.context, group, { after, ranges })];
+      return [
+        await this.#readOther(Environments.method.list, sent, own.context, group, { after, ranges, prefixLength: prefix.length }),
+      ];
     });
-    const { environments, next } = mergedPage([first, ...(await Promise.all(others)).flat()], rowsMax);
+    const { environments, folders, next } = mergedPage([first, ...(await Promise.all(others)).flat()], rowsMax);
     return responseOf(ListResponseSchema, this.#parts.reads.headerOf(context, own.progress), {
       environments,
+      folders,
       nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: 0, after: next }),
       absentPrefixes: first.absentPrefixes,
     });
@@ -103,7 +117,11 @@ export class SpanningReads {
     );
     const others = own.groups.map((group) => {
       const sent = { ...request, names: names.filter((name) => group.slots.some(({ placement }) => selects(placement, name))) };
-      return this.#readOther(Environments.method.batchGet, sent, own.context, group, { after: null, ranges: [] });
+      return this.#readOther(Environments.method.batchGet, sent, own.context, group, {
+        after: null,
+        ranges: [],
+        prefixLength: 0,
+      });
     });
     const merged = mergedBatch(names, [fromBinary(BatchGetResponseSchema, own.response), ...(await Promise.all(others))]);
     return responseOf(BatchGetResponseSchema, this.#parts.reads.headerOf(context, own.progress), merged);
@@ -111,11 +129,11 @@ export class SpanningReads {
 
   /** Serves the part of a list for another region. */
   listPart(request: ListRequest, context: CallContext, hop: Hop): Promise<Encoded> {
-    const { after, ranges } = requestOf(partShape, hop.details);
+    const { after, ranges, prefixLength } = requestOf(partShape, hop.details);
     const selection = { namespace: namespaceOf(request), prefix: request.prefix };
     return this.#servePart(request, context, hop, selection, (snapshot, requirements, accepts) =>
       respondToList(snapshot, requirements, request, issuerOf(this.#parts.member), {
-        part: { after, accepts, narrow: (own) => commonRanges(own, ranges) },
+        part: { after, accepts, prefixLength, narrow: (own) => commonRanges(own, ranges) },
       }),
     );
   }
