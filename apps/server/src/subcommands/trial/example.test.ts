@@ -1,0 +1,28 @@
+import { connect } from '@env-cli/client';
+import { expect, test } from '@jest/globals';
+
+import { FakeMember } from '../../testing/fake-member.ts';
+import { TestServer } from '../../testing/test-server.ts';
+import { loadExample } from './example.ts';
+
+test('the example keeps an environment of the user, changes nothing the second time, and can be browsed with the SDK', async () => {
+  const server = await TestServer.of(FakeMember.alone());
+  const client = await connect([server.address]);
+  try {
+    const { environments, cluster } = client;
+    await environments.create('payments/dev', { variables: { OWN: '1' } });
+    await loadExample(client, { mirrorDirectory: '/srv/example' });
+    const { revision } = await cluster.status();
+    await loadExample(client, { mirrorDirectory: '/srv/example' });
+    expect((await cluster.statusOfAll()).members).toMatchObject([{ member: { memberId: 1 }, status: { revision }, error: null }]);
+    expect((await environments.get('payments/dev')).environment.variables).toMatchObject([{ name: 'OWN' }]);
+    const { value: root } = await environments.list({ delimiter: '/' }).pages().next();
+    expect(root).toMatchObject({ folders: ['checkout/', 'identity/', 'ledger/', 'payments/', 'search/', 'stores/', 'web/'] });
+    const { value: found } = await environments.list({ variable: 'FRAUD_MODEL' }).pages().next();
+    expect(found).toMatchObject({ items: [{ name: 'payments/staging' }] });
+    expect((await environments.namespaces().pages().next()).value).toMatchObject({ items: ['default'] });
+  } finally {
+    await client.close();
+    await server.close();
+  }
+});
