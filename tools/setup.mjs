@@ -83,7 +83,7 @@ await once(installedStamp, lock(), () => {
 
 const generated = 'libs/wire/src/gen';
 const schema = createHash('sha256').update(readFileSync('buf.gen.yaml')).update(readFileSync('buf.yaml')).update(lock().digest());
-for (const file of filesUnder('proto')) schema.update(file).update(readFileSync(file));
+for (const file of [...filesUnder('proto'), ...filesUnder('libs/wire/openapi')]) schema.update(file).update(readFileSync(file));
 await once(join(generated, '.generated'), schema, () => {
   rmSync(generated, { recursive: true, force: true });
   const path = `${join(process.cwd(), 'node_modules', '.bin')}${process.platform === 'win32' ? ';' : ':'}${process.env['PATH']}`;
