@@ -59,6 +59,17 @@ test('a conflict masks secrets and later secrets, and a reveal is recorded', asy
   expect(reveals()).not.toEqual([]);
 });
 
+test('a take with the revision that it has seen does not overwrite a later change at the home', async () => {
+  const id = { name: 'pay/part' };
+  const { presentRevision } = await eu.client.call(Regions, 'getConflict', { id });
+  for (const value of ['newer', 'old']) await cli.run('us', `set pay/part A=${value}`);
+  await expect(eu.client.call(Regions, 'takeConflict', { id, presentRevision })).rejects.toMatchObject({
+    reason: 'CONDITION_FAILED',
+  });
+  const { environment } = await eu.client.call(Environments, 'get', id);
+  expect(await eu.client.call(Regions, 'getConflict', { id })).toMatchObject({ presentRevision: environment?.modifyRevision });
+});
+
 test('take writes the chosen variables at the home, and dismisses the conflict', async () => {
   expect(await cli.attempt('eu', 'conflicts take pay/part C')).toMatchObject({
     exitCode: 1,

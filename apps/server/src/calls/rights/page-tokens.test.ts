@@ -67,3 +67,13 @@ test('pages of a mirror name only environments that the caller can read, also af
   expect(names).toEqual(['shop/a', 'shop/b', 'web']);
   expect(tokens).not.toContain('hidden');
 });
+
+test('the status of a mirror for one environment has only that one, and nothing if the caller cannot read it', async () => {
+  const target = { provider: { case: 'file', value: { directory: '/srv/all' } } } as const;
+  await api.call(Mirrors.method.create, { mirror: { name: 'all', target } }, 'root');
+  const operations = ['hidden', 'shop/a', 'shop/b', 'shop/bb'].map((name) => setOperation(name, {}));
+  await api.call(Environments.method.write, { operations }, 'root');
+  const statusOf = (environment: string) => api.call(Mirrors.method.status, { name: 'all', environment, pageSize: 1 }, 'mia');
+  expect(await statusOf('shop/b')).toMatchObject({ environments: [{ environment: 'shop/b' }], nextPageToken: '' });
+  for (const name of ['hidden', 'shop/aa']) expect(await statusOf(name)).toMatchObject({ environments: [], nextPageToken: '' });
+});

@@ -125,7 +125,14 @@ const mirrors = {
   list: { requires: readsMirrors, fields: { namespace: 'checked', options: 'harmless' } },
   status: {
     requires: readsMirrors,
-    fields: { ...named, pageSize: 'harmless', pageToken: 'harmless', states: 'harmless', deadLetters: 'harmless' },
+    fields: {
+      ...named,
+      pageSize: 'harmless',
+      pageToken: 'harmless',
+      states: 'harmless',
+      deadLetters: 'harmless',
+      environment: 'checked',
+    },
   },
   plan: { requires: controlsMirrors, fields: { ...named, environment: 'checked' } },
   retry: { requires: controlsMirrors, fields: { ...named, environment: 'checked' } },
@@ -297,7 +304,7 @@ const regions = {
   // The handler also checks the rights of the write, which depend on the lost state.
   takeConflict: {
     requires: (request) => [forOne('write', namespaceOf(request), environmentName(request.id?.name ?? '', 'name'))],
-    fields: { namespace: 'checked', id: 'checked', variables: 'harmless', reason: 'harmless' },
+    fields: { namespace: 'checked', id: 'checked', variables: 'harmless', reason: 'harmless', presentRevision: 'harmless' },
   },
   dismissConflicts: {
     requires: (request) => request.ids.map(({ name }) => forOne('write', namespaceOf(request), environmentName(name, 'name'))),

@@ -27,7 +27,7 @@ import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { pageSize } from '../../calls/requests/integers.ts';
-import { namespaceOf } from '../../calls/requests/requested-names.ts';
+import { environmentName, namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
@@ -99,7 +99,12 @@ export function statusResponse(
   const page: MessageInitShape<typeof EnvironmentDeliverySchema>[] = [];
   let bytes = 0;
   let next = '';
-  for (const [at, { environment, due, row }] of environmentRowsOf(snapshot, mirror, after, scanMax + 1).entries()) {
+  const only = request.environment === '' ? null : environmentName(request.environment, 'environment');
+  const rows =
+    only === null
+      ? environmentRowsOf(snapshot, mirror, after, scanMax + 1)
+      : environmentRowsOf(snapshot, mirror, justBefore(only), 1).filter(({ environment }) => environment === only);
+  for (const [at, { environment, due, row }] of rows.entries()) {
     const isVisible = rights.allows('read', { namespace, name: environment });
     if (at === scanMax || (isVisible && (page.length === size || bytes > pageBytesMax))) {
       const first = isVisible ? environment : nextVisibleName(rights, namespace, environment);

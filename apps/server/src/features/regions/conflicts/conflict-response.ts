@@ -19,7 +19,7 @@ const valueBytesMax = 2.25 * 1024 * 1024;
 /** The response to `GetConflict`. It shows as much as `Environments.Diff` shows of an earlier revision. */
 export function conflictResponse(
   { header, rights, secrets, reveals }: Snapshot,
-  { conflict, present, isLaterSecret }: LostState,
+  { conflict, present, remoteHome, isLaterSecret }: LostState,
   requested: ValueView,
 ): Encoded {
   const { namespace, name: environment, environment: lost } = conflict;
@@ -33,6 +33,7 @@ export function conflictResponse(
       labelsAfter: labelsOf(lost),
       ...(descriptionOf(lost) !== descriptionOf(present) && { description: descriptionOf(lost) }),
       presentExists: present !== null,
+      ...(remoteHome === null && { presentRevision: BigInt(present?.modifyRevision ?? 0) }),
     }),
   );
   const variables = differences(present, lost, {

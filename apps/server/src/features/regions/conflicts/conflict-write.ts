@@ -24,14 +24,20 @@ type Action = NonNullable<MessageInitShape<typeof OperationSchema>['action']>;
 export function conflictWrite(
   state: LostState,
   secrets: Secrets,
-  { variables, reason }: RegionsTakeConflictRequest,
+  { variables, reason, presentRevision }: RegionsTakeConflictRequest,
 ): WriteRequest {
   const { namespace, name: environment, origin } = state.conflict;
+  const { remoteHome } = state;
+  if (remoteHome !== null && presentRevision !== undefined)
+    throw invalid('present_revision', 'must be absent, because this region has no current copy of the environment');
   const updates = updatesOf(state, secrets);
   const actions = variables.length === 0 ? wholeState(state, updates) : chosenVariables(state, updates, variables);
   return create(WriteRequestSchema, {
     namespace,
     operations: actions.map((action) => ({ environment, action })),
+    conditions:
+      presentRevision === undefined ? [] : [{ environment, demand: { case: 'modifyRevision', value: presentRevision } }],
+    ...(remoteHome !== null && { home: remoteHome }),
     reason: reason || `take the lost write ${origin.regionName}:${origin.revision}`,
   });
 }

@@ -1,5 +1,5 @@
 import type { HoldingReport } from '@env-cli/federation';
-import { type ConflictId, type Federation, FederationReader, overlaps, placedAt, type Scope, standingOf } from '@env-cli/regions';
+import { type ConflictId, type Federation, FederationReader, overlaps, type Scope, standingOf } from '@env-cli/regions';
 import {
   Regions,
   type RegionsDismissConflictsRequest,
@@ -16,7 +16,6 @@ import { reasonOf } from '../../../calls/errors/error-reason.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { headerOf, issuerOf } from '../../../calls/reads/snapshot.ts';
-import { lackOf } from '../../../calls/regions/placed-names.ts';
 import { type MemberRegion, REGION } from '../../../calls/regions/region.ts';
 import { pageSize } from '../../../calls/requests/integers.ts';
 import { environmentName, namePrefix, namespaceOf } from '../../../calls/requests/requested-names.ts';
@@ -90,8 +89,6 @@ export class ConflictsController {
       const conflict = requireConflict(snapshot.tables, namespace, request.id);
       const federation = this.#reader.read(snapshot.tables);
       const write = conflictWrite(lostStateOf(snapshot, federation, conflict), snapshot.secrets, request);
-      const placed = federation && placedAt(federation, namespace, conflict.name);
-      if (placed !== null && lackOf(federation!, placed) !== null) write.home = placed.placement.tenure.homeName;
       snapshot.rights.require((mirrors) => demandsOfWrite(write, mirrors));
       return { conflict, write };
     });

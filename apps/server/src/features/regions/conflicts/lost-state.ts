@@ -3,6 +3,7 @@ import type { EnvironmentReader } from '@env-cli/keyspace';
 import { type Conflict, type Federation, placedAt } from '@env-cli/regions';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import { lackOf } from '../../../calls/regions/placed-names.ts';
 import { type IsLaterSecret, SecretHistory } from '../../../calls/secrets/later-secrets.ts';
 
 /** A conflict with the state that has replaced it. */
@@ -10,6 +11,8 @@ export interface LostState {
   readonly conflict: Conflict;
   /** Null if this region does not have the environment. */
   readonly present: EnvironmentReader | null;
+  /** The home, if this region has no current copy. Otherwise null. */
+  readonly remoteHome: string | null;
   /** Whether a plain variable of the lost state counts as a secret. */
   readonly isLaterSecret: IsLaterSecret;
 }
@@ -25,13 +28,16 @@ export function lostStateOf(
   // A concurrent write has no place in the history of this region, so each secret mark in it counts.
   const revision = conflict.lostKeys === undefined ? conflict.revision : progress.floor;
   const isCompacted = revision < progress.floor;
-  const isRemote = federation !== null && placedAt(federation, namespace, name)?.holding.kind === 'remote';
+  const placed = federation && placedAt(federation, namespace, name);
+  const isRemote = placed?.holding.kind === 'remote';
+  const remoteHome = placed !== null && lackOf(federation!, placed) !== null ? placed.placement.tenure.homeName : null;
   const reveals = rights.allows('reveal', conflict);
   // Without the changes since the lost write, any of its values can have become a secret.
-  if (!reveals && (isCompacted || isRemote)) return { conflict, present, isLaterSecret: () => true };
+  if (!reveals && (isCompacted || isRemote)) return { conflict, present, remoteHome, isLaterSecret: () => true };
   return {
     conflict,
     present,
+    remoteHome,
     isLaterSecret: new SecretHistory().in(tables).at(conflict, revision, isCompacted ? 'present' : 'removed-too'),
   };
 }
