@@ -94,8 +94,22 @@ const schema = complete({
     apiFrom: listOf(anyObject),
     metricsFrom: listOf(anyObject),
     regionsFrom: listOf(anyObject),
+    consoleFrom: listOf(anyObject),
   }),
   rbac: complete({ aggregate: boolean, tokenPolicy: boolean }),
+});
+
+// It is optional, because `helm upgrade --reuse-values` adds no new defaults.
+const dnsName = matching('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?)?$');
+schema.properties.console = object({
+  enabled: boolean,
+  host: dnsName,
+  ingressClassName: dnsName,
+  tlsSecretName: dnsName,
+  annotations: strings,
+  serviceAnnotations: strings,
+  trustedProxies: listOf(matching('^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)(/[0-9]{1,3})?$')),
+  clientSecretName: dnsName,
 });
 
 const text = JSON.stringify({

@@ -58,6 +58,22 @@ store:
     interval: 6h
     keepCount: 28
 
+# The HTTP API and the web console. 'env-cli console' works without these values.
+console:
+  # Opens port 7391 of the members, with the Service env-cli-console. A host does that too.
+  enabled: false
+  # Adds an Ingress and the login, and makes client certificates optional.
+  host: ''
+  ingressClassName: ''
+  # The certificate of the host. Defaults to that of the ingress controller.
+  tlsSecretName: ''
+  annotations: {}
+  serviceAnnotations: {}
+  # Addresses or CIDR ranges of the ingress controller. Their X-Forwarded-For counts.
+  trustedProxies: []
+  # A Secret with the key client-secret, for an issuer that requires one.
+  clientSecretName: ''
+
 # Each enabled cloud has a mirror of the environments with the label mirror/NAME.
 cloudProviders:
   aws: { enabled: false }
@@ -91,6 +107,8 @@ networkPolicy:
   metricsFrom: []
   # The same for the port of other regions, which is open only with store.region.
   regionsFrom: []
+  # The same for the port of the console. An empty list means the peers of apiFrom.
+  consoleFrom: []
 
 rbac:
   # Adds Environment objects to the roles admin, edit and view.

@@ -92,6 +92,14 @@ describeKubernetes('the values of the chart', {}, () => {
 
   test.each<[string, object]>([
     ['controler', { controler: {} }],
+    ['host', { console: { host: 'https://env.example.com' } }],
+    ['trustedProxies', { console: { trustedProxies: ['proxy'] } }],
+    ['console.clientSecretName', { console: { clientSecretName: 'oidc' } }],
+    [
+      'security.client_certificates',
+      { console: { host: 'a.example' }, store: { options: { 'security.client_certificates': 'required' } } },
+    ],
+    ['store.external', { console: { enabled: true }, store: { external: { endpoint: 'a.example:7371', tlsSecretName: 'a' } } }],
     ['keepcount', { store: { backup: { keepcount: 3 } } }],
     ['replicationFactor', { store: { replicationFactor: 2 } }],
     ['size', { store: { storage: { size: '20GB' } } }],
@@ -121,6 +129,57 @@ describeKubernetes('the values of the chart', {}, () => {
   ])('%s, the chart has %i objects for Prometheus', async (_when, count, observability, args) => {
     const objects = await renderChart({ observability }, args);
     expect(objects.filter(({ apiVersion }) => apiVersion === 'monitoring.coreos.com/v1')).toHaveLength(count);
+  });
+
+  test.each([{}, { console: null }])('the values %j open no HTTP port', async (values) => {
+    expect(JSON.stringify(await renderChart(values))).not.toMatch(/7391|client_certificates/);
+  });
+
+  test('console.enabled opens the HTTP port only to the clients of the API, and keeps client certificates required', async () => {
+    const from = [{ ipBlock: { cidr: '10.8.0.0/16' } }];
+    const objects = await renderChart({ console: { enabled: true }, networkPolicy: { apiFrom: from } });
+    expect(ofKind(objects, 'NetworkPolicy')[0]).toHaveProperty(
+      'spec.ingress',
+      expect.arrayContaining([{ ports: [{ port: 7391 }], from }]),
+    );
+    expect(ofKind(objects, 'Service')).toMatchObject([
+      { spec: { selector: { 'env-cli.io/store': 'main' }, ports: [{ port: 7391 }] } },
+    ]);
+    expect(ofKind(objects, 'Ingress')).toEqual([]);
+    expect(JSON.stringify(objects)).not.toContain('client_certificates');
+  });
+
+  test('console.host adds an Ingress that verifies the members, and gives them the options of the login', async () => {
+    const host = 'env.example.com';
+    const values = {
+      console: {
+        host,
+        tlsSecretName: 'site',
+        trustedProxies: ['10.0.0.0/8', '::1'],
+        clientSecretName: 'oidc',
+        annotations: { own: '1' },
+      },
+      store: { volumes: [{ name: 'own' }] },
+    };
+    const annotations = {
+      own: '1',
+      'nginx.ingress.kubernetes.io/proxy-ssl-verify': 'on',
+      'nginx.ingress.kubernetes.io/proxy-ssl-secret': 'env-cli/main-monitor',
+    };
+    expect(ofKind(await renderChart(values), 'Ingress')).toMatchObject([
+      { metadata: { annotations }, spec: { tls: [{ hosts: [host], secretName: 'site' }], rules: [{ host }] } },
+    ]);
+    expect(await storeOf(values)).toMatchObject({
+      options: {
+        'http.listen': '0.0.0.0:7391',
+        'http.public_url': `https://${host}`,
+        'http.trusted_proxies': '10.0.0.0/8,::1',
+        'http.client_secret_file': '/etc/env-cli/console/client-secret',
+        'security.client_certificates': 'optional',
+      },
+      volumes: [{ name: 'own' }, { secret: { secretName: 'oidc', defaultMode: 0o440 } }],
+      volumeMounts: [{ mountPath: '/etc/env-cli/console' }],
+    });
   });
 
   test('Prometheus gets the CA and no key', async () => {

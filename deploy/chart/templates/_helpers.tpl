@@ -74,3 +74,8 @@ securityContext:
 {{- $isInstalled := $root.Capabilities.APIVersions.Has (print "monitoring.coreos.com/v1/" $kind) -}}
 {{- if and $root.Values.observability.enabled (or (eq $switch "true") (and (eq $switch "auto") $isInstalled)) }}true{{ end -}}
 {{- end }}
+
+{{/* Not empty if members open their HTTP port. The reused values of an earlier release have no key console. */}}
+{{- define "env-cli.servesHttp" -}}
+{{- if or (.Values.console).enabled (.Values.console).host }}true{{ end -}}
+{{- end }}

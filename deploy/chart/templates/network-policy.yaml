@@ -19,6 +19,12 @@ spec:
       {{- with .Values.networkPolicy.apiFrom }}
       from: {{ toJson . }}
       {{- end }}
+    {{- if include "env-cli.servesHttp" . }}
+    - ports: [{ port: 7391 }]
+      {{- with .Values.networkPolicy.consoleFrom | default .Values.networkPolicy.apiFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- end }}
     {{- if .Values.store.region }}
     - ports: [{ port: 7361 }]
       {{- with .Values.networkPolicy.regionsFrom }}

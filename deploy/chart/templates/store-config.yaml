@@ -18,6 +18,20 @@
   {{- if and $observability.enabled $observability.tracing_endpoint }}
     {{- $_ := set $options "observability.tracing_endpoint" $observability.tracing_endpoint }}
   {{- end }}
+  {{- $console := .Values.console | default dict }}
+  {{- if include "env-cli.servesHttp" . }}
+    {{- $_ := set $options "http.listen" "0.0.0.0:7391" }}
+    {{- with $console.trustedProxies }}{{ $_ = set $options "http.trusted_proxies" (join "," .) }}{{ end }}
+  {{- end }}
+  {{- if $console.host }}
+    {{- if eq (get ($store.options | default dict) "security.client_certificates") "required" }}
+      {{- fail "console.host needs optional client certificates: remove security.client_certificates from store.options" }}
+    {{- end }}
+    {{- $_ := set $options "http.public_url" (print "https://" $console.host) }}
+    {{- $_ = set $options "security.client_certificates" "optional" }}
+  {{- else if $console.clientSecretName }}
+    {{- fail "console.clientSecretName needs console.host" }}
+  {{- end }}
   {{- range $key, $value := $store.options }}
     {{- /* toString would write a large number with an exponent. */}}
     {{- $_ := set $options $key (ternary $value (toJson $value) (kindIs "string" $value)) }}
@@ -25,6 +39,13 @@
 
   {{- $spec = merge (pick .Values "autoscaling" "cloudProviders") (omit $store "create" "name" "backend" "replicationFactor" "consistencyLevel") }}
   {{- $_ := set $spec "members" $store.replicationFactor }}
+  {{- with $console.clientSecretName }}
+    {{- $volume := dict "name" "env-cli-console" "secret" (dict "secretName" . "defaultMode" 0440) }}
+    {{- $mount := dict "name" "env-cli-console" "mountPath" "/etc/env-cli/console" "readOnly" true }}
+    {{- $_ = set $spec "volumes" (append ($store.volumes | default list) $volume) }}
+    {{- $_ = set $spec "volumeMounts" (append ($store.volumeMounts | default list) $mount) }}
+    {{- $_ = set $options "http.client_secret_file" "/etc/env-cli/console/client-secret" }}
+  {{- end }}
   {{- $_ = set $spec "options" $options }}
   {{- $_ = set $spec "image" (include "env-cli.memberImage" .) }}
   {{- $_ = set $spec "imagePullPolicy" (($store.image).pullPolicy | default .Values.controller.image.pullPolicy) }}

@@ -1,0 +1,51 @@
+{{- if include "env-cli.servesHttp" . }}
+{{- $console := .Values.console }}
+{{- $store := .Values.store.name }}
+{{- if .Values.store.external }}
+  {{- fail "console needs members in this Kubernetes cluster: remove it, or remove store.external" }}
+{{- end }}
+apiVersion: v1
+kind: Service
+metadata: {{- include "env-cli.metadata" (list . "env-cli-console" dict) | nindent 2 }}
+  annotations: {{ $console.serviceAnnotations | default dict | toJson }}
+spec:
+  selector: { env-cli.io/store: {{ quote $store }} }
+  ports: [{ name: https, port: 7391, appProtocol: https }]
+{{- if $console.host }}
+{{- /* The Secret of the monitors has the CA and no key, so the proxy gets no identity. */}}
+{{- $nginx := dict
+  "backend-protocol" "HTTPS"
+  "proxy-ssl-verify" "on"
+  "proxy-ssl-protocols" "TLSv1.3"
+  "proxy-ssl-secret" (printf "%s/%s-monitor" .Release.Namespace $store)
+  "proxy-ssl-name" (printf "%s-api.%s.svc" $store .Release.Namespace)
+  "proxy-body-size" "4m"
+  "proxy-buffer-size" "32k"
+  "proxy-busy-buffers-size" "64k"
+  "proxy-buffering" "off"
+  "proxy-request-buffering" "off"
+  "proxy-read-timeout" "660"
+}}
+{{- $annotations := dict }}
+{{- range $key, $value := $nginx }}{{ $_ := set $annotations (print "nginx.ingress.kubernetes.io/" $key) $value }}{{ end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {{- include "env-cli.metadata" (list . "env-cli-console" dict) | nindent 2 }}
+  annotations: {{- mergeOverwrite $annotations ($console.annotations | default dict) | toYaml | nindent 4 }}
+spec:
+  {{- with $console.ingressClassName }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  tls:
+    - hosts: [{{ quote $console.host }}]
+      {{- with $console.tlsSecretName }}
+      secretName: {{ quote . }}
+      {{- end }}
+  rules:
+    - host: {{ quote $console.host }}
+      http:
+        paths:
+          - { path: /, pathType: Prefix, backend: { service: { name: env-cli-console, port: { name: https } } } }
+{{- end }}
+{{- end }}
