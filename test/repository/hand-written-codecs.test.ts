@@ -99,9 +99,11 @@ async function responsesToReads(client: TestClient): Promise<[DescMessage, Messa
   const options = { view: wire.View.FULL };
   // A read at a past revision returns at most 100 names.
   const names = ['a', ...Array.from({ length: 100 }, (_, n) => `missing-${n}`)];
+  const { environment } = await client.call(Environments, 'get', { name: 'a' });
   return [
     [wire.WriteResponseSchema, written],
     [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'a', options })],
+    [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'a', unlessRevision: environment!.modifyRevision })],
     [wire.BatchGetResponseSchema, await client.call(Environments, 'batchGet', { names, options: { revision } })],
     [wire.ListResponseSchema, await client.call(Environments, 'list', { pageSize: 1 })],
     [wire.HistoryResponseSchema, await client.call(Environments, 'history', { name: 'a', pageSize: 1 })],

@@ -17,6 +17,7 @@ export {
   type ClusterReason,
   clientReasons,
   clusterReasons,
+  httpReasons,
   type Reason,
   reasonTable,
   type Remedy,

@@ -907,6 +907,55 @@ export const clientReasons = {
   },
 } as const satisfies Record<string, ReasonEntry>;
 
+/** The reasons that only the HTTP API returns. The SDK never meets them. */
+export const httpReasons = {
+  REQUEST_REFUSED: {
+    code: 'PERMISSION_DENIED',
+    meaning: 'The request can come from another site or from a program that was tricked into it.',
+    next: 'Compare its headers with the guards in docs/http.md.',
+  },
+  REQUEST_UNSUPPORTED: {
+    code: 'UNIMPLEMENTED',
+    meaning: 'The path does not take this HTTP method, content type, compression or kind of stream.',
+    next: 'Use the form that the message names.',
+  },
+  REQUEST_TOO_LARGE: {
+    code: 'RESOURCE_EXHAUSTED',
+    meaning: 'The body has too many bytes, JSON values or levels. The request was not executed.',
+    next: 'Send less data, or split the request.',
+  },
+  REQUEST_INCOMPLETE: {
+    code: 'DEADLINE_EXCEEDED',
+    meaning: 'The body did not arrive in time. The request was not executed.',
+    next: 'Send the request again.',
+  },
+  PATH_NOT_FOUND: {
+    code: 'NOT_FOUND',
+    meaning: 'Nothing is served at the path.',
+    next: 'Compare the path with docs/http.md.',
+  },
+  VARIABLE_NOT_FOUND: {
+    code: 'NOT_FOUND',
+    meaning: 'The environment has no such variable, or the request omits secrets.',
+    next: 'Check the parameters `variable` and `secrets`.',
+  },
+  FORMAT_UNFIT: {
+    code: 'FAILED_PRECONDITION',
+    meaning: 'The format cannot express a name or a value of the environment.',
+    next: 'Use the format `json`.',
+  },
+  LOGIN_FAILED: {
+    code: 'UNAUTHENTICATED',
+    meaning: 'A login of the console was refused or has ended.',
+    next: 'Log in again.',
+  },
+  ISSUER_UNAVAILABLE: {
+    code: 'UNAVAILABLE',
+    meaning: 'The member got no usable response from the issuer of a login.',
+    next: 'Try again later, and check that the members reach the issuer.',
+  },
+} as const satisfies Record<string, Omit<ReasonEntry, 'remedy'>>;
+
 /** Every reason that an error can have. */
 export const reasonTable = { ...clusterReasons, ...clientReasons } as const;
 

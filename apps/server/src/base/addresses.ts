@@ -28,6 +28,9 @@ function listenAddresses(options: OptionValues): ListenAddress[] {
   return [
     { needsTls: true, key: 'server.listen', flag: 'listen', address: options['server.listen'] },
     { needsTls: true, key: 'server.peer_listen', flag: 'peer-listen', address: options['server.peer_listen'] },
+    ...(options['http.listen'] === null
+      ? []
+      : [{ needsTls: true, key: 'http.listen', flag: 'http-listen', address: options['http.listen'] }]),
     ...(options['distributed.region'] === ''
       ? []
       : [

@@ -37,7 +37,7 @@ export interface CallPathParts {
 /** The method of a controller. */
 export type Handler<Request, Result> = (request: Request, context: CallContext) => Promise<Result>;
 
-/** A two-way stream whose caller has proved its identity. Its handler checks the rights for each part of a message. */
+/** A stream whose caller has proved its identity. Its handler checks the rights for each part of a message. */
 export interface OpenStream {
   readonly metadata: CallMetadata;
   /** Admits one message. Throws `Refused` if the proof of the caller has ended. */
@@ -45,6 +45,9 @@ export interface OpenStream {
   /** Converts the error of one result into its status, and records it if the caller was refused. */
   readonly statusOf: (error: unknown) => Status;
 }
+
+/** The method of a controller for one request and a stream of responses. Most such methods need only `context`. */
+type StreamHandler<Request> = (request: Request, context: CallContext, stream: OpenStream) => Promise<AsyncIterable<Encoded>>;
 
 /** The path of every call, whichever transport received it: admit, audit, handle, count, trace. Its methods report errors to the call. */
 export class CallPath {
@@ -83,16 +86,12 @@ export class CallPath {
   }
 
   /** Serves a call with one request and a stream of responses. */
-  stream<Request>(
-    call: StreamingCall,
-    request: Request | MalformedMessage,
-    handler: Handler<Request, AsyncIterable<Encoded>>,
-  ): Promise<void> {
+  stream<Request>(call: StreamingCall, request: Request | MalformedMessage, handler: StreamHandler<Request>): Promise<void> {
     const { gate, audit } = this.#parts;
     return this.#send(call, async () => {
       if (request instanceof MalformedMessage) throw request.refused;
       const context = await gate.admit(call, request);
-      return recorded(audit, context, request, () => handler(request, context));
+      return recorded(audit, context, request, () => handler(request, context, this.#streamOf(call)));
     });
   }
 
@@ -103,8 +102,12 @@ export class CallPath {
 
   /** The first step of a two-way stream. Rejects with `Refused` if its access token is not accepted. */
   async open(call: IncomingCall): Promise<OpenStream> {
+    await this.#parts.gate.prove(call);
+    return this.#streamOf(call);
+  }
+
+  #streamOf(call: IncomingCall): OpenStream {
     const { gate } = this.#parts;
-    await gate.prove(call);
     return { metadata: call.metadata, admit: () => gate.admitMessage(call), statusOf: (error) => this.statusOf(error, call) };
   }
 

@@ -12,12 +12,14 @@ import { signals } from '../base/otlp/signals.ts';
 import { regionCertificateOf } from '../base/tls/region-certificate.ts';
 import { checkTls } from '../base/tls/tls-options.ts';
 import { masterKeySourcesOf } from '../calls/secrets/master-key-options.ts';
+import { httpOptionsOf } from '../transport/http/http-options.ts';
 
 /** Refuses options that contradict each other. Needs no open file and no port. */
 export async function checkOptions(options: OptionValues): Promise<void> {
   checkSize(options);
   checkAddresses(options);
   checkTls(options);
+  httpOptionsOf(options);
   regionCertificateOf(options);
   checkMasterKey(options);
   checkElectionTimeout(options);

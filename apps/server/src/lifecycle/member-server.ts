@@ -137,10 +137,16 @@ export class MemberServer {
     });
     this.#metrics = new Metrics(member, services);
     const { port } = await services.start(apiListenerService(app, options));
+    const http = options['http.listen'];
+    if (http !== null) {
+      const { httpApiService } = await import('../transport/http/http-api-service.ts');
+      await services.start(httpApiService(http, (provider) => app.get(provider)));
+    }
 
     const addresses = {
       api: showAddress({ ...options['server.listen'], port }),
       peers: showAddress(options['server.peer_listen']),
+      ...(http !== null && { http: showAddress(http) }),
     };
     log.info(addresses, 'the member listens');
     this.#readiness.begin(member);

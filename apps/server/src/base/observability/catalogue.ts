@@ -46,6 +46,17 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
     labels: { verb: '`list`, `read`, `reveal`, `write`, …', dry_run: '`true`, `false`' },
   }),
   api_reads_waiting: gauge('Reads that wait until the state is as fresh as they require.'),
+  http_requests_total: counter('Completed requests at `http.listen` by route and HTTP status.', {
+    details: 'Their calls also count as calls of the API.',
+    labels: {
+      route: '`methods`, `values`, `login`, `console`, `openapi`, `unknown`',
+      status: 'HTTP statuses; `499` if the client left first',
+    },
+  }),
+  http_requests_open: gauge('Open HTTP requests, including streams and requests that wait for a change.'),
+  http_connections: gauge('Open connections at `http.listen`.'),
+  http_connections_refused_total: counter('Connections that were closed because `http.listen` had too many.'),
+  http_buffered_bytes: gauge('Size of the bodies of open HTTP requests and their responses.'),
 
   raft_has_leader: gauge('1 while this member knows a leader, otherwise 0.'),
   raft_is_leader: gauge('1 while this member is the leader, otherwise 0.'),

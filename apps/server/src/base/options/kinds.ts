@@ -295,3 +295,11 @@ export const initialMembers: OptionKind<readonly InitialMember[]> = kind(
   ),
   (value) => JSON.stringify(value.map(({ memberId, peerAddress }) => `${memberId}=${showAddress(peerAddress)}`)),
 );
+
+const ipRangesMax = 64;
+
+export const ipRanges: OptionKind<readonly string[]> = kind(
+  `a list of at most ${ipRangesMax} IP addresses or ranges, such as 10.0.0.7,10.42.0.0/16, or nothing`,
+  z.preprocess(splitAtCommas, z.array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()])).max(ipRangesMax)),
+  (value) => JSON.stringify(value),
+);

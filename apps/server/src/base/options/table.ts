@@ -13,6 +13,7 @@ import {
   flag,
   initialMembers,
   integer,
+  ipRanges,
   locationName,
   locations,
   names,
@@ -127,6 +128,30 @@ export const optionTable = {
     duration(0, 365 * 86_400_000),
     600_000,
     'Delay before the leader raises the feature level (docs/upgrading.md). During this time all members must be connected and support the higher level. After a raise, no member can return to an earlier version. The value must be the same on all members.',
+  ),
+  'http.listen': option(
+    'http-listen',
+    optionalAddress,
+    null,
+    'Address of the HTTP API and the console (docs/http.md). It has the TLS settings of the API. If the option is empty, the member opens no such port.',
+  ),
+  'http.public_url': option(
+    'http-public-url',
+    optionalBaseUrl,
+    '',
+    'Address at which browsers reach the console, without a path. With TLS, it turns on the login (docs/console-login.md).',
+  ),
+  'http.trusted_proxies': option(
+    'http-trusted-proxies',
+    ipRanges,
+    [],
+    'Proxies whose header `X-Forwarded-For` names the client. Their certificates never identify a caller.',
+  ),
+  'http.client_secret_file': option(
+    'http-client-secret-file',
+    optionalPath,
+    '',
+    'File for issuers that require a secret from the console. Each line contains `ISSUER CLIENT_ID SECRET`. It needs mode 0600, and is read at the start.',
   ),
   'distributed.enabled': option(
     'distributed',

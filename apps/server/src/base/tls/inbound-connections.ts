@@ -1,4 +1,5 @@
 import type { ServerHttp2Session } from 'node:http2';
+import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 
 import type { Server } from '@grpc/grpc-js';
@@ -6,6 +7,9 @@ import { assert } from '@env-cli/support';
 
 import { chainOf } from './certificate-chain.ts';
 import { type Authorities, type CertificateIdentity, identityIn, noCertificate } from './certificate-identity.ts';
+
+/** A connection with HTTP/2 or with HTTP/1.1. */
+export type InboundConnection = ServerHttp2Session | Socket;
 
 /** What the certificate of a connection proves. */
 interface ConnectionTrust {
@@ -19,8 +23,8 @@ interface ConnectionTrust {
  * stay open for months. This class closes connections whose certificate has expired or whose CA is no longer trusted.
  */
 export class InboundConnections {
-  readonly #servers = new Set<Server>();
-  readonly #trust = new WeakMap<ServerHttp2Session, ConnectionTrust>();
+  readonly #servers = new Set<() => Iterable<InboundConnection>>();
+  readonly #trust = new WeakMap<InboundConnection, ConnectionTrust>();
   readonly #ended: (message: string) => void;
 
   /** `ended` receives a log message for each closed connection. */
@@ -31,11 +35,16 @@ export class InboundConnections {
   /** Adds the connections of a server. When a connection is closed, its calls end. */
   guard(server: Server): void {
     assert(sessionsOf(server) instanceof Map, 'grpc-js keeps the sessions of a server in a map');
-    this.#servers.add(server);
+    this.guardConnections(() => sessionsOf(server).keys());
+  }
+
+  /** Like {@link guard}, for a server that lists its connections. */
+  guardConnections(connections: () => Iterable<InboundConnection>): void {
+    this.#servers.add(connections);
   }
 
   /** Returns what the certificate of a connection proves. It is parsed once, not for each call. */
-  identityOf(session: ServerHttp2Session, authorities: Authorities): CertificateIdentity {
+  identityOf(session: InboundConnection, authorities: Authorities): CertificateIdentity {
     const known = this.#trust.get(session);
     if (known?.authorities === authorities) return known.identity;
     const current = identityAt(session, authorities);
@@ -70,9 +79,9 @@ export class InboundConnections {
   }
 
   /** The connections with a certificate of a trusted CA. */
-  *#all(authorities: Authorities): Generator<readonly [ServerHttp2Session, CertificateIdentity]> {
-    for (const server of this.#servers) {
-      for (const session of sessionsOf(server).keys()) {
+  *#all(authorities: Authorities): Generator<readonly [InboundConnection, CertificateIdentity]> {
+    for (const connections of this.#servers) {
+      for (const session of connections()) {
         const identity = this.identityOf(session, authorities);
         if (!session.destroyed && identity.hasCertificate) yield [session, identity];
       }
@@ -88,9 +97,9 @@ function sessionsOf(server: Server): Map<ServerHttp2Session, unknown> {
   return server['sessions'] as Map<ServerHttp2Session, unknown>;
 }
 
-function identityAt(session: ServerHttp2Session, authorities: Authorities): CertificateIdentity {
+function identityAt(session: InboundConnection, authorities: Authorities): CertificateIdentity {
   // A destroyed session has no socket.
-  const socket = session.destroyed ? null : session.socket;
+  const socket = session.destroyed ? null : session instanceof Socket ? session : session.socket;
   if (!(socket instanceof TLSSocket)) return noCertificate;
   const shown = socket.getPeerCertificate(true);
   if (socket.authorized) return identityIn(shown, chainOf(shown), authorities);

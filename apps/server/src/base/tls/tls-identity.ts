@@ -1,6 +1,5 @@
 import { constants, type X509Certificate } from 'node:crypto';
-import type { ServerHttp2Session } from 'node:http2';
-import type { PeerCertificate, SecureContext } from 'node:tls';
+import type { PeerCertificate, SecureContext, TlsOptions } from 'node:tls';
 import { createSecureContext } from 'node:tls';
 
 import type { PeerSecurity, SecuredCall } from '@env-cli/peers-grpc';
@@ -12,7 +11,7 @@ import { certificatesIn, trustedUntilMs, chainOf } from './certificate-chain.ts'
 import { type Authorities, type CertificateIdentity, noCertificate } from './certificate-identity.ts';
 import { memberOf } from './certificate-names.ts';
 import { type ClientAuthorities, type ClientAuthorityPaths, filesOf, readClientAuthorities } from './client-authorities.ts';
-import { InboundConnections } from './inbound-connections.ts';
+import { type InboundConnection, InboundConnections } from './inbound-connections.ts';
 import { whyPeersReject } from './peer-trust.ts';
 import { readTls, fileStampOf, type TlsMaterial, type TlsPaths, TlsProblem } from './tls-files.ts';
 
@@ -99,6 +98,7 @@ export class TlsIdentity implements PeerSecurity {
   readonly #serverCredentials: ReloadableCredentials;
   readonly #timer: NodeJS.Timeout;
   readonly #reloadListeners = new Set<(material: TlsMaterial) => void>();
+  readonly #serverListeners = new Set<(options: TlsOptions) => void>();
   readonly #inbound: InboundConnections;
   readonly #dialed = new WeakMap<ChannelCredentials, DialedChannel>();
   #files: TlsFiles;
@@ -134,6 +134,20 @@ export class TlsIdentity implements PeerSecurity {
     this.#reloadListeners.add(listener);
   }
 
+  /** The settings of {@link server}, for a server of Node.js. */
+  get serverOptions(): TlsOptions {
+    return {
+      ...serverContextOf(this.#files),
+      requestCert: true,
+      rejectUnauthorized: this.#options.clientCertificates !== 'optional',
+    };
+  }
+
+  /** Calls `listener` after a change of the certificate or of the CAs of clients. */
+  onServerReloaded(listener: (options: TlsOptions) => void): void {
+    this.#serverListeners.add(listener);
+  }
+
   /** Reads the files immediately. */
   reload(): void {
     this.#stamp = this.#currentStamp();
@@ -147,6 +161,7 @@ export class TlsIdentity implements PeerSecurity {
     this.#files = { own, clients };
     this.#authorities = authoritiesIn(this.#files);
     this.#serverCredentials.reload(this.#files);
+    for (const listener of this.#serverListeners) listener(this.serverOptions);
     if (!hasNewCertificate) {
       this.#options.log('info', 'new CAs of clients are in use');
       return;
@@ -181,12 +196,16 @@ export class TlsIdentity implements PeerSecurity {
   }
 
   /** Returns what the certificate of an incoming connection proves. A closed connection proves nothing. */
-  identityOf(session: ServerHttp2Session | undefined): CertificateIdentity {
+  identityOf(session: InboundConnection | undefined): CertificateIdentity {
     return session === undefined ? noCertificate : this.#inbound.identityOf(session, this.#authorities);
   }
 
   guard(server: Server): void {
     this.#inbound.guard(server);
+  }
+
+  guardConnections(connections: () => Iterable<InboundConnection>): void {
+    this.#inbound.guardConnections(connections);
   }
 
   /**

@@ -36,6 +36,7 @@ const readTimeoutMs = 1_000;
 export class ForwardProofs {
   readonly #member: Member;
   readonly #unsubscribe: () => void;
+  #clusterKey: Uint8Array | null = null;
   #key: Uint8Array | null = null;
   #isReadingKey = false;
 
@@ -57,6 +58,11 @@ export class ForwardProofs {
     return own === null ? null : own.length === proof.length && timingSafeEqual(own, proof);
   }
 
+  /** Derives a key that all members share. Null until this member knows the key of the cluster. */
+  keyFor(use: string): Uint8Array | null {
+    return this.#clusterKey && new Uint8Array(hkdfSync('sha512', this.#clusterKey, new Uint8Array(), use, keyBytes));
+  }
+
   close(): void {
     this.#unsubscribe();
   }
@@ -69,7 +75,8 @@ export class ForwardProofs {
       const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline } as const;
       const clusterKey = await this.#member.read(need, (tables) => readClusterIdentity(tables)?.hashKey.slice() ?? null);
       if (clusterKey === null) return;
-      this.#key = new Uint8Array(hkdfSync('sha512', clusterKey, new Uint8Array(), purpose, keyBytes));
+      this.#clusterKey = clusterKey;
+      this.#key = this.keyFor(purpose);
       this.#unsubscribe();
     } catch {
       // The member is stopping or its state is not open yet. The next applied entry starts another attempt.

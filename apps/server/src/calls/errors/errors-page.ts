@@ -1,4 +1,4 @@
-import { clientReasons, clusterReasons } from '@env-cli/wire';
+import { clientReasons, clusterReasons, httpReasons } from '@env-cli/wire';
 
 const introduction = `# Errors of the API
 
@@ -28,6 +28,8 @@ export function errorsPage(): string {
     introduction,
     '## Reasons that the cluster returns\n',
     ...sectionsOf(clusterReasons),
+    '## Reasons of the HTTP API\n',
+    ...sectionsOf(httpReasons),
     '## Reasons of the TypeScript SDK\n',
     'The SDK creates these errors itself and selects the gRPC status that describes the error best.\n',
     ...sectionsOf(clientReasons),

@@ -55,7 +55,7 @@ const historySize = { default: 50, max: 1_000 } as const;
 const writer = new ProtoWriter(64 * 1024);
 
 /** Field numbers of the responses, without the header. */
-const getField = { environment: 2 } as const;
+const getField = { environment: 2, notModified: 3 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
 const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6, folders: 7 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
@@ -76,6 +76,10 @@ export function respondToGet(
   if (result.kind === 'refused') throw new Refused(result.refusal);
   if (result.kind === 'absent') throw new Refused({ code: 'not-found', field: 'name', environment: name });
   begin(snapshot, withHeader);
+  if (natural(request.unlessRevision, 'unless_revision') === result.environment.modifyRevision) {
+    writer.bool(getField.notModified, true);
+    return writer.take();
+  }
   const start = writer.begin(getField.environment);
   writeEnvironment(writer, result.environment, {
     view: requirements.view,

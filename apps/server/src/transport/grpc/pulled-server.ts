@@ -1,4 +1,4 @@
-import type { DescMethodUnary, DescService } from '@bufbuild/protobuf';
+import type { DescMethod, DescMethodUnary, DescService } from '@bufbuild/protobuf';
 import { widenReceiveWindow } from '@env-cli/peers-grpc';
 import {
   type sendUnaryData,
@@ -9,7 +9,7 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
 } from '@grpc/grpc-js';
-import { ServerGrpc } from '@nestjs/microservices';
+import { GrpcMethodStreamingType, ServerGrpc } from '@nestjs/microservices';
 import { firstValueFrom, isObservable } from 'rxjs';
 
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
@@ -91,6 +91,15 @@ export class PulledServer extends ServerGrpc {
     this.#direct.push(...methods);
   }
 
+  /** The handler of a method with one request, for another transport. */
+  handlerOf<Result>(method: DescMethod): (...args: unknown[]) => Promise<Result> {
+    const direct = this.#direct.find((each) => each.method === method);
+    if (direct !== undefined) return direct.handler as never;
+    const pattern = this.createPattern(method.parent.typeName, method.name, GrpcMethodStreamingType.NO_STREAMING);
+    const handler = this.getHandlers().get(pattern) as NestHandler;
+    return (...args) => resultOf(handler(...args));
+  }
+
   override async listen(callback: (error?: unknown) => void): Promise<void> {
     try {
       this.#server = new Server({
@@ -122,8 +131,8 @@ export class PulledServer extends ServerGrpc {
 
   override createStreamServiceMethod(handler: NestHandler): never {
     const serve = (call: ServerWritableStream<unknown, unknown>): Promise<void> =>
-      this.#options.calls.stream(new GrpcJsStreamingCall(call, this.#options.tls), call.request, (request, context) =>
-        resultOf(handler(request, context)),
+      this.#options.calls.stream(new GrpcJsStreamingCall(call, this.#options.tls), call.request, (...args) =>
+        resultOf(handler(...args)),
       );
     return serve as never;
   }

@@ -3,7 +3,7 @@ import { member, type Panel, quantile, rate, series, type Unit } from './panel.t
 
 /** The first match of its name gives the row of a metric. */
 const rows: readonly (readonly [string, RegExp])[] = [
-  ['API and watches', /^(api|watch)/],
+  ['API and watches', /^(api|http|watch)/],
   ['Consensus', /^(raft|peer|snapshot|feature|location|autoscaling)/],
   ['Storage', /^(log|apply|stor|state|environments|revision|compacted)/],
   ['Mirrors', /^(outbox|sync|mirror)/],

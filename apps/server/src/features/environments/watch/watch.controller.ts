@@ -1,9 +1,10 @@
-import { sharedMessagesKey, spansRegionsKey, type WatchRequest } from '@env-cli/wire';
+import { sharedMessagesKey, spansRegionsKey, type WatchRequest, type WatchSetRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
-import { GrpcStreamCall } from '@nestjs/microservices';
+import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
 
 import { OPTIONS, type OptionValues } from '../../../base/options/table.ts';
 import { STOPPING } from '../../../base/providers.ts';
+import type { CallContext } from '../../../calls/admission/call-context.ts';
 import type { OpenStream } from '../../../calls/call-path.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
@@ -11,10 +12,11 @@ import { AccessControl } from '../../../calls/rights/access-control.ts';
 import type { Inbox } from '../../../calls/transport-calls.ts';
 import { MEMBER, type Member } from '../../../member/member.ts';
 import { Dispatcher } from './dispatcher.ts';
+import { ListedRequests } from './listed-requests.ts';
 import { SLOT_LOGS, type SlotLogs } from './spanning/slot-logs.ts';
 import { WatchStream } from './watch-stream.ts';
 
-/** `Watch` of the gRPC service `envcli.v1.Environments`. */
+/** `Watch` and `WatchSet` of the gRPC service `envcli.v1.Environments`. */
 @Controller()
 export class WatchController {
   constructor(
@@ -26,6 +28,11 @@ export class WatchController {
     @Inject(STOPPING) private readonly stopping: AbortSignal,
     @Inject(SLOT_LOGS) private readonly logs: SlotLogs | null,
   ) {}
+
+  @GrpcMethod('envcli.v1.Environments', 'WatchSet')
+  watchSet({ requests }: WatchSetRequest, context: CallContext, stream: OpenStream): AsyncIterable<Encoded> {
+    return this.watch(new ListedRequests(requests, context), stream);
+  }
 
   @GrpcStreamCall('envcli.v1.Environments', 'Watch')
   watch(inbox: Inbox<WatchRequest>, { admit, statusOf, metadata }: OpenStream): AsyncIterable<Encoded> {

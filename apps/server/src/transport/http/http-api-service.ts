@@ -1,0 +1,98 @@
+import {
+  ApiListener,
+  type Backend,
+  consoleRoute,
+  CookieLogin,
+  Failure,
+  type Login,
+  type LoginIssuer,
+  loginRoute,
+  methodsRoute,
+  noLogin,
+  valuesRoute,
+} from '@env-cli/http-api';
+import { hexOf } from '@env-cli/support';
+
+import { bindRefused } from '../../base/addresses.ts';
+import { type Address, showAddress } from '../../base/options/kinds.ts';
+import { OPTIONS } from '../../base/options/table.ts';
+import { STOPPING, type Token } from '../../base/providers.ts';
+import type { Service } from '../../base/services.ts';
+import { TLS } from '../../base/tls/tls-identity.ts';
+import { ForwardProofs } from '../../calls/admission/forward-proof.ts';
+import { CallPath } from '../../calls/call-path.ts';
+import { FAULTS, statusOf } from '../../calls/errors/faults.ts';
+import { AccessControl } from '../../calls/rights/access-control.ts';
+import { settingsOf } from '../../calls/rights/issuer-messages.ts';
+import { MEMBER } from '../../member/member.ts';
+import { PulledServer } from '../grpc/pulled-server.ts';
+import { type HttpOptions, httpOptionsOf } from './http-options.ts';
+import { MemberBackend } from './member-backend.ts';
+
+/** Returns a provider of the running modules. */
+type Providers = <T>(token: Token<T>) => T;
+
+/** Members of different versions must agree on it. */
+const cookieKeyPurpose = 'env-cli cookies of the console, 1';
+
+/** Serves the HTTP API and the console. It starts after the gRPC server, whose handlers it uses. */
+export function httpApiService(address: Address, get: Providers): Service<ApiListener> {
+  return {
+    start: async () => {
+      // Loaded now, so that no request causes a file call.
+      await import('@env-cli/formats/yaml');
+      const listener = listenerOf(get);
+      await listener.listen(address).catch((error: unknown) => {
+        throw bindRefused('http.listen', 'http-listen', address, error);
+      });
+      get(TLS)?.guardConnections(() => listener.connections());
+      return listener;
+    },
+    stop: (listener) => listener.close(get(OPTIONS)['server.drain_timeout']),
+    figures: (listener) => listener.figures(),
+  };
+}
+
+function listenerOf(get: Providers): ApiListener {
+  const [options, tls, member] = [get(OPTIONS), get(TLS), get(MEMBER)];
+  const http = httpOptionsOf(options);
+  const hasTls = tls !== null;
+  const backend = new MemberBackend(get(CallPath), get(PulledServer), tls);
+  const login = hasTls ? loginOf(get, backend, http) : noLogin('open');
+  const historyId = (): string => `${hexOf(member.identity.clusterId)}.${member.identity.epoch}`;
+  return new ApiListener({
+    routes: [
+      methodsRoute(backend, login),
+      valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
+      loginRoute(login, { tls: hasTls, endpoint: showAddress(options['server.advertise'] ?? options['server.listen']) }),
+      consoleRoute(),
+    ],
+    tls: tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
+    publicUrl: http.publicUrl,
+    trustedProxies: options['http.trusted_proxies'],
+    onFault: (error) => statusOf(error, 'the HTTP listener', get(FAULTS)),
+  });
+}
+
+function loginOf(get: Providers, backend: Backend, { publicUrl, clients }: HttpOptions): Login {
+  if (publicUrl === null) return noLogin('unavailable');
+  const [access, proofs] = [get(AccessControl), get(ForwardProofs)];
+  const issuers = async (): Promise<LoginIssuer[]> => {
+    if (!access.isLoaded)
+      await access.load().catch((error: unknown) => Promise.reject(new Failure(statusOf(error, 'the login', get(FAULTS)))));
+    return access.rules.issuers
+      .map(settingsOf)
+      .map(({ name, url, scopes, ca, clientId, publicClientSecret = '' }) => ({
+        name,
+        url,
+        scopes,
+        ca,
+        clientId,
+        clientSecret: publicClientSecret,
+        ...clients.get(name),
+      }))
+      .filter(({ clientId }) => clientId !== '');
+  };
+  let key: Uint8Array | null = null;
+  return new CookieLogin({ backend, publicUrl, issuers, key: () => (key ??= proofs.keyFor(cookieKeyPurpose)) });
+}

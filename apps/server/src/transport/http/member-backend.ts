@@ -1,0 +1,47 @@
+import { type ApiCall, type Backend, Failure } from '@env-cli/http-api';
+
+import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
+import type { CallPath } from '../../calls/call-path.ts';
+import { type Encoded, requestOrRefusal } from '../../calls/requests/service-definition.ts';
+import type { PulledServer } from '../grpc/pulled-server.ts';
+import { HttpCall, HttpStreamingCall, HttpUnaryCall } from './http-call.ts';
+
+/** Executes HTTP requests with the gate, the audit log and the handlers of gRPC. */
+export class MemberBackend implements Backend {
+  readonly #path: CallPath;
+  readonly #server: Pick<PulledServer, 'handlerOf'>;
+  readonly #tls: TlsIdentity | null;
+
+  constructor(path: CallPath, server: Pick<PulledServer, 'handlerOf'>, tls: TlsIdentity | null) {
+    this.#path = path;
+    this.#server = server;
+    this.#tls = tls;
+  }
+
+  async identify(given: ApiCall): Promise<number> {
+    const call = new HttpCall(given, this.#tls);
+    try {
+      return (await this.#path.open(call)).admit().identityEndMs ?? Infinity;
+    } catch (error) {
+      throw new Failure(this.#path.statusOf(error, call));
+    }
+  }
+
+  unary(given: ApiCall, request: Uint8Array): Promise<Encoded> {
+    const call = new HttpUnaryCall(given, this.#tls);
+    this.#path.unary(call, decoded(given, request), this.#server.handlerOf(given.method)).catch(call.result.reject);
+    return call.result.promise;
+  }
+
+  stream(given: ApiCall, request: Uint8Array, send: (message: Encoded) => Promise<void>): Promise<void> {
+    const call = new HttpStreamingCall(given, this.#tls, send);
+    this.#path
+      .stream(call, decoded(given, request), this.#server.handlerOf(given.method))
+      .then(call.result.resolve, call.result.reject);
+    return call.result.promise;
+  }
+}
+
+function decoded({ method }: ApiCall, { buffer, byteOffset, length }: Uint8Array): unknown {
+  return requestOrRefusal(method.input, Buffer.from(buffer, byteOffset, length), false);
+}

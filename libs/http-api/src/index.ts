@@ -1,0 +1,10 @@
+export type { ApiCall, Backend, Caller, Connection } from './backend.ts';
+export { Failure } from './failure.ts';
+export { ApiListener } from './listener/api-listener.ts';
+export { CodeLogin } from './login/code-login.ts';
+export { CookieLogin } from './login/cookie-login.ts';
+export { type LoginIssuer, needsConsent } from './login/issuers.ts';
+export { type Login, loginRoute, noLogin } from './login/login.ts';
+export { methodsRoute } from './methods/methods-route.ts';
+export { consoleRoute, documentRoute } from './pages.ts';
+export { valuesRoute } from './values/values-route.ts';

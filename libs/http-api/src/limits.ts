@@ -1,0 +1,31 @@
+const kiB = 1024;
+const miB = 1024 * kiB;
+
+/** The listener shares memory, file descriptors and its thread with the rest of a member. */
+export const limits = {
+  /** At most half of the file descriptors. */
+  connectionsMax: 10_000,
+  /** Open requests of all connections, and of one connection with HTTP/2. */
+  requestsMax: 20_000,
+  streamsMax: 100,
+  headerBytesMax: 32 * kiB,
+  /** The same as with gRPC. */
+  bodyBytesMax: 4 * miB,
+  /** A larger body is read only after the caller has proved an identity. */
+  smallBodyBytesMax: 32 * kiB,
+  /** All bodies in memory. Large ones leave a part of it to the small ones. */
+  bufferedBytesMax: 64 * miB,
+  largeBufferedBytesMax: 48 * miB,
+  /** Larger conversions wait in a queue. */
+  promptBytesMax: 64 * kiB,
+  jsonValuesMax: 50_000,
+  jsonDepthMax: 32,
+  jsonPageSizeMax: 100,
+  /** Time for each of the handshake, the headers and the body of a request. */
+  receiveMsMax: 10_000,
+  /** Time for a client to take one response or one message. */
+  sendMsMax: 60_000,
+  /** Longer than the 60 s for which most proxies keep an unused connection, so that they close it first. */
+  idleMsMax: 75_000,
+  waitMsMax: 300_000,
+} as const;

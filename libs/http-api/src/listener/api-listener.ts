@@ -1,0 +1,186 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createSecureServer, Http2ServerRequest } from 'node:http2';
+import type { AddressInfo, Server, Socket } from 'node:net';
+import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
+
+import type { Connection } from '../backend.ts';
+import { Failure, refusal, tooBusy } from '../failure.ts';
+import { limits } from '../limits.ts';
+import { Callers } from './callers.ts';
+import { Connections, connectionsMax } from './connections.ts';
+import { Conversions } from './conversions.ts';
+import { Exchange, type Resources, type Route } from './exchange.ts';
+import { requireKnownHost, requireSameOrigin, type Site } from './guards.ts';
+
+interface ListenerTls {
+  readonly options: TlsOptions;
+  onReloaded(listener: (context: SecureContextOptions) => void): void;
+}
+
+export interface ListenerOptions {
+  readonly routes: readonly Route[];
+  /** Null: HTTP/1.1 without encryption. */
+  readonly tls: ListenerTls | null;
+  readonly publicUrl: URL | null;
+  readonly trustedProxies: readonly string[];
+  /** Receives unexpected errors. Their messages can quote values. */
+  readonly onFault: (error: unknown) => void;
+}
+
+const checkIntervalMs = 1_000;
+
+const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
+
+const http1Options = {
+  maxHeaderSize: limits.headerBytesMax,
+  headersTimeout: limits.receiveMsMax,
+  requestTimeout: 2 * limits.receiveMsMax,
+  keepAliveTimeout: limits.idleMsMax,
+  connectionsCheckingInterval: checkIntervalMs,
+} as const;
+
+/** Serves routes behind the guards and limits that all of them need. */
+export class ApiListener {
+  readonly #options: ListenerOptions;
+  readonly #site: Site;
+  readonly #server: Server;
+  readonly #callers: Callers;
+  readonly #connections = new Connections();
+  /** Also those in a handshake. */
+  readonly #sockets = new Set<Socket>();
+  readonly #resources: Resources = { conversions: new Conversions(), bufferedBytes: 0 };
+  readonly #counts: Record<string, number> = {};
+  #requestCount = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #onDrained: (() => void) | undefined;
+
+  constructor(options: ListenerOptions) {
+    this.#options = options;
+    this.#site = { hasTls: options.tls !== null, publicUrl: options.publicUrl };
+    this.#callers = new Callers(options.trustedProxies);
+    this.#server =
+      options.tls === null
+        ? createServer({ ...socketOptions, ...http1Options }).on('connection', (socket) => this.#connections.add(socket))
+        : this.#secureServer(options.tls);
+    this.#server.maxConnections = connectionsMax();
+    this.#server.on('connection', (socket) => this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))));
+    this.#server.on('drop', () => this.#count('http_connections_refused_total'));
+    this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#receive(request, response));
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  connections(): Iterable<Connection> {
+    return this.#connections.open.keys();
+  }
+
+  async listen(address: { readonly host: string; readonly port: number }): Promise<void> {
+    await once(this.#server.listen(address), 'listening');
+    this.#server.on('error', this.#options.onFault);
+    this.#timer = setInterval(() => this.#connections.closeIdle(performance.now()), checkIntervalMs);
+  }
+
+  /** Refuses new requests, and gives the open ones time to finish. */
+  async close(drainMs: number): Promise<void> {
+    clearInterval(this.#timer);
+    this.#server.close();
+    this.#connections.drain();
+    await new Promise<void>((resolve) => {
+      this.#onDrained = resolve;
+      this.#timer = setTimeout(resolve, this.#requestCount === 0 ? 0 : drainMs);
+    });
+    clearTimeout(this.#timer);
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Values for metrics. */
+  figures(): Record<string, number> {
+    return {
+      http_connections: this.#sockets.size,
+      http_connections_refused_total: 0,
+      http_requests_open: this.#requestCount,
+      http_buffered_bytes: this.#resources.bufferedBytes,
+      ...this.#counts,
+    };
+  }
+
+  #secureServer(tls: ListenerTls): Server {
+    const server = createSecureServer({
+      ...tls.options,
+      ...socketOptions,
+      allowHTTP1: true,
+      http1Options,
+      handshakeTimeout: limits.receiveMsMax,
+      maxSessionMemory: limits.bufferedBytesMax / 2 ** 20,
+      settings: { maxConcurrentStreams: limits.streamsMax, maxHeaderListSize: limits.headerBytesMax },
+    });
+    tls.onReloaded((context) => server.setSecureContext(context));
+    server.on('session', (session) => this.#connections.add(session));
+    server.on('secureConnection', (socket: TLSSocket) => {
+      if (socket.alpnProtocol === 'h2') return;
+      // The identity of a connection is determined once.
+      socket.disableRenegotiation();
+      this.#connections.add(socket);
+    });
+    return server;
+  }
+
+  #receive(request: IncomingMessage, response: ServerResponse): void {
+    const open = this.#connections.open.get(connectionOf(request));
+    if (open === undefined) return void response.destroy();
+    const exchange = new Exchange(request, response, this.#callers.of(request.headers, open), this.#resources);
+    const route = this.#options.routes.find((each) => each.matches(exchange.path));
+    const end = (): void => {
+      if (!open.requests.delete(end)) return;
+      open.idleUntilMs = performance.now() + limits.idleMsMax;
+      exchange.close();
+      this.#count(
+        `http_requests_total{route="${route?.name ?? 'unknown'}",status="${response.headersSent ? response.statusCode : 499}"}`,
+      );
+      if (--this.#requestCount === 0) this.#onDrained?.();
+    };
+    this.#requestCount++;
+    open.requests.add(end);
+    response.on('close', end);
+    request.on('aborted', end);
+    this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, error));
+  }
+
+  async #serve(exchange: Exchange, route: Route | undefined): Promise<void> {
+    const { headers, method } = exchange.request;
+    requireKnownHost(headers, this.#site);
+    if (route?.isPublic !== true) requireSameOrigin(headers, this.#site);
+    if (route === undefined)
+      throw refusal('PATH_NOT_FOUND', 'nothing is served at this path. /openapi.json of a member lists the paths');
+    if (!route.methods.some((allowed) => allowed === method)) {
+      exchange.response.setHeader('allow', route.methods.join(', '));
+      throw refusal('REQUEST_UNSUPPORTED', `this path does not take the HTTP method. Use ${route.methods[0]}`, 405);
+    }
+    if (!this.#server.listening) throw refusal('STOPPING', 'the member is stopping. Use another member');
+    if (this.#requestCount > limits.requestsMax) throw tooBusy(`${limits.requestsMax} HTTP requests are open`);
+    await route.serve(exchange);
+  }
+
+  #fail(exchange: Exchange, error: unknown): void {
+    const failure = error instanceof Failure ? error : refusal('INTERNAL', 'internal error. Please report it with the log');
+    if (failure !== error) this.#options.onFault(error);
+    const { response } = exchange;
+    if (response.headersSent) {
+      if (!response.writableEnded) response.destroy();
+      return;
+    }
+    if (failure.httpStatus === 401) response.setHeader('www-authenticate', 'Bearer');
+    exchange.respondJson(failure.httpStatus, failure);
+  }
+
+  #count(series: string): void {
+    this.#counts[series] = (this.#counts[series] ?? 0) + 1;
+  }
+}
+
+function connectionOf(request: IncomingMessage | Http2ServerRequest): Connection {
+  return request instanceof Http2ServerRequest ? (request.stream.session as Connection) : request.socket;
+}

@@ -1,0 +1,134 @@
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
+
+import type { Caller } from '../backend.ts';
+import { refusal, tooBusy } from '../failure.ts';
+import { limits } from '../limits.ts';
+import type { Conversions, Step } from './conversions.ts';
+
+/** Some paths of the listener. */
+export interface Route {
+  /** The label in metrics. */
+  readonly name: string;
+  readonly methods: readonly ('GET' | 'HEAD' | 'POST')[];
+  /** Set if the responses contain no data of the cluster, so that other sites may link to them. */
+  readonly isPublic?: true;
+  /** `path` is neither decoded nor normalized. */
+  matches(path: string): boolean;
+  /** Responds, or throws a `Failure`. */
+  serve(exchange: Exchange): void | Promise<void>;
+}
+
+/** What all requests of a listener share. */
+export interface Resources {
+  readonly conversions: Conversions;
+  bufferedBytes: number;
+}
+
+const contentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
+
+/** A dotenv file can be valid JavaScript, and a value can be valid HTML. */
+const protectiveHeaders = {
+  'cache-control': 'no-store',
+  'content-security-policy': contentSecurityPolicy,
+  'cross-origin-resource-policy': 'same-origin',
+  'x-content-type-options': 'nosniff',
+} as const;
+
+/** One object for all requests, because a stack trace takes time. */
+const requestEnded = refusal('REQUEST_INCOMPLETE', 'the request has ended. Send it again');
+
+/** A request and its response. HTTP/2 has the same interface through the compatibility API of Node.js. */
+export class Exchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly caller: Caller;
+  readonly path: string;
+  /** With its `?`, or empty. */
+  readonly query: string;
+  readonly #resources: Resources;
+  readonly #ended = new AbortController();
+  #heldBytes = 0;
+  #sendTimer: NodeJS.Timeout | undefined;
+  #onSent: (() => void) | undefined;
+
+  constructor(request: IncomingMessage, response: ServerResponse, caller: Caller, resources: Resources) {
+    const { url = '' } = request;
+    this.request = request;
+    this.response = response;
+    this.caller = caller;
+    this.path = url.split('?', 1)[0]!;
+    this.query = url.slice(this.path.length);
+    this.#resources = resources;
+  }
+
+  /** Aborts after the response, or when the client disconnects. */
+  get signal(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  header(name: string): string | undefined {
+    return this.request.headers[name]?.toString();
+  }
+
+  /** Counts bytes as buffered until the end of the request. Throws TOO_BUSY if there is no space. */
+  reserve(bytes: number): void {
+    const max = this.#heldBytes + bytes > limits.smallBodyBytesMax ? limits.largeBufferedBytesMax : limits.bufferedBytesMax;
+    if (this.#resources.bufferedBytes + bytes > max) throw tooBusy(`the bodies of open HTTP requests exceed ${max} bytes`);
+    this.hold(bytes);
+  }
+
+  /** Like {@link reserve}, for bytes that cannot be refused. A negative number releases them. */
+  hold(bytes: number): void {
+    if (this.signal.aborted) return;
+    this.#heldBytes += bytes;
+    this.#resources.bufferedBytes += bytes;
+  }
+
+  convert<T>(bytes: number, convert: (step: Step) => T | Promise<T>): T | Promise<T> {
+    return this.#resources.conversions.run(bytes, this.signal, convert);
+  }
+
+  /** Sends a whole response, unless one has begun. */
+  respond(status: number, headers: OutgoingHttpHeaders, body?: string | Uint8Array): void {
+    if (this.response.headersSent) return;
+    this.begin(status, body === undefined ? headers : { ...headers, 'content-length': Buffer.byteLength(body) });
+    this.finish(body);
+  }
+
+  respondJson(status: number, value: object): void {
+    this.respond(status, { 'content-type': 'application/json' }, `${JSON.stringify(value)}\n`);
+  }
+
+  begin(status: number, headers: OutgoingHttpHeaders): void {
+    if (!this.signal.aborted) this.response.writeHead(status, { ...protectiveHeaders, ...headers });
+  }
+
+  /** Resolves when the connection has taken the part, or has ended. */
+  async write(part: Uint8Array): Promise<void> {
+    if (!this.#startSending()) return;
+    await new Promise<void>((resolve) => {
+      this.#onSent = resolve;
+      this.response.write(part, () => resolve());
+    });
+    if (!this.response.writableEnded) clearTimeout(this.#sendTimer);
+  }
+
+  finish(part?: string | Uint8Array): void {
+    if (this.#startSending()) this.response.end(part);
+  }
+
+  /** Releases the resources of the request. */
+  close(): void {
+    this.hold(-this.#heldBytes);
+    clearTimeout(this.#sendTimer);
+    this.#ended.abort(requestEnded);
+    this.#onSent?.();
+  }
+
+  #startSending(): boolean {
+    if (this.signal.aborted || this.response.writableEnded) return false;
+    clearTimeout(this.#sendTimer);
+    this.#sendTimer = setTimeout(() => this.response.destroy(), limits.sendMsMax);
+    return true;
+  }
+}

@@ -1,0 +1,61 @@
+import { refusal } from '../failure.ts';
+import type { Exchange, Route } from '../listener/exchange.ts';
+import { contentTypeOf, readBody } from '../listener/request-body.ts';
+import { parseObject } from '../methods/bounded-json.ts';
+
+export interface LoginState {
+  readonly mode: 'open' | 'local' | 'login' | 'unavailable';
+  readonly loggedIn: boolean;
+  readonly issuers: readonly string[];
+  /** Absent if the login cannot be refreshed. */
+  readonly refreshInMs?: number;
+}
+
+export interface Credentials {
+  readonly token: string;
+  /** End of the login in milliseconds since 1970. */
+  readonly endMs: number;
+}
+
+/** `field` returns a string of the request. */
+export type LoginAction = (exchange: Exchange, field: (name: string) => string) => object | Promise<object>;
+
+/** A way in which a browser gets an identity. */
+export interface Login {
+  /** By the last segment of their paths. */
+  readonly actions: Readonly<Record<string, LoginAction>>;
+  stateOf(exchange: Exchange): LoginState | Promise<LoginState>;
+  /** What the login adds to a call. Throws a `Failure` if the call must not reach the backend. */
+  credentialsOf(exchange: Exchange): Credentials | null;
+}
+
+/** For a cluster that needs no login, or a member that offers none. */
+export function noLogin(mode: 'open' | 'unavailable'): Login {
+  return { actions: {}, stateOf: () => ({ mode, loggedIn: mode === 'open', issuers: [] }), credentialsOf: () => null };
+}
+
+/** `POST /login/ACTION`. The console uses `cluster` in the commands that it proposes. */
+export function loginRoute(login: Login, cluster: { readonly tls: boolean; readonly endpoint: string }): Route {
+  const state: LoginAction = async (exchange) => {
+    const found = await login.stateOf(exchange);
+    return { ...found, tls: cluster.tls, ...(found.loggedIn && { endpoint: cluster.endpoint }) };
+  };
+  const actions = new Map(
+    Object.entries<LoginAction>({ ...login.actions, state }).map(([name, action]) => [`/login/${name}`, action]),
+  );
+  return {
+    name: 'login',
+    methods: ['POST'],
+    matches: (path) => actions.has(path),
+    serve: async (exchange) => {
+      contentTypeOf(exchange, ['application/json']);
+      const body = parseObject(await readBody(exchange));
+      const field = (name: string): string => {
+        const value = body[name];
+        if (typeof value !== 'string') throw refusal('INVALID_FIELD', `${name}: must be a string`);
+        return value;
+      };
+      exchange.respondJson(200, await actions.get(exchange.path)!(exchange, field));
+    },
+  };
+}

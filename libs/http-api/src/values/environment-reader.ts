@@ -1,0 +1,122 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import {
+  type Environment,
+  Environments,
+  GetRequestSchema,
+  GetResponseSchema,
+  WatchResponseSchema,
+  WatchSetRequestSchema,
+} from '@env-cli/wire';
+
+import type { Backend } from '../backend.ts';
+import { Failure } from '../failure.ts';
+import type { Exchange } from '../listener/exchange.ts';
+import type { ValuesQuery } from './values-query.ts';
+
+/** Time between two reads if this region cannot watch the environment. */
+const pollMs = 1_000;
+
+export interface Reading {
+  /** Undefined if the client has this state. */
+  readonly environment: Environment | undefined;
+  readonly etag: string;
+  readonly revision: bigint;
+  /** Size of the binary response. */
+  readonly bytes: number;
+}
+
+/** Reads and watches one environment for one request, with the rights of its caller. */
+export class EnvironmentReader {
+  readonly #backend: Backend;
+  readonly #exchange: Exchange;
+  readonly #query: ValuesQuery;
+  readonly #historyId: string;
+  /** The revision of this region up to which no change is new. Null if another region served the last read. */
+  #seenRevision: bigint | null = null;
+
+  constructor(backend: Backend, exchange: Exchange, query: ValuesQuery, historyId: string) {
+    this.#backend = backend;
+    this.#exchange = exchange;
+    this.#query = query;
+    this.#historyId = historyId;
+  }
+
+  /** Reads at the home if this region has no copy and offers to forward the call. */
+  async read(): Promise<Reading> {
+    try {
+      return await this.#readAt(undefined);
+    } catch (error) {
+      const info = error instanceof Failure ? error.info : undefined;
+      if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
+      return this.#readAt(info.metadata['home']);
+    }
+  }
+
+  /** Resolves when another read can have another result, also a refusal, or after `waitMs`. */
+  async changed(waitMs: number): Promise<void> {
+    const { signal } = this.#exchange;
+    signal.throwIfAborted();
+    const waiting = new AbortController();
+    const end = (): void => waiting.abort(null);
+    const timer = setTimeout(end, waitMs);
+    signal.addEventListener('abort', end);
+    try {
+      const hasStarted = this.#seenRevision !== null && (await this.#watch(this.#seenRevision + 1n, waiting));
+      if (!hasStarted) await delay(pollMs, undefined, { signal: waiting.signal }).catch(() => undefined);
+    } finally {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', end);
+    }
+  }
+
+  async #readAt(home: string | undefined): Promise<Reading> {
+    const exchange = this.#exchange;
+    const { namespace, name, variable, options } = this.#query;
+    // Each region counts its own revisions.
+    const source = home === undefined ? this.#historyId : `${this.#historyId}.${home}`;
+    const tags = [...(exchange.header('if-none-match') ?? '').matchAll(/"([\w.-]{1,100})-([1-9]\d{0,15})"/g)];
+    const known = Number(tags.findLast((tag) => tag[1] === source)?.[2]);
+    const unlessRevision = Number.isSafeInteger(known) ? BigInt(known) : 0n;
+    const variables = variable === null ? [] : [variable];
+    const request = create(GetRequestSchema, { namespace, name, variables, unlessRevision, options: { ...options, home } });
+    const call = { method: Environments.method.get, caller: exchange.caller, deadlineMs: Infinity, signal: exchange.signal };
+    const response = await this.#backend.unary(call, toBinary(GetRequestSchema, request));
+    exchange.reserve(response.length);
+    const { header, environment } = await exchange.convert(response.length, (step) =>
+      step(() => fromBinary(GetResponseSchema, response)),
+    );
+    if (environment === undefined) exchange.hold(-response.length);
+    this.#seenRevision = home === undefined ? header!.revision : null;
+    const revision = environment?.modifyRevision ?? unlessRevision;
+    return { environment, etag: `"${source}-${revision}"`, revision, bytes: response.length };
+  }
+
+  /** The watch has the view of the read, so it ends with the same right. It decrypts nothing. Returns whether it had started. */
+  async #watch(startRevision: bigint, waiting: AbortController): Promise<boolean> {
+    const { namespace, name, options } = this.#query;
+    const start = {
+      namespace,
+      scope: { case: 'name', value: name },
+      view: options.view,
+      namesOnly: true,
+      startRevision,
+    } as const;
+    const request = create(WatchSetRequestSchema, { requests: [{ watchId: 1n, action: { case: 'start', value: start } }] });
+    const call = {
+      method: Environments.method.watchSet,
+      caller: this.#exchange.caller,
+      deadlineMs: Infinity,
+      signal: waiting.signal,
+    };
+    let hasStarted = false;
+    await this.#backend.stream(call, toBinary(WatchSetRequestSchema, request), (message) => {
+      const { event } = fromBinary(WatchResponseSchema, message);
+      hasStarted ||= event.case === 'started';
+      if (event.case === 'changes') waiting.abort(null);
+      return Promise.resolve();
+    });
+    return hasStarted;
+  }
+}

@@ -1,0 +1,70 @@
+import { FormatError, formatExport } from '@env-cli/formats';
+import type { Environment } from '@env-cli/wire';
+
+import type { Backend } from '../backend.ts';
+import { refusal } from '../failure.ts';
+import type { Route } from '../listener/exchange.ts';
+import { EnvironmentReader } from './environment-reader.ts';
+import { Turns } from './turns.ts';
+import { valuesPath, type ValuesQuery, valuesQueryOf } from './values-query.ts';
+
+export interface ValuesOptions {
+  readonly backend: Backend;
+  readonly hasTls: boolean;
+  /** Differs between clusters in which one revision can name different states. */
+  readonly historyId: () => string;
+  /** Aborts when the member stops. */
+  readonly stopping: AbortSignal;
+}
+
+/** `GET /v1/environments/NAME`. It knows no login, so a cookie never counts. */
+export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOptions): Route {
+  const turns = new Turns();
+  return {
+    name: 'values',
+    methods: ['GET', 'HEAD'],
+    matches: (path) => path.startsWith(valuesPath),
+    serve: async (exchange) => {
+      // A program that is tricked into fetching a URL sends no special header. With TLS, the gate demands a token or a certificate.
+      if (!hasTls && exchange.header('x-env-cli') === undefined)
+        throw refusal('REQUEST_REFUSED', "without TLS, a request for values needs a header. Send 'X-Env-Cli: true'");
+      const query = valuesQueryOf(exchange.path, exchange.query);
+      const untilMs = performance.now() + query.waitMs;
+      const reader = new EnvironmentReader(backend, exchange, query, historyId());
+      let reading = await reader.read();
+      while (reading.environment === undefined && performance.now() < untilMs) {
+        await reader.changed(Math.ceil(untilMs - performance.now()));
+        await turns.next();
+        exchange.signal.throwIfAborted();
+        if (stopping.aborted) throw refusal('STOPPING', 'the member is stopping. Use another member');
+        // Also after a wait without a change, because a member that is cut off sees none.
+        reading = await reader.read();
+      }
+      const { environment, etag, revision, bytes } = reading;
+      const headers = { etag, 'x-env-cli-revision': String(revision) };
+      if (environment === undefined) return exchange.respond(304, headers);
+      const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
+      const isJson = query.variable === null && query.format === 'json';
+      return exchange.respond(
+        200,
+        { ...headers, 'content-type': isJson ? 'application/json' : 'text/plain; charset=utf-8' },
+        body,
+      );
+    },
+  };
+}
+
+/** A masked secret has no value, and is left out. */
+async function textOf({ variables }: Environment, { variable, format }: ValuesQuery): Promise<string> {
+  const shown = variables.flatMap(({ name, value }) => (value === undefined ? [] : [{ name, value }]));
+  if (variable !== null) {
+    if (shown[0] !== undefined) return shown[0].value;
+    const problem = variables.length === 0 ? 'does not exist. Check its name' : 'is a secret. Remove secrets=omit';
+    throw refusal('VARIABLE_NOT_FOUND', `the variable ${problem}`);
+  }
+  try {
+    return await formatExport(shown, format);
+  } catch (error) {
+    throw error instanceof FormatError ? refusal('FORMAT_UNFIT', error.message, 422) : error;
+  }
+}
