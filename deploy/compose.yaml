@@ -3,6 +3,7 @@
 #   docker compose -f deploy/compose.yaml up
 #   docker compose -f deploy/compose.yaml run --rm cli cluster status
 # Metrics of member 1; the CA certificate is in the volume `keys`: https://localhost:9091/metrics
+# Its HTTP API, with the certificate user-admin.pem of that volume: https://localhost:7391/v1/environments/NAME
 # In production, run each member on its own machine: docs/first-cluster.md.
 name: env-cli
 
@@ -19,6 +20,7 @@ x-member: &member
     ENV_CLI_SERVER_CLUSTER_ID: ${ENV_CLI_SERVER_CLUSTER_ID:-}
     ENV_CLI_SECURITY_MASTER_KEY_FILE: /keys/master.key
     ENV_CLI_SECURITY_TLS_CA_FILE: /keys/ca.pem
+    ENV_CLI_HTTP_LISTEN: 0.0.0.0:7391
   stop_grace_period: 60s
   # A core file would contain keys and secrets.
   ulimits: &no-core
@@ -49,7 +51,7 @@ services:
       ENV_CLI_SERVER_PEER_LISTEN: 0.0.0.0:7381
       ENV_CLI_SECURITY_TLS_CERT_FILE: /keys/member-1.pem
       ENV_CLI_SECURITY_TLS_KEY_FILE: /keys/member-1-key.pem
-    ports: ['127.0.0.1:7371:7371', '127.0.0.1:9091:9090']
+    ports: ['127.0.0.1:7371:7371', '127.0.0.1:7391:7391', '127.0.0.1:9091:9090']
     volumes: ['keys:/keys:ro', 'data-1:/var/lib/env-cli']
 
   member-2:
@@ -62,7 +64,7 @@ services:
       ENV_CLI_SERVER_PEER_LISTEN: 0.0.0.0:7381
       ENV_CLI_SECURITY_TLS_CERT_FILE: /keys/member-2.pem
       ENV_CLI_SECURITY_TLS_KEY_FILE: /keys/member-2-key.pem
-    ports: ['127.0.0.1:7372:7371', '127.0.0.1:9092:9090']
+    ports: ['127.0.0.1:7372:7371', '127.0.0.1:7392:7391', '127.0.0.1:9092:9090']
     volumes: ['keys:/keys:ro', 'data-2:/var/lib/env-cli']
 
   member-3:
@@ -75,7 +77,7 @@ services:
       ENV_CLI_SERVER_PEER_LISTEN: 0.0.0.0:7381
       ENV_CLI_SECURITY_TLS_CERT_FILE: /keys/member-3.pem
       ENV_CLI_SECURITY_TLS_KEY_FILE: /keys/member-3-key.pem
-    ports: ['127.0.0.1:7373:7371', '127.0.0.1:9093:9090']
+    ports: ['127.0.0.1:7373:7371', '127.0.0.1:7393:7391', '127.0.0.1:9093:9090']
     volumes: ['keys:/keys:ro', 'data-3:/var/lib/env-cli']
 
   # docker compose -f deploy/compose.yaml run --rm cli get payments/prod

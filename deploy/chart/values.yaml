@@ -71,7 +71,7 @@ console:
   serviceAnnotations: {}
   # Addresses or CIDR ranges of the ingress controller. Their X-Forwarded-For counts.
   trustedProxies: []
-  # A Secret with the key client-secret, for an issuer that requires one.
+  # A Secret whose key client-secret has a line "ISSUER CLIENT_ID SECRET" for each issuer that needs one.
   clientSecretName: ''
 
 # Each enabled cloud has a mirror of the environments with the label mirror/NAME.

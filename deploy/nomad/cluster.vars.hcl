@@ -5,6 +5,9 @@ members = {
   3 = { node = "node-3", host = "10.0.0.3", api = 7371, peer = 7381, metrics = 9090 }
 }
 
+# The HTTP API of each member. Without this line, the port stays closed.
+http_port = 7391
+
 image = "registry.example.com/env-cli:0.4.0"
 
 # After the first start: the id that 'env-cli cluster status' prints. Members then never bootstrap another, empty cluster.

@@ -13,6 +13,12 @@ variable "cluster_id" {
   default = ""
 }
 
+variable "http_port" {
+  description = "The port of the HTTP API. 0 keeps it closed."
+  type        = number
+  default     = 0
+}
+
 variable "join" {
   description = "True for a member that is added to a running cluster."
   type        = bool
@@ -67,6 +73,14 @@ job "env-cli" {
       port "api" { static = local.self.api }
       port "peer" { static = local.self.peer }
       port "metrics" { static = local.self.metrics }
+
+      dynamic "port" {
+        for_each = var.http_port == 0 ? [] : [1]
+        labels   = ["http"]
+        content {
+          static = var.http_port
+        }
+      }
     }
 
     # No other node has the data, so the member is restarted here without a limit.
@@ -124,6 +138,7 @@ job "env-cli" {
         ENV_CLI_SERVER_DATA_DIR            = "${var.data_root}/member-${var.member}"
         ENV_CLI_SERVER_LISTEN              = "${local.self.host}:${local.self.api}"
         ENV_CLI_SERVER_PEER_LISTEN         = "${local.self.host}:${local.self.peer}"
+        ENV_CLI_HTTP_LISTEN                = var.http_port == 0 ? "" : "${local.self.host}:${var.http_port}"
         ENV_CLI_OBSERVABILITY_METRICS_HOST = local.self.host
         ENV_CLI_OBSERVABILITY_METRICS_PORT = local.self.metrics
         ENV_CLI_SECURITY_MASTER_KEY_FILE   = "${NOMAD_SECRETS_DIR}/master_key"

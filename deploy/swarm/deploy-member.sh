@@ -8,7 +8,8 @@ PEER=$(echo "$MEMBERS" | tr , '\n' | awk -F= -v id="$MEMBER" '$1 == id { print $
 : "${PEER:?MEMBERS has no member $MEMBER}"
 HOST=${PEER%:*}
 if [ "${JOIN:-}" = true ]; then BOOTSTRAP=false; else BOOTSTRAP=true; fi
-export MEMBER PEER HOST BOOTSTRAP
+HTTP_LISTEN=${HTTP_PORT:+$HOST:$HTTP_PORT}
+export MEMBER PEER HOST HTTP_LISTEN BOOTSTRAP
 
 # On a second node, the member would start with an empty volume.
 nodes=$(docker node ls --quiet --filter "node.label=env-cli-$MEMBER=true")

@@ -70,7 +70,13 @@ describeKubernetes('a release of the chart', {}, () => {
         cluster.apply({ kind: 'Environment', metadata: { namespace: 'shop', name: 'payments' } }),
       ]);
 
-      await installRelease(cluster, { store: { replicationFactor: 5 } }, helm, laterChart());
+      await installRelease(
+        cluster,
+        { store: { replicationFactor: 5 }, console: { host: 'env.example.com' } },
+        helm,
+        laterChart(),
+      );
+      expect(await cluster.run('kubectl', ['get', 'ingress', '--namespace=env-cli'])).toContain('env.example.com');
       expect(await cluster.get('CustomResourceDefinition', definitions[0]!)).toHaveProperty('spec.names.shortNames', ['later']);
       await cluster.run(helm, ['uninstall', 'env-cli', '--namespace=env-cli']);
       expect(await cluster.get('Deployment', 'env-cli/env-cli-operator')).toBeNull();
