@@ -8,7 +8,7 @@ export function environmentName(index: number): string {
 }
 
 /** The four variables of an environment. */
-function variablesOf(index: number): Readonly<Record<string, string>> {
+export function variablesOf(index: number): Readonly<Record<string, string>> {
   return {
     DATABASE_URL: `postgres://db.internal/tenant-${String(index).padStart(8, '0')}`,
     LOG_LEVEL: 'info',

@@ -11,6 +11,7 @@ import { LocalCluster, compiledMember } from '../support/cluster.ts';
 import { CostWatch } from './cost-watch.ts';
 import { processTicks, statOf, ticksPerSecond } from './cpu-watch.ts';
 import { writeEnvironments } from './scale-environments.ts';
+import { measureFolders } from './scale-folders.ts';
 import { anonymousBytes, diskBytes, gib } from './scale-result.ts';
 import { measureQuota } from './scale-quota.ts';
 import { compareSpeeds } from './scale-speeds.ts';
@@ -76,6 +77,7 @@ async function measure(run: Run): Promise<void> {
   steps.row('disk space of a member', gib(diskBytes(cluster.member(1).dataDir)));
   steps.row('memory of the members without files', memoryOf(cluster));
   await steps.run('random calls', () => measureCalls(run));
+  await measureFolders(client, steps);
   for (const signal of ['SIGTERM', 'SIGKILL'] as const)
     await steps.run(`start of a member until it serves, after ${signal}`, () => restart(run, signal));
   await steps.run('backup', () => backup(run));

@@ -38,7 +38,7 @@ export interface ListRequest {
   readonly rowsMax: number;
   /** The page ends after this many bytes of records. It contains at least one. */
   readonly bytesMax: number;
-  /** The page ends after this much work: 1 for each row, 20 for an environment that is rebuilt from its changes. */
+  /** The page ends after this much work: 1 for each row, 20 for a folder or an environment that is rebuilt from its changes. */
   readonly scanMax: number;
 }
 
@@ -57,6 +57,8 @@ export type ListResult =
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
 const rebuildCost = 20;
+/** A seek must also search each run of the write buffer. */
+const folderCost = 20;
 const firstRowsAtOnce = 8;
 const rowsAtOnceMax = 256;
 /** Bytes of a record that count as the work of one row, if they are searched for a variable or only read. */
@@ -200,7 +202,7 @@ class Page {
     }
     const folder = foldersFrom === undefined ? '' : name.slice(0, name.indexOf('/', foldersFrom) + 1);
     if (folder !== '') {
-      this.#work += Math.floor(environment.lengthBytes / bytesPerWork.read);
+      this.#work += folderCost + Math.floor(environment.lengthBytes / bytesPerWork.read);
       this.folders.push(folder);
       this.last = endOfFolder(folder);
       return;

@@ -74,7 +74,7 @@ test('a list refuses another delimiter, an invalid variable and the page token o
   expect(outcomes).toEqual(['invalid', 'invalid', 'token-mismatch', 'token-mismatch']);
 });
 
-test('a folder costs one row, and the scan limit ends a page among deleted environments', async () => {
+test('a folder needs one row, and the scan limit ends a page among folders or deleted environments', async () => {
   await api.member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + 20_000 }, (tables) => {
     let rows = 0;
     const counting: typeof tables = {
@@ -97,6 +97,8 @@ test('a folder costs one row, and the scan limit ends a page among deleted envir
     expect(list(tables, { ...request, after: null })).toMatchObject({ folders: [], next: 'many/129' });
     expect(list(counting, { ...request, after: 'many/129' })).toMatchObject({ folders: ['many/'], next: null });
     expect(rows).toBe(1);
+    const root = { ...request, ranges: [{ names: '', isPrefix: true }], foldersFrom: 0, after: null };
+    expect(list(tables, root)).toMatchObject({ folders: ['a-hidden/', 'a/'], next: 'a/~' });
   });
 });
 
