@@ -10,13 +10,17 @@ import { envCli } from './command-line.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-'));
 /** The regions need ports that are 100 apart. These lie between those of `freePorts` and the ephemeral ones. */
-const port = 32_000 + (process.pid % 25) * 4;
+const port = 32_000 + (process.pid % 20) * 5;
 const [eu, ap] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 200}`];
 let trial: Program | undefined;
 
-function start(regions = 'eu,us,ap'): Program {
-  const ports = ['api', 'peer', 'metrics', 'region'].map((name, at) => `--${name}-port=${port + at}`);
-  return (trial = new Program([`--regions=${regions}`, '--delay=20ms', `--data-dir=${folder}`, ...ports], {}, 'cluster'));
+function start(regions = 'eu,us,ap', ...flags: string[]): Program {
+  const ports = ['api', 'peer', 'metrics', 'region', 'http'].map((name, at) => `--${name}-port=${port + at}`);
+  return (trial = new Program(
+    [`--regions=${regions}`, '--delay=20ms', `--data-dir=${folder}`, ...ports, ...flags],
+    {},
+    'cluster',
+  ));
 }
 
 afterAll(async () => {
@@ -40,8 +44,11 @@ test('the commands that a trial of regions proposes work, and its data survives 
   const other = start('us,eu');
   expect(await other.exited).toBe(1);
   expect(other.output).toContain('was created with --regions eu,us,ap');
-  await start().waitForOutput('Ctrl-C stops');
+  await start('eu,us,ap', '--example').waitForOutput('Ctrl-C stops');
   expect(await envCli(ap, 'get payments/prod')).toContain('healed');
+  expect(trial?.output).toContain(`ap  http://127.0.0.1:${port + 204}/ui/`);
+  expect(await envCli(eu, 'placement list')).toMatch(/stores\/us\/ +us /);
+  expect(await envCli(ap, 'get stores/us/chicago')).toContain('USD');
 }, 300_000);
 
 test.each([

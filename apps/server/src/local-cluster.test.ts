@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { Environments } from '@env-cli/wire';
+import { Environments, Mirrors } from '@env-cli/wire';
 
 import { freePorts } from './testing/free-ports.ts';
 import { setOperation } from './testing/operations.ts';
@@ -13,20 +14,27 @@ import { Program } from './testing/program.ts';
 import { TestClient } from './testing/test-server.ts';
 
 let folder: string;
-/** The first port of three groups of three consecutive ports. */
+/** The first port of four groups of three consecutive ports. */
 let bases: number[];
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-cluster-'));
-  const ports = await freePorts(9);
-  bases = [0, 3, 6].map((at) => ports[at]!);
+  const ports = await freePorts(12);
+  bases = [0, 3, 6, 9].map((at) => ports[at]!);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function start(dataDir = folder): Program {
-  const [api, peers, metrics] = bases;
+function start(dataDir = folder, ...flags: string[]): Program {
+  const [api, peers, metrics, http] = bases;
   return new Program(
-    [`--data-dir=${dataDir}`, `--api-port=${api}`, `--peer-port=${peers}`, `--metrics-port=${metrics}`],
+    [
+      `--data-dir=${dataDir}`,
+      `--api-port=${api}`,
+      `--peer-port=${peers}`,
+      `--metrics-port=${metrics}`,
+      `--http-port=${http}`,
+      ...flags,
+    ],
     {},
     'cluster',
   );
@@ -45,6 +53,29 @@ test('npm start runs three members, prints their addresses and stops them on Ctr
   expect((await client.call(Environments, 'get', { name: 'a' })).environment?.variables[0]?.value).toBe('1');
   client.close();
   expect(await second.stop('SIGTERM')).toBe(0);
+}, 90_000);
+
+test('npm start --example serves and mirrors the examples, and does not bring back a deleted one', async () => {
+  const dataDir = join(folder, 'example');
+  const get = (path: string) =>
+    fetch(`http://127.0.0.1:${bases[3]! + 2}/v1/environments/${path}`, { headers: { 'x-env-cli': 'true' } });
+  let program = start(dataDir, '--example');
+  const client = new TestClient(`127.0.0.1:${bases[0]}`);
+  try {
+    await program.waitForOutput(`Open the console: http://127.0.0.1:${bases[3]}/ui/`);
+    expect(await (await get('payments/prod')).json()).toMatchObject({ DB_POOL_SIZE: '64' });
+    expect((await client.call(Mirrors, 'wait', {})).behind).toEqual([]);
+    expect(existsSync(join(dataDir, 'example-mirror/payments/prod.json'))).toBe(true);
+    await until(async () => (await client.call(Mirrors, 'status', { name: 'prod-json' })).monthlyCostUsd === 0);
+    await client.call(Environments, 'write', { operations: [{ environment: 'web/dev', action: { case: 'delete', value: {} } }] });
+    await program.stop();
+    program = start(dataDir, '--example');
+    await program.waitForOutput('Ctrl-C stops the cluster');
+    expect((await get('web/dev')).status).toBe(404);
+  } finally {
+    client.close();
+    await program.stop();
+  }
 }, 90_000);
 
 test('npm start logs no warning while its members start, and none if it is stopped during deliveries', async () => {
@@ -116,7 +147,7 @@ test('npm start names a port that is in use and leaves no process behind', async
   expect(program.output).toContain(
     `member 3 | env-cli-server: 127.0.0.1:${bases[0]! + 2} (server.listen) is in use by another process`,
   );
-  expect(program.output).toContain('env-cli: choose other ports with --api-port, --peer-port and --metrics-port');
+  expect(program.output).toContain('env-cli: choose other ports with --api-port, --peer-port, --http-port and --metrics-port');
   taken.close();
 }, 60_000);
 

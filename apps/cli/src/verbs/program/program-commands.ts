@@ -180,6 +180,8 @@ function addStartVerb(program: Command, state: ProgramState): void {
     .option('--api-port <port>', 'API port of the first member; the other members use the next ports (default: 7371)')
     .option('--peer-port <port>', 'the same for the traffic between members (default: 7381)')
     .option('--metrics-port <port>', 'the same for metrics (default: 9090)')
+    .option('--http-port <port>', 'the same for the console (default: the first free ports from the API port plus 20)')
+    .option('--example', 'load example environments once; existing ones stay as they are')
     .option('--log-level <level>', 'minimum severity of the log messages that are shown (default: warn)')
     .option('--regions <names>', 'start a federation instead; each region has the ports of the previous one plus 100')
     .option('--delay <duration>', 'with --regions: the time from one region to another, up to 500ms (default: 0ms)')
@@ -187,7 +189,12 @@ function addStartVerb(program: Command, state: ProgramState): void {
     .option('--region-port <port>', 'with --regions: the first port for the traffic between regions (default: 7361)');
   addExamples(
     start,
-    ['env-cli start', 'env-cli start --data-dir /tmp/trial --api-port 8371', 'env-cli start --regions eu,us,ap --delay 100ms'],
+    [
+      'env-cli start',
+      'env-cli start --example',
+      'env-cli start --data-dir /tmp/trial --api-port 8371',
+      'env-cli start --regions eu,us,ap --delay 100ms',
+    ],
     `Ctrl-C stops the cluster and keeps its data. In production, each machine runs one member with the program
 env-cli-server. See docs/first-cluster.md.`,
   );

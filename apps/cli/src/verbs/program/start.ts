@@ -8,6 +8,8 @@ export interface StartFlags {
   readonly apiPort?: string;
   readonly peerPort?: string;
   readonly metricsPort?: string;
+  readonly httpPort?: string;
+  readonly example?: boolean;
   readonly logLevel?: string;
   readonly regions?: string;
   readonly delay?: string;
@@ -20,6 +22,8 @@ const flagNames = {
   apiPort: '--api-port',
   peerPort: '--peer-port',
   metricsPort: '--metrics-port',
+  httpPort: '--http-port',
+  example: '--example',
   logLevel: '--log-level',
   regions: '--regions',
   delay: '--delay',
@@ -41,7 +45,9 @@ async function trialModule(): Promise<TrialClusterModule> {
 export async function start(flags: StartFlags): Promise<number> {
   const { runTrialCluster } = await trialModule();
   const names = Object.keys(flagNames) as readonly (keyof StartFlags)[];
-  const args = names.filter((name) => flags[name] !== undefined).map((name) => `${flagNames[name]}=${flags[name]}`);
+  const args = names
+    .filter((name) => flags[name] !== undefined)
+    .map((name) => (flags[name] === true ? flagNames[name] : `${flagNames[name]}=${flags[name]}`));
   const exitCode = await runTrialCluster(args);
   // Other exit codes of a member have a different meaning in this program.
   return exitCode === exitCodes.ok || exitCode === exitCodes.usage ? exitCode : exitCodes.refused;

@@ -10,6 +10,8 @@ const clusterMemberCount = 3;
 export const defaultDataDir = '.data';
 /** The first API port of the endpoints that `env-cli` uses by default. */
 export const defaultApiPort = 7371;
+/** The default distance from the API port to the HTTP port. */
+const httpPortOffset = 20;
 
 const regionsMax = 8;
 /** Each region has the ports of the previous one plus this number. */
@@ -28,6 +30,8 @@ export const usage = `Starts a trial cluster of ${clusterMemberCount} members on
   --api-port PORT      API port of the first member; the other members use the next ports. Default: 7371
   --peer-port PORT     The same for traffic between members. Default: 7381
   --metrics-port PORT  The same for /metrics, /livez and /readyz. Default: 9090
+  --http-port PORT     The same for the console and the HTTP API. Default: the first free ports from the API port plus ${httpPortOffset}
+  --example            Load example environments once. Existing ones stay as they are
   --log-level LEVEL    Default: warn
   --regions NAMES      Start a federation instead, such as eu,us,ap. Each region has the ports of the previous one plus ${portsPerRegion}
   --delay DURATION     With --regions: the time from one region to another, up to ${delayMsMax}ms. Default: 0ms
@@ -49,6 +53,10 @@ export interface TrialSettings {
   readonly apiPort: number;
   readonly peerPort: number;
   readonly metricsPort: number;
+  readonly httpPort: number;
+  /** Whether the user chose the port. */
+  readonly isHttpPortFixed: boolean;
+  readonly hasExample: boolean;
   readonly logLevel: string;
   /** Members of each cluster. */
   readonly memberCount: number;
@@ -72,9 +80,14 @@ export function trialSettings(args: readonly string[]): TrialSettings | null {
   if (members !== '1' && members !== '3') throw new UsageError(`--members is '${members}', not 1 or 3`);
   const memberCount = regions.length === 0 ? clusterMemberCount : Number(members);
   const portMax = 65_535 - memberCount + 1 - Math.max(0, regions.length - 1) * portsPerRegion;
+  const apiPort = portOf('--api-port', values['api-port'], portMax);
+  const httpPort = (apiPort + httpPortOffset > portMax ? defaultApiPort : apiPort) + httpPortOffset;
   return {
     dataDir: resolve(values['data-dir']),
-    apiPort: portOf('--api-port', values['api-port'], portMax),
+    apiPort,
+    httpPort: portOf('--http-port', values['http-port'] ?? String(httpPort), portMax),
+    isHttpPortFixed: values['http-port'] !== undefined,
+    hasExample: values.example,
     peerPort: portOf('--peer-port', values['peer-port'], portMax),
     metricsPort: portOf('--metrics-port', values['metrics-port'], portMax),
     logLevel: values['log-level'],
@@ -107,6 +120,8 @@ function valuesOf(args: readonly string[]) {
         'api-port': { type: 'string', default: String(defaultApiPort) },
         'peer-port': { type: 'string', default: '7381' },
         'metrics-port': { type: 'string', default: '9090' },
+        'http-port': { type: 'string' },
+        example: { type: 'boolean', default: false },
         'log-level': { type: 'string', default: 'warn' },
         regions: { type: 'string' },
         delay: { type: 'string' },
@@ -139,6 +154,14 @@ export function apiAddresses({ apiPort, memberCount }: TrialSettings): readonly 
   return addressesFrom(apiPort, memberCount);
 }
 
+export function httpAddresses({ httpPort, memberCount }: TrialSettings): readonly string[] {
+  return addressesFrom(httpPort, memberCount);
+}
+
+export function consoleUrl(settings: TrialSettings): string {
+  return `http://${httpAddresses(settings)[0]}/ui/`;
+}
+
 export function metricsAddresses({ metricsPort, memberCount }: TrialSettings): readonly string[] {
   return addressesFrom(metricsPort, memberCount);
 }
@@ -160,6 +183,7 @@ export function settingsOfRegion(settings: TrialSettings, name: string): TrialSe
     apiPort: settings.apiPort + offset,
     peerPort: settings.peerPort + offset,
     metricsPort: settings.metricsPort + offset,
+    httpPort: settings.httpPort + offset,
     regionPort: settings.regionPort + offset,
   };
 }
@@ -176,6 +200,7 @@ export function memberFlags(memberId: number, settings: TrialSettings): readonly
     `--data-dir=${join(settings.dataDir, `member-${memberId}`)}`,
     `--listen=127.0.0.1:${settings.apiPort + memberId - 1}`,
     `--peer-listen=127.0.0.1:${settings.peerPort + memberId - 1}`,
+    `--http-listen=127.0.0.1:${settings.httpPort + memberId - 1}`,
     `--metrics-port=${settings.metricsPort + memberId - 1}`,
     '--bootstrap',
     `--members=${members.join(',')}`,

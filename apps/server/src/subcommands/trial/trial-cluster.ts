@@ -2,10 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 
 import { exitCodes } from '../../base/options/exit-codes.ts';
+import { withFreeHttpPorts } from './http-ports.ts';
 import { memberNode, NoMemberNode } from './member-node.ts';
 import {
   apiAddresses,
+  consoleUrl,
   defaultApiPort,
+  httpAddresses,
   masterKeyFile,
   memberFlags,
   metricsAddresses,
@@ -27,7 +30,7 @@ export { controlTrial } from './trial-control.ts';
 export async function runTrialCluster(args: readonly string[]): Promise<number> {
   try {
     const settings = trialSettings(args);
-    if (settings !== null) return await runTrial(settings, memberNode(report));
+    if (settings !== null) return await runTrial(await withFreeHttpPorts(settings), memberNode(report));
     process.stdout.write(usage);
     return 0;
   } catch (error) {
@@ -79,6 +82,7 @@ class Trial {
   readonly #plan: TrialPlan;
   readonly #clusters: readonly (readonly TrialMember[])[];
   readonly #lost = new Set<TrialMember>();
+  readonly #stopped = new AbortController();
   /** Ends {@link run} with an exit code. */
   #finish: (code: number) => void = () => undefined;
   #phase: 'starting' | 'running' | 'stopping' = 'starting';
@@ -104,6 +108,7 @@ class Trial {
     void Promise.all(members.map((member) => member.start())).then(() => this.#ready());
     const code = await finished;
     this.#phase = 'stopping';
+    this.#stopped.abort();
     await Promise.all(members.map((member) => member.stop()));
     if (code === 0) process.stdout.write('env-cli: all members have stopped\n');
     return code === 0 && this.#endedBadly ? 1 : code;
@@ -112,6 +117,8 @@ class Trial {
   async #ready(): Promise<void> {
     try {
       const instructions = await this.#plan.complete(this.#clusters.map((members) => members.map(({ pid }) => pid)));
+      const { settings } = this.#plan.clusters[0]!;
+      if (settings.hasExample) await (await import('./trial-example.ts')).loadTrialExample(settings, this.#stopped.signal);
       if (this.#phase !== 'starting') return;
       this.#phase = 'running';
       process.stdout.write(instructions);
@@ -132,7 +139,7 @@ class Trial {
       report(`${what}; its messages are above. The other members are stopped too`);
       const regionFlag = this.#clusters.length > 1 ? '--region-port, ' : '';
       if (end.code === exitCodes.address.code)
-        report(`choose other ports with ${regionFlag}--api-port, --peer-port and --metrics-port`);
+        report(`choose other ports with ${regionFlag}--api-port, --peer-port, --http-port and --metrics-port`);
       return this.#finish(end.code || 1);
     }
     // A member that was killed from outside was healthy. A member that ended by itself would end again for the same reason.
@@ -155,17 +162,21 @@ class Trial {
 
 function welcome(settings: TrialSettings, pids: readonly (number | undefined)[]): string {
   const endpoint = settings.apiPort === defaultApiPort ? '' : `  export ENV_CLI_ENDPOINT=${apiAddresses(settings).join(',')}\n`;
+  const first = settings.hasExample ? 'diff payments/staging payments/prod' : 'create payments/prod --label team=payments';
   return `
 env-cli: a cluster of ${settings.memberCount} members is ready.
   API      ${apiAddresses(settings).join(', ')}
+  HTTP     ${httpAddresses(settings).join(', ')}
   metrics  ${metricsAddresses(settings).join(', ')}
   process  ${pids.join(', ')}
   data     ${settings.dataDir}
   secrets  encrypted; the master key is in ${masterKeyFile(settings)}
   mirror   ${mirrorDirectory(settings)} (one .env file for each environment of the namespace default)
 
+Open the console: ${consoleUrl(settings)}
+
 Try, in a second terminal:
-${endpoint}  npx env-cli create payments/prod --label team=payments
+${endpoint}  npx env-cli ${first}
   npx env-cli set payments/prod DB_URL=postgres://db.internal/payments
   npx env-cli get payments/prod
 

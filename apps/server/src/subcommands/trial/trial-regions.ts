@@ -9,6 +9,7 @@ import { shellWord } from '@env-cli/support';
 import { RegionLinks } from './region-links.ts';
 import {
   apiAddresses,
+  consoleUrl,
   defaultApiPort,
   defaultDataDir,
   memberFlags,
@@ -134,6 +135,9 @@ function welcome(settings: TrialSettings, pids: Parameters<TrialPlan['complete']
 env-cli: a federation of ${regions.length} regions is ready. They are ${delayMs} ms apart in each direction.
 ${rows.join('\n')}
   Each region has its data, keys and mirror in ${regionsDirectory(dataDir)}
+
+Open the console of a region:
+${regions.map((name) => `  ${name.padEnd(width)}  ${consoleUrl(settingsOfRegion(settings, name))}`).join('\n')}
 
 Try, in a second terminal in this directory:
 ${endpoint}  npx env-cli placement set payments/ --home ${first} --copies all
