@@ -17,6 +17,8 @@ interface ServerFiles {
 /** Runs in place of the provider, which `next` calls. It imitates an outage, or a habit of another product. */
 export type Interceptor = (context: KoaContextWithOIDC, next: () => Promise<unknown>) => Promise<unknown>;
 
+export const webSecret = 'secret-of-the-web-client';
+
 const dayS = 86_400;
 const redirectsMax = 10;
 
@@ -38,28 +40,34 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
   readonly received: string[] = [];
   idTokenS = dayS;
   isEmailVerified = true;
+  groups = ['payments'];
+  /** The address at which {@link browse} has ended. */
+  lastPage: URL | null = null;
   interceptor: Interceptor | null = null;
   readonly #server: Server;
   readonly #provider: Provider;
   readonly #ca: Buffer;
   #grantId = '';
 
-  /** The clients are `env-cli`, and `desktop` with the secret `public`. */
-  static async start({ caFile, certFile, keyFile }: ServerFiles): Promise<OidcIssuer> {
+  /** The clients are `env-cli`, and `desktop` with the secret `public`. A console has `console`, and `web` with a secret. */
+  static async start({ caFile, certFile, keyFile }: ServerFiles, consoleOrigin = 'https://127.0.0.1'): Promise<OidcIssuer> {
     const server = createServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) });
     await once(server.listen(0, '127.0.0.1'), 'listening');
-    return new OidcIssuer(server, readFileSync(caFile));
+    return new OidcIssuer(server, readFileSync(caFile), consoleOrigin);
   }
 
-  private constructor(server: Server, ca: Buffer) {
+  private constructor(server: Server, ca: Buffer, consoleOrigin: string) {
     super();
     this.#server = server;
     this.#ca = ca;
     this.url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const web = { ...client, application_type: 'web' as const, redirect_uris: [`${consoleOrigin}/ui/callback`] };
     this.#provider = new Provider(this.url, {
       clients: [
         { ...client, client_id: 'env-cli', token_endpoint_auth_method: 'none' },
         { ...client, client_id: 'desktop', client_secret: 'public', token_endpoint_auth_method: 'client_secret_post' },
+        { ...web, client_id: 'console', token_endpoint_auth_method: 'none' },
+        { ...web, client_id: 'web', client_secret: webSecret, token_endpoint_auth_method: 'client_secret_post' },
       ],
       jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2_048 }).privateKey.export({ format: 'jwk' })] },
       features: { devInteractions: { enabled: false }, deviceFlow: { enabled: true } },
@@ -68,7 +76,7 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
       ttl: { IdToken: () => this.idTokenS },
       findAccount: (_context, sub) => ({
         accountId: sub,
-        claims: () => ({ sub, email: 'bob@example.com', email_verified: this.isEmailVerified, groups: ['payments'] }),
+        claims: () => ({ sub, email: 'bob@example.com', email_verified: this.isEmailVerified, groups: this.groups }),
       }),
     });
     this.#provider.use((context, next) => this.interceptor?.(context as KoaContextWithOIDC, next) ?? next());
@@ -115,6 +123,7 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
 
   async #open(url: URL, cookies: Map<string, string>, form?: URLSearchParams, redirects = 0): Promise<string> {
     if (url.hostname !== '127.0.0.1' || redirects > redirectsMax) throw new Error(`the browser does not open ${url.origin}`);
+    this.lastPage = url;
     const headers = { cookie: [...cookies.values()].join('; '), 'content-type': 'application/x-www-form-urlencoded' };
     const options = { method: form === undefined ? 'GET' : 'POST', headers, ca: this.#ca, agent: false };
     const sent = (url.protocol === 'https:' ? requestSecure : requestPlain)(url, options).end(form?.toString());

@@ -2,6 +2,7 @@ import { create } from '@bufbuild/protobuf';
 import { Sessions, SessionsCloseRequestSchema, SessionsOpenRequestSchema } from '@env-cli/wire';
 
 import { checkMethods, requireArguments } from './arguments/checks.ts';
+import { Relay } from './calls/relay.ts';
 import { parseAddresses } from './connection/address.ts';
 import { backoffDefault, type BackoffOptions } from './connection/backoff.ts';
 import { boundsFrom, type Bounds } from './calls/bounds.ts';
@@ -77,6 +78,7 @@ export interface ClientParts {
   readonly addresses: readonly string[];
   readonly backoff: BackoffOptions;
   readonly hasIssuedToken: () => boolean;
+  readonly relay: Relay;
 }
 
 /** The part of an attempt after which the next address is tried in parallel: 250 ms by default (RFC 8305 §5). */
@@ -195,13 +197,20 @@ export class Client {
   }
 
   /**
-   * What a router needs from the client of each region.
+   * What a router needs from the client of each region, and `env-cli console` from its client.
    *
    * @internal
    */
   get parts(): ClientParts {
     const hasIssuedToken = (): boolean => this.#accessTokens?.hasEnd === true;
-    return { calls: this.#calls, members: this.#members, addresses: this.#addresses, backoff: this.#backoff, hasIssuedToken };
+    return {
+      calls: this.#calls,
+      members: this.#members,
+      addresses: this.#addresses,
+      backoff: this.#backoff,
+      hasIssuedToken,
+      relay: new Relay(this.#members, this.#accessTokens),
+    };
   }
 
   /** Resolves when a member is connected. Rejects with UNREACHABLE if none is within `connectTimeoutMs`. */

@@ -1,3 +1,4 @@
+// `@env-cli/http-api/client-backend` is a separate entry, so that a member does not load the SDK.
 export type { ApiCall, Backend, Caller, Connection } from './backend.ts';
 export { Failure } from './failure.ts';
 export { ApiListener } from './listener/api-listener.ts';

@@ -32,11 +32,14 @@ interface ConsoleFile {
   readonly compressed: Buffer | null;
 }
 
-/**
- * Serves the console from memory, because file calls and `zlib` would share the thread pool with the syncs of the log.
- * The default folder is `dist/console`, seen from the bundles in `dist/lib`.
- */
-export function consoleRoute(folder: string = fileURLToPath(new URL('../console', import.meta.url))): Route {
+/** `dist/console`. This code runs from `dist/lib` in the package, and from a workspace in a clone and in the image. */
+function builtFolder(): string {
+  const [, root = import.meta.url] = /^(.*\/)(?:dist\/lib|libs\/http-api|apps\/cli)\//.exec(import.meta.url) ?? [];
+  return fileURLToPath(new URL('dist/console', root));
+}
+
+/** Serves the console from memory, because file calls and `zlib` would share the thread pool with the syncs of the log. */
+export function consoleRoute(folder: string = builtFolder()): Route {
   const files = new Map(filesIn(folder));
   return {
     name: 'console',

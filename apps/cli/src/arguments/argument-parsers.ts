@@ -96,3 +96,9 @@ export function repeatedArgument(text: string, before: readonly string[] = []): 
 export function namesArgument(text: string): readonly string[] {
   return text.split(',').filter((name) => name !== '');
 }
+
+export function portArgument(text: string): number {
+  const port = Number(text);
+  if (!/^\d+$/.test(text) || port < 1 || port > 65_535) throw new InvalidArgumentError('Write a port from 1 to 65535.');
+  return port;
+}

@@ -19,7 +19,7 @@ export type Repeatable = 'repeatable' | 'once';
  * Minimum remaining time for another attempt of a `once` call, in milliseconds. An attempt that times out would replace a known
  * outcome with an unknown one.
  */
-const attemptMsMin = 1000;
+export const attemptMsMin = 1000;
 
 export interface UnaryOptions {
   readonly backoff: BackoffOptions;

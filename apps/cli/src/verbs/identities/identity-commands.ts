@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
+import { durationArgument, portArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { IssuerFlags } from './issuer.ts';
@@ -20,12 +20,6 @@ function tokenAgeArgument(text: string): number {
   const ageMs = durationArgument(text);
   if (ageMs < 60_000 || ageMs > 86_400_000) throw new InvalidArgumentError('Write a duration from 1m to 24h.');
   return ageMs;
-}
-
-function portArgument(text: string): number {
-  const port = Number(text);
-  if (!/^\d+$/.test(text) || port < 1 || port > 65_535) throw new InvalidArgumentError('Write a port from 1 to 65535.');
-  return port;
 }
 
 /** Registers `env-cli login`, `logout`, `token` and `issuer`. */

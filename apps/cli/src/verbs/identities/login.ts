@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 import { EnvCliError, type Identity, type LoginOption } from '@env-cli/client';
+import { needsConsent } from '@env-cli/http-api';
 import { groupsProblem, isUnverified } from '@env-cli/identity';
 import * as oidc from 'openid-client';
 
@@ -122,14 +123,6 @@ async function withBrowser(io: Io, config: oidc.Configuration, scope: string, po
     server.close();
     server.closeAllConnections();
   }
-}
-
-/**
- * An issuer may ignore `offline_access` without a prompt for consent (OpenID Connect Core, section 11). Microsoft Entra needs none, and
- * refuses the prompt if only administrators may consent. Its metadata names its cloud.
- */
-function needsConsent(config: oidc.Configuration, scope: string): boolean {
-  return scope.split(' ').includes('offline_access') && config.serverMetadata()['cloud_instance_name'] === undefined;
 }
 
 async function challengeOf(verifier: string): Promise<Readonly<Record<string, string>>> {

@@ -11,6 +11,7 @@ import { softwareVersion } from '../../version.ts';
 import { addAgentVerb } from '../agent/agent-command.ts';
 import { isHidden } from '../completion/candidates.ts';
 import { shells, type Shell } from '../completion/shell-scripts.ts';
+import { addConsoleVerb } from '../console/console-command.ts';
 import { addDeployVerbs } from '../deploy/deploy-commands.ts';
 import type { CertsFlags, MemberCertsFlags, UserCertsFlags } from './certs.ts';
 import type { RegionCertsFlags } from './region-certs.ts';
@@ -19,6 +20,7 @@ import type { StartFlags } from './start.ts';
 /** Registers the verbs for the program itself: its settings, certificates, trial cluster, version and help. */
 export function addProgramVerbs(program: Command, state: ProgramState): void {
   addAgentVerb(program, state);
+  addConsoleVerb(program, state);
   addDeployVerbs(program, state);
   addContextVerbs(program, state);
   addCompletionVerb(program, state);

@@ -4,8 +4,8 @@ import { env } from 'node:process';
 import { type Role, roles } from '@env-cli/access';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { create, type DescMethod } from '@bufbuild/protobuf';
-import { Access, AccessMode, Clouds, Cluster, Environments, Mirrors, Regions, Routes, Sessions, View } from '@env-cli/wire';
 
+import { places, prepareMatrix, type Request, requests, scoped } from '../../testing/access-matrix.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
 import type { FaultSink } from '../errors/faults.ts';
@@ -17,155 +17,14 @@ const sink: FaultSink = { unexpected: () => undefined, broken: () => undefined }
 const inProcess = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 200, faults: sink, hasTls: true });
 afterAll(() => inProcess.close());
 
-interface Place {
-  readonly namespace: string;
-  readonly name: string;
-  /** 0 for the newest state. */
-  readonly revision: bigint;
-}
-
-/** Where a request applies, if the caller has a grant for `payments/` in the namespace `default`. */
-const places = {
-  'in the scope': { namespace: 'default', name: 'payments/prod', revision: 0n },
-  'in the scope, past revision': { namespace: 'default', name: 'payments/prod', revision: 1n },
-  'in the scope, deleted': { namespace: 'default', name: 'payments/old', revision: 0n },
-  'beside the scope': { namespace: 'default', name: 'payroll/prod', revision: 0n },
-  'other namespace': { namespace: 'other-space', name: 'payments/prod', revision: 0n },
-} as const satisfies Record<string, Place>;
-
-type Request = (place: Place) => object;
-const read =
-  (view: View): Request =>
-  ({ namespace, name, revision }) => ({ namespace, name, options: { view, revision } });
-const write =
-  (action: object, conditions: (place: Place) => object[] = () => []): Request =>
-  (place) => ({
-    namespace: place.namespace,
-    operations: [{ environment: place.name, action }],
-    conditions: conditions(place),
-  });
-const set = { case: 'set', value: { variables: [{ name: 'A', value: '1', secret: false }] } };
-const hasValue = ({ name }: Place): object[] => [
-  {
-    environment: name,
-    demand: { case: 'variable', value: { name: 'A', demand: { case: 'value', value: '1' } } },
-  },
-];
-const nothing: Request = () => ({});
-const mirror: Request = ({ namespace, name }) => ({
-  mirror: { namespace, name: 'm', prefix: name, target: { provider: { case: 'file', value: { directory: '/tmp/x' } } } },
-});
-const named: Request = ({ namespace }) => ({ namespace, name: 'm' });
-const inStore: Request = ({ namespace, name }) => ({ namespace, name, environment: name });
-const conflict: Request = ({ namespace, name }) => ({ namespace, prefix: name, id: { name }, ids: [{ name }] });
-const grant =
-  (subject: string, role: string): Request =>
-  ({ namespace, name }) => ({ edits: [{ edit: { case: 'give', value: { subject, role, namespace, environments: name } } }] });
-
-/** One request for each form of a method with other rights. */
-const requests: readonly (readonly [form: string, method: DescMethod, request: Request])[] = [
-  ['masked', Environments.method.get, read(View.MASKED)],
-  ['with secrets', Environments.method.get, read(View.FULL)],
-  ['masked', Environments.method.batchGet, ({ namespace, name }) => ({ namespace, names: [name] })],
-  ['names', Environments.method.list, ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true })],
-  [
-    'names by variable',
-    Environments.method.list,
-    ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true, variable: 'A' }),
-  ],
-  ['', Environments.method.namespaces, nothing],
-  ['masked', Environments.method.list, ({ namespace, name }) => ({ namespace, prefix: name })],
-  [
-    'with secrets',
-    Environments.method.list,
-    ({ namespace, name }) => ({ namespace, prefix: name, options: { view: View.FULL } }),
-  ],
-  ['set', Environments.method.write, write(set)],
-  ['if a value is equal', Environments.method.write, write(set, hasValue)],
-  ['delete', Environments.method.write, write({ case: 'delete', value: {} })],
-  ['masked', Environments.method.history, read(View.MASKED)],
-  ['masked', Environments.method.diff, ({ namespace, name }) => ({ namespace, name, otherName: name })],
-  ['', Environments.method.sealingKey, nothing],
-  ['', Environments.method.compareSecrets, ({ namespace, name }) => ({ namespace, name })],
-  ['', Routes.method.locate, ({ namespace, name }) => ({ namespace, name })],
-  ['', Sessions.method.open, () => ({ sessionId: new Uint8Array(16).fill(1) })],
-  ['', Sessions.method.keepAlive, () => ({ sessionId: new Uint8Array(16).fill(1) })],
-  ['', Sessions.method.close, () => ({ sessionId: new Uint8Array(16).fill(2) })],
-  ['', Mirrors.method.create, mirror],
-  ['', Mirrors.method.update, mirror],
-  ['', Mirrors.method.preview, mirror],
-  ...(['delete', 'list', 'status', 'plan', 'retry', 'pause', 'resume'] as const).map(
-    (name) => ['', Mirrors.method[name], named] as const,
-  ),
-  ['', Mirrors.method.wait, ({ namespace }) => ({ namespace, names: ['m'] })],
-  ...Clouds.methods.map((method) => ['', method, inStore] as const),
-  ...Cluster.methods.filter(({ methodKind }) => methodKind === 'unary').map((method) => ['', method, nothing] as const),
-  ['new holders', Cluster.method.rotateMasterKey, () => ({ to: ['file'] })],
-  ['clear', Cluster.method.alarms, () => ({ clear: [{ memberId: 1n }] })],
-  ['', Access.method.whoAmI, nothing],
-  ['own rights', Access.method.canI, ({ namespace, name }) => ({ verb: 'read', namespace, environment: name })],
-  [
-    'rights of others',
-    Access.method.canI,
-    ({ namespace, name }) => ({ verb: 'read', namespace, environment: name, subject: 'x' }),
-  ],
-  ['', Access.method.show, nothing],
-  ['give viewer', Access.method.change, grant('new', 'viewer')],
-  ['give maintainer', Access.method.change, grant('new', 'maintainer')],
-  ['switch off', Access.method.change, () => ({ edits: [{ edit: { case: 'setMode', value: AccessMode.OFF } }], version: 1n })],
-  ['delete an issuer', Access.method.change, () => ({ edits: [{ edit: { case: 'deleteIssuer', value: 'x' } }] })],
-  ['block an identity', Access.method.change, () => ({ edits: [{ edit: { case: 'limitIdentity', value: { subject: 'x' } } }] })],
-  ['', Access.method.denials, nothing],
-  ['', Access.method.auditAnchors, nothing],
-  ['', Access.method.createToken, ({ namespace, name }) => ({ namespace, service: name })],
-  ['', Access.method.tokens, ({ namespace, name }) => ({ namespace, service: name })],
-  ['an unknown token', Access.method.deleteToken, () => ({ id: 'unknown' })],
-  ['', Access.method.issuers, nothing],
-  ['', Access.method.testToken, nothing],
-  ['', Access.method.loginOptions, nothing],
-  ...Regions.methods.map((method) => ['', method, conflict] as const),
-  ['with secrets', Regions.method.getConflict, (place) => ({ ...conflict(place), view: View.FULL })],
-];
-
 /** Streams have no rule of their own: their requests need the same rights as the unary calls. */
 const streams = new Set(['WatchSet', 'Watch', 'Pipeline', 'Backup', 'Audit']);
 
-const scoped: readonly Role[] = ['viewer', 'consumer', 'editor', 'developer', 'maintainer'];
 /** The roles for environments come first. */
 const columns = [...scoped, ...roles.filter((role) => !scoped.includes(role))];
 const denials = new Set(['ACCESS_DENIED', 'GRANT_EXCEEDS', 'UNIDENTIFIED']);
 
-const give = (subject: string, role: Role) => {
-  const scope = scoped.includes(role) ? { namespace: 'default', environments: 'payments/' } : { namespace: '*' };
-  const targets = role === 'maintainer' ? ['file/tmp/'] : [];
-  return { edit: { case: 'give', value: { subject, role, ...scope, targets } } } as const;
-};
-
-beforeAll(async () => {
-  const add = (namespace: string, environment: string) =>
-    inProcess.call(
-      Environments.method.write,
-      { namespace, operations: [{ environment, action: { case: 'create', value: {} } }] },
-      'root',
-    );
-  for (const { namespace, name } of Object.values(places)) await add(namespace, name).catch(() => undefined);
-  await inProcess.call(
-    Environments.method.write,
-    { operations: [{ environment: 'payments/old', action: { case: 'delete', value: {} } }] },
-    'root',
-  );
-  await inProcess.call(
-    Access.method.change,
-    {
-      edits: [
-        give('root', 'admin'),
-        ...roles.map((role) => give(`a-${role}`, role)),
-        { edit: { case: 'setMode', value: AccessMode.ON } },
-      ],
-    },
-    'root',
-  );
-});
+beforeAll(() => prepareMatrix(inProcess));
 
 /** Whether the rights of a caller allow a request. Its result can still be another error. */
 async function isAllowed(method: DescMethod, request: object, principal: string): Promise<boolean> {

@@ -3,6 +3,7 @@ import {
   type Backend,
   consoleRoute,
   CookieLogin,
+  documentRoute,
   Failure,
   type Login,
   type LoginIssuer,
@@ -12,6 +13,7 @@ import {
   valuesRoute,
 } from '@env-cli/http-api';
 import { hexOf } from '@env-cli/support';
+import { openapiJson } from '@env-cli/wire/openapi';
 
 import { bindRefused } from '../../base/addresses.ts';
 import { type Address, showAddress } from '../../base/options/kinds.ts';
@@ -66,6 +68,7 @@ function listenerOf(get: Providers): ApiListener {
       valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
       loginRoute(login, { tls: hasTls, endpoint: showAddress(options['server.advertise'] ?? options['server.listen']) }),
       consoleRoute(),
+      documentRoute(openapiJson),
     ],
     tls: tls && { options: tls.serverOptions, onReloaded: (listener) => tls.onServerReloaded(listener) },
     publicUrl: http.publicUrl,
