@@ -1,8 +1,8 @@
 /** Completes the bill of materials of a bundle with the packages that npm installs beside it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
-/** Adds the dependencies of package.json, and theirs, to a bill of materials in the format CycloneDX. Adds licences that are missing there. */
-export function completeBillOfMaterials(path, dependencies) {
+/** Adds the dependencies of package.json, theirs, and those of the console to a bill of materials in the format CycloneDX. Adds licences that are missing there. */
+export function completeBillOfMaterials(path, dependencies, consoleFolders = []) {
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
   const bill = JSON.parse(readFileSync(path, 'utf8'));
   removeGeneratedModules(bill);
@@ -28,6 +28,11 @@ export function completeBillOfMaterials(path, dependencies) {
     for (const one of Object.keys(entry.optionalDependencies ?? {})) add(one, 'optional');
   };
   for (const name of Object.keys(dependencies)) add(name, 'required');
+  for (const folder of consoleFolders) {
+    const added = componentOf(folder.split('node_modules/').at(-1), packages[folder], 'required');
+    const isListed = bill.components.some((other) => ['group', 'name', 'version'].every((key) => other[key] === added[key]));
+    if (!isListed) bill.components.push(added);
+  }
   // Without indentation, because programs read the file and it counts towards the size of the package.
   writeFileSync(path, `${JSON.stringify(bill)}\n`);
 }

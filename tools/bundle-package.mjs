@@ -8,10 +8,14 @@ import { cyclonedxEsbuildPlugin } from '@cyclonedx/cyclonedx-esbuild';
 
 import { completeBillOfMaterials } from './bill-of-materials.mjs';
 import { bundlePrograms } from './bundle-programs.mjs';
-import { licencesOf } from './bundling.mjs';
+import { licencesOf, packageFoldersOf } from './bundling.mjs';
 
-const inputs = await bundlePrograms([
+const { inputs, consoleInputs } = await bundlePrograms([
   cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' }),
 ]);
-completeBillOfMaterials('dist/sbom.cdx.json', JSON.parse(readFileSync('package.json', 'utf8')).dependencies);
-writeFileSync('dist/THIRD-PARTY-LICENSES.txt', licencesOf(inputs));
+completeBillOfMaterials(
+  'dist/sbom.cdx.json',
+  JSON.parse(readFileSync('package.json', 'utf8')).dependencies,
+  packageFoldersOf(consoleInputs),
+);
+writeFileSync('dist/THIRD-PARTY-LICENSES.txt', licencesOf([...inputs, ...consoleInputs]));

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { build, transform } from 'esbuild';
 
+import { bundleConsole, consoleFolder } from './bundle-console.mjs';
 import { absentPackages, moduleOptions, packageFoldersOf } from './bundling.mjs';
 import { filesUnder } from './stamps.mjs';
 
@@ -75,7 +76,7 @@ const programs = Object.entries(server.exports)
 /** The hash of the sources from which `dist` was bundled. */
 export const bundledStamp = 'dist/.bundled';
 
-/** Writes `dist/lib` and `dist/package.json`. Resolves to the paths of the bundled files. */
+/** Writes `dist/lib`, `dist/console` and `dist/package.json`. Resolves to the bundled files of the programs and of the console. */
 export async function bundlePrograms(plugins = []) {
   rmSync(bundledStamp, { force: true });
   mkdirSync('dist/lib', { recursive: true });
@@ -104,7 +105,8 @@ const bundleFile = pathOfBundle(import.meta.url);`,
     metafile: true,
   });
 
-  assertNoTools(Object.keys(metafile.inputs));
+  const web = await bundleConsole();
+  assertNoTools([...Object.keys(metafile.inputs), ...web.inputs]);
   const files = new Map(await Promise.all(outputFiles.map((file) => compacted(file, metafile))));
   for (const [name, folder] of Object.entries(protoFolders)) {
     for (const path of filesUnder(join('node_modules', name, folder))) {
@@ -123,8 +125,8 @@ const bundleFile = pathOfBundle(import.meta.url);`,
     optionalDependencies: server.optionalDependencies,
   };
   files.set('dist/package.json', Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`));
-  replaceFiles(files);
-  return Object.keys(metafile.inputs);
+  replaceFiles(new Map([...files, ...web.files]));
+  return { inputs: Object.keys(metafile.inputs), consoleInputs: web.inputs };
 }
 
 /** Throws if the bundle contains a package that only development tools install. */
@@ -153,5 +155,6 @@ function replaceFiles(files) {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, bytes);
   }
-  for (const path of filesUnder('dist/lib')) if (!files.has(path)) rmSync(path, { force: true });
+  for (const path of [...filesUnder('dist/lib'), ...filesUnder(consoleFolder)])
+    if (!files.has(path)) rmSync(path, { force: true });
 }

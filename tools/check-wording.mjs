@@ -20,7 +20,7 @@ const words = refusedWords();
 if (words.size === 0) throw new Error(`${glossary} has no table with words in code style`);
 const pattern = new RegExp(`\\b(?:${[...words.keys()].join('|')})s?\\b`, 'gi');
 
-const patterns = ['*.md', '*.ts', '*.mjs', '*.js', '*.proto'];
+const patterns = ['*.md', '*.ts', '*.tsx', '*.mjs', '*.js', '*.proto'];
 const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '--deduplicate', ...patterns], {
   encoding: 'utf8',
 })

@@ -39,7 +39,7 @@ describe.each(manifests)('%s', (path) => {
     // The simulator runs only in tests.
     const isTest = (file: string): boolean =>
       ['test', 'libs/simulation'].includes(folder) || file.endsWith('.test.ts') || file.includes('/testing/');
-    const undeclared = globSync(`${folder}/${folder === 'test' ? '**' : 'src/**'}/*.ts`, {
+    const undeclared = globSync(`${folder}/${folder === 'test' ? '**' : 'src/**'}/*.{ts,tsx}`, {
       exclude: ['**/node_modules/**', '**/dist/**', '**/gen/**'],
     })
       // This test writes packages of its own, and its strings import them.

@@ -1,0 +1,124 @@
+import { type Timestamp, timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { everyNamespace, isClusterRole, type Role, roles, verbsOf } from '@env-cli/access';
+import { parseDurationMs } from '@env-cli/support';
+import type { AccessGrant } from '@env-cli/wire/messages';
+import { useQuery } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+
+import { api } from '../api/clients.ts';
+import { queries } from '../api/queries.ts';
+import { namespace } from '../base/place.ts';
+import { Dialog } from '../controls/dialog.tsx';
+import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { Callout, Failure } from '../controls/states.tsx';
+
+export const rolesByPower = roles.toSorted(
+  (one, other) => Number(isClusterRole(one)) - Number(isClusterRole(other)) || verbsOf(one).length - verbsOf(other).length,
+);
+
+export function scopeOf(scope: Pick<AccessGrant, 'namespace' | 'environments'>): string {
+  if (scope.namespace === everyNamespace)
+    return scope.environments === '' ? 'the whole cluster' : `${scope.environments} in all namespaces`;
+  const own = scope.namespace || 'default';
+  return `${scope.environments || 'all environments'}${own === namespace ? '' : ` in ${own}`}`;
+}
+
+/** The end after a duration such as `2h`. Undefined for an empty field. */
+export function endAfter(duration: string): Timestamp | undefined {
+  if (duration.trim() === '') return undefined;
+  const ms = parseDurationMs(duration.trim());
+  if (ms === null) throw new Error('Write the duration with a unit, such as 2h or 30d.');
+  return timestampFromMs(Date.now() + ms);
+}
+
+export const readAccessAgain = (): Promise<void> => queries.invalidateQueries({ queryKey: ['access'] });
+
+export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'namespace' | 'environments'>): ReactNode {
+  const [role, setRole] = useState(proposed.role as Role);
+  const submit = async (fields: FormFields): Promise<void> => {
+    // An empty field must not give all environments by accident.
+    const environments = fields('scope').trim();
+    if (!isClusterRole(role) && environments === '')
+      throw new Error('Name an environment or a folder, or * for all environments.');
+    const scope = isClusterRole(role)
+      ? { namespace: everyNamespace }
+      : { namespace: fields('namespace').trim(), environments: environments === '*' ? '' : environments };
+    const value = { subject: fields('subject').trim(), role, ...scope, expireTime: endAfter(fields('duration')) };
+    await api.access.change({ edits: [{ edit: { case: 'give', value } }], reason: fields('reason') });
+    await readAccessAgain();
+  };
+  return (
+    <Dialog title="Grant a role" action="Grant" onSubmit={submit}>
+      <Input
+        label="Subject"
+        name="subject"
+        className="mono"
+        required
+        defaultValue={proposed.subject}
+        hint="The name in a certificate, ISSUER:SUBJECT, group:ISSUER/NAME or service:NAMESPACE/PATH"
+      />
+      <Select
+        label="Role"
+        choices={rolesByPower}
+        value={role}
+        onChange={({ target }) => setRole(target.value as Role)}
+        hint={`Rights${isClusterRole(role) ? ' for the whole cluster' : ''}: ${verbsOf(role).join(', ')}`}
+      />
+      {!isClusterRole(role) && (
+        <div className="pair">
+          <Input
+            label="Scope"
+            name="scope"
+            className="mono"
+            required
+            defaultValue={proposed.environments}
+            hint="payments/prod, payments/ or *"
+          />
+          <Input
+            label="Namespace"
+            name="namespace"
+            className="mono"
+            required
+            defaultValue={proposed.namespace === everyNamespace ? namespace : proposed.namespace}
+          />
+        </div>
+      )}
+      <div className="pair">
+        <Input label="Ends after" name="duration" placeholder="Never" hint="For example 2h or 30d" />
+        <Input label="Reason" name="reason" />
+      </div>
+    </Dialog>
+  );
+}
+
+export function RevokeDialog({ grant }: { readonly grant: AccessGrant }): ReactNode {
+  const value = { subject: grant.subject, role: grant.role, namespace: grant.namespace, environments: grant.environments };
+  const edits = [{ edit: { case: 'revoke', value } as const }];
+  const { data, error } = useQuery({
+    queryKey: ['revocation', value],
+    queryFn: () => api.access.change({ edits, dryRun: true }),
+    staleTime: Infinity,
+  });
+  const submit = async (fields: FormFields): Promise<void> => {
+    await api.access.change({ edits, reason: fields('reason') });
+    await readAccessAgain();
+  };
+  return (
+    <Dialog
+      title="Revoke this grant?"
+      action="Revoke"
+      isDangerous
+      blocked={data ? null : 'The effect is not known.'}
+      onSubmit={submit}
+    >
+      <p>
+        <code className="name">{grant.subject}</code> loses the role {grant.role} for {scopeOf(grant)}.
+      </p>
+      {data && data.stoppedMirrors.length > 0 && (
+        <Callout tone="warn">These mirrors stop: {data.stoppedMirrors.join(', ')}.</Callout>
+      )}
+      <Failure error={error} />
+      <Input label="Reason" name="reason" />
+    </Dialog>
+  );
+}

@@ -1,0 +1,123 @@
+import { timestampDate } from '@bufbuild/protobuf/wkt';
+import type { AccessToken } from '@env-cli/wire/messages';
+import { Plus, Ticket } from 'lucide-react';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { usePages } from '../api/queries.ts';
+import { commandOf, namespace } from '../base/place.ts';
+import { Button } from '../controls/button.tsx';
+import { Command } from '../controls/command.tsx';
+import { Dialog, openDialog } from '../controls/dialog.tsx';
+import { type FormFields, Input } from '../controls/fields.tsx';
+import { Age } from '../controls/labels.tsx';
+import { Table } from '../controls/page.tsx';
+import { Empty, Loaded, More } from '../controls/states.tsx';
+import { endAfter, readAccessAgain } from './grant-dialogs.tsx';
+
+export function Tokens(): ReactNode {
+  const query = usePages(['access', 'tokens'], (pageToken) => api.access.tokens({ namespace, pageToken }), {
+    isEmpty: ({ tokens }) => tokens.length === 0,
+  });
+  const rows = query.pages.flatMap((page) => page.tokens);
+  return (
+    <>
+      <div className="toolbar">
+        <span className="grow muted">
+          A token proves the identity of a service. For logins of people and workloads, see <code>env-cli issuer --help</code>.
+        </span>
+        <Button icon={Plus} onClick={() => openDialog(creation)}>
+          New token
+        </Button>
+      </div>
+      <Loaded query={query}>
+        {() =>
+          rows.length === 0 && !query.hasNextPage ? (
+            <Empty icon={Ticket} title="No tokens" command={commandOf('token', 'create', 'payments/api')} />
+          ) : (
+            <Table
+              label="Tokens"
+              rows={rows}
+              keyOf={({ id }) => id}
+              columns={{
+                Service: ({ service }) => <code className="name">{service}</code>,
+                Id: ({ id }) => <code className="muted">{id}</code>,
+                Ends: ({ expireTime }) => <Age time={expireTime} />,
+                'Last use': ({ lastUseDay }) =>
+                  lastUseDay ? (
+                    timestampDate(lastUseDay).toISOString().slice(0, 10)
+                  ) : (
+                    <span className="muted">none recorded</span>
+                  ),
+                Created: ({ createdBy, createTime, reason }) => (
+                  <span className="muted">
+                    {createdBy && `${createdBy} · `}
+                    <Age time={createTime} /> {reason && <q>{reason}</q>}
+                  </span>
+                ),
+                Actions: (token) => (
+                  <Button
+                    look="small"
+                    aria-label={`Delete the token ${token.id}`}
+                    onClick={() => openDialog(<DeleteDialog token={token} />)}
+                  >
+                    Delete
+                  </Button>
+                ),
+              }}
+            />
+          )
+        }
+      </Loaded>
+      <More query={query} />
+    </>
+  );
+}
+
+async function create(fields: FormFields): Promise<void> {
+  const service = fields('service').trim();
+  const { token } = await api.access.createToken({
+    namespace,
+    service,
+    expireTime: endAfter(fields('duration')),
+    reason: fields('reason'),
+  });
+  openDialog(
+    <Dialog title="Copy the token now">
+      <Command>{token}</Command>
+      <p>
+        It cannot be read again. It has the grants of{' '}
+        <code>
+          service:{namespace}/{service}
+        </code>
+        .
+      </p>
+    </Dialog>,
+  );
+  await readAccessAgain();
+}
+
+const creation = (
+  <Dialog title="New token" action="Create" onSubmit={create}>
+    <Input label="Service" name="service" className="mono" placeholder="payments/api" required />
+    <div className="pair">
+      <Input label="Ends after" name="duration" defaultValue="30d" />
+      <Input label="Reason" name="reason" />
+    </div>
+  </Dialog>
+);
+
+function DeleteDialog({ token: { id, service } }: { readonly token: AccessToken }): ReactNode {
+  const submit = async (fields: FormFields): Promise<void> => {
+    await api.access.deleteToken({ id, reason: fields('reason') });
+    await readAccessAgain();
+  };
+  return (
+    <Dialog title={`Delete this token of ${service}?`} action="Delete" isDangerous onSubmit={submit}>
+      <p>
+        Calls with the token <code>{id}</code> end at once.
+      </p>
+      <Input label="Reason" name="reason" />
+    </Dialog>
+  );
+}

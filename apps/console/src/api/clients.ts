@@ -1,0 +1,38 @@
+import { Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect';
+import { createConnectTransport } from '@connectrpc/connect-web';
+import { Access, Cluster, Environments, Mirrors, Regions, Sessions } from '@env-cli/wire/messages';
+
+import { binding, loginState, refreshIfDue, reportRefusal } from './login.ts';
+import { needsLogin } from './problem.ts';
+
+const callTimeoutMs = 15_000;
+
+const withLogin: Interceptor = (next) => async (request) => {
+  await refreshIfDue();
+  const login = loginState.get();
+  // Polls without a login would fill the audit log with refusals.
+  if (login?.loggedIn !== true) throw new ConnectError('Your login has ended. Log in, and try again.', Code.Unauthenticated);
+  request.header.set('x-env-cli', binding());
+  try {
+    return await next(request);
+  } catch (error) {
+    if (needsLogin(error) && login === loginState.get()) reportRefusal(error);
+    throw error;
+  }
+};
+
+const transport = createConnectTransport({
+  baseUrl: '/',
+  useBinaryFormat: true,
+  defaultTimeoutMs: callTimeoutMs,
+  interceptors: [withLogin],
+});
+
+export const api = {
+  access: createClient(Access, transport),
+  cluster: createClient(Cluster, transport),
+  environments: createClient(Environments, transport),
+  mirrors: createClient(Mirrors, transport),
+  regions: createClient(Regions, transport),
+  sessions: createClient(Sessions, transport),
+};

@@ -1,0 +1,53 @@
+import { everyNamespace, isClusterVerb, type Role, roles, type Verb, verbsOf } from '@env-cli/access';
+import { type AccessGrant, AccessMode } from '@env-cli/wire/messages';
+import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+
+import { isFolder, namespace } from '../base/place.ts';
+import { api } from './clients.ts';
+import { restart } from './login.ts';
+import { pollMs, queries } from './queries.ts';
+
+export interface Identity {
+  readonly principal: string;
+  readonly grants: readonly AccessGrant[];
+  readonly mode: AccessMode;
+  readonly hasLeader: boolean;
+}
+
+const queryKey = ['identity'];
+const identityTimeoutMs = 5000;
+
+export const lastIdentity = (): Identity | undefined => queries.getQueryData(queryKey);
+
+async function loadIdentity(): Promise<Identity> {
+  const { principal, grants, mode, header } = await api.access.whoAmI({}, { timeoutMs: identityTimeoutMs });
+  if (principal !== (lastIdentity()?.principal ?? principal)) restart();
+  return { principal, grants, mode, hasLeader: header?.leaderAddress !== '' };
+}
+
+/** The one poll also shows whether the member responds, and whether it knows a leader. */
+export function useIdentity({ polls = false } = {}): UseQueryResult<Identity> {
+  return useQuery({ queryKey, queryFn: loadIdentity, enabled: polls, refetchInterval: pollMs, retry: false });
+}
+
+/** Returns the missing right as a sentence, or null. For a folder, a right for a part of it is enough. */
+export type RightCheck = (verb: Verb, name?: string) => string | null;
+
+/** The result only disables controls. The member checks each call. */
+export function useMissingRight(): RightCheck {
+  const { mode, grants } = useIdentity().data!;
+  return (verb, name = '') => {
+    const gives = (grant: AccessGrant): boolean =>
+      roles.includes(grant.role as Role) && verbsOf(grant.role as Role).includes(verb) && concerns(grant, name);
+    if (mode !== AccessMode.ON || grants.some(gives)) return null;
+    return `You need the right ${verb}${isClusterVerb(verb) || name === '' ? '' : ` for ${name}`}.`;
+  };
+}
+
+/** Whether a grant covers an environment, or at least a part of a folder. */
+export function concerns(grant: AccessGrant, name: string): boolean {
+  if (![everyNamespace, namespace].includes(grant.namespace || 'default')) return false;
+  return contains(grant.environments, name) || contains(name, grant.environments);
+}
+
+const contains = (scope: string, name: string): boolean => (isFolder(scope) ? name.startsWith(scope) : name === scope);

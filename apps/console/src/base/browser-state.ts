@@ -1,0 +1,45 @@
+import { useEffect, useEffectEvent, useState } from 'react';
+
+import { Store } from './store.ts';
+
+export const isTabVisible = new Store(!document.hidden);
+document.addEventListener('visibilitychange', () => isTabVisible.set(!document.hidden));
+
+/** Below this width, the navigation and the panel are overlays. The styles have the same number. */
+const narrow = matchMedia('(width < 1100px)');
+export const isNarrow = new Store(narrow.matches);
+narrow.addEventListener('change', () => isNarrow.set(narrow.matches));
+
+export function pause(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs));
+}
+
+export function useNow(intervalMs: number): number {
+  const [now, setNow] = useState(Date.now);
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), intervalMs);
+    return () => clearInterval(timer);
+  }, [intervalMs]);
+  return now;
+}
+
+export function useWindowEvent<Name extends keyof WindowEventMap>(
+  name: Name,
+  handle: (event: WindowEventMap[Name]) => void,
+): void {
+  const onEvent = useEffectEvent(handle);
+  useEffect(() => {
+    const listener = (event: WindowEventMap[Name]): void => onEvent(event);
+    addEventListener(name, listener);
+    return () => removeEventListener(name, listener);
+  }, [name]);
+}
+
+/** Whether an event belongs to a field or an overlay, so that no shortcut of the page applies. */
+export function isInField({ target }: Event): boolean {
+  return target instanceof Element && target.closest('input, textarea, select, dialog, [role=menu]') !== null;
+}
+
+export function hasCommandKey(event: Pick<KeyboardEvent, 'ctrlKey' | 'metaKey'>): boolean {
+  return event.ctrlKey || event.metaKey;
+}

@@ -1,0 +1,30 @@
+import { useMutation } from '@tanstack/react-query';
+import { Check, Copy } from 'lucide-react';
+import type { ReactNode } from 'react';
+
+import { Button } from './button.tsx';
+
+/** Takes a promise, because Safari allows a copy only before the first `await` after a click. */
+export async function copyToClipboard(load: () => Promise<string>): Promise<void> {
+  if (!isSecureContext) throw new Error('The browser allows a copy only with HTTPS or on localhost.');
+  const content = load().then((value) => new Blob([value], { type: 'text/plain' }));
+  await Promise.all([content, navigator.clipboard.write([new ClipboardItem({ 'text/plain': content })])]);
+}
+
+/** A command or code to copy. */
+export function Command({ children }: { readonly children: string }): ReactNode {
+  const copy = useMutation({ mutationFn: () => copyToClipboard(async () => children) });
+  return (
+    <div className="command">
+      <code translate="no">{children}</code>
+      {copy.error && <span role="alert">{copy.error.message}</span>}
+      <Button
+        look="quiet"
+        icon={copy.isSuccess ? Check : Copy}
+        label={copy.isSuccess ? 'Copied' : 'Copy'}
+        onClick={() => copy.mutate()}
+        onBlur={copy.reset}
+      />
+    </div>
+  );
+}

@@ -1,0 +1,116 @@
+import { useMutation } from '@tanstack/react-query';
+import { X } from 'lucide-react';
+import { Fragment, type ReactNode, useLayoutEffect, useRef } from 'react';
+
+import { hasCommandKey } from '../base/browser-state.ts';
+import { Store, useStore } from '../base/store.ts';
+import { Button } from './button.tsx';
+import { type FormFields, fieldsOf } from './fields.tsx';
+import { Failure } from './states.tsx';
+
+const shown = new Store<{ readonly id: number; readonly dialog: ReactNode }>({ id: 0, dialog: null });
+
+/** The dialog keeps the properties that it has now. Live changes of the page do not reach it. */
+export const openDialog = (dialog: ReactNode): void => shown.set({ id: shown.get().id + 1, dialog });
+export const closeDialog = (): void => openDialog(null);
+
+export function OpenDialog(): ReactNode {
+  const { id, dialog } = useStore(shown);
+  return <Fragment key={id}>{dialog}</Fragment>;
+}
+
+interface ModalProps {
+  readonly label: string;
+  readonly look: string;
+  /** Null if the user cannot close it. */
+  readonly onClose?: (() => void) | null;
+  /** Not for forms, whose input a stray click must not discard. */
+  readonly closesOutside?: boolean;
+  readonly children: ReactNode;
+}
+
+/** The browser keeps the focus inside, and returns it afterwards. The first field gets it. */
+export function Modal({ label, look, onClose = closeDialog, closesOutside = false, children }: ModalProps): ReactNode {
+  const ref = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    const dialog = ref.current!;
+    dialog.showModal();
+    dialog.querySelector<HTMLElement>('input:not([hidden]), textarea, select')?.focus();
+    return () => dialog.close();
+  }, []);
+  return (
+    <dialog
+      ref={ref}
+      className={look}
+      aria-label={label}
+      onClose={() => (onClose === null ? ref.current?.showModal() : onClose())}
+      onMouseDown={({ target }) => closesOutside && target === ref.current && onClose?.()}
+    >
+      {children}
+    </dialog>
+  );
+}
+
+interface DialogProps {
+  readonly title: string;
+  readonly isWide?: boolean;
+  /** The title of the button. Without it, the dialog only shows something. */
+  readonly action?: string;
+  readonly isDangerous?: boolean;
+  readonly blocked?: string | null;
+  /** The dialog closes after a success, and shows a failure. */
+  readonly onSubmit?: (fields: FormFields) => unknown;
+  readonly children: ReactNode;
+}
+
+export function Dialog({ title, isWide, action, isDangerous, blocked, onSubmit, children }: DialogProps): ReactNode {
+  const submit = useMutation({
+    mutationFn: async (fields: FormFields) => {
+      const own = shown.get();
+      try {
+        await onSubmit?.(fields);
+      } catch (error) {
+        if (shown.get() === own) throw error;
+        showFailure(title, error);
+      }
+      if (shown.get() === own) closeDialog();
+    },
+  });
+  const obstacle = submit.isPending ? 'The call is running.' : blocked;
+  return (
+    <Modal label={title} look={isWide ? 'dialog wide' : 'dialog'}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (!obstacle) submit.mutate(fieldsOf(event.currentTarget));
+        }}
+        onKeyDown={(event) => event.key === 'Enter' && hasCommandKey(event) && event.currentTarget.requestSubmit()}
+      >
+        <div className="dialog-head">
+          <h2>{title}</h2>
+          <Button look="quiet" icon={X} label="Close" onClick={closeDialog} />
+        </div>
+        <div className="stack">{children}</div>
+        {action && (
+          <div className="dialog-foot">
+            <Failure error={submit.error} />
+            <span className="note grow">{blocked}</span>
+            <Button onClick={closeDialog}>Cancel</Button>
+            <Button type="submit" look={isDangerous ? 'danger' : 'filled'} blocked={obstacle}>
+              {action}
+            </Button>
+          </div>
+        )}
+      </form>
+    </Modal>
+  );
+}
+
+/** For an action that has no place of its own for an error. */
+export function showFailure(title: string, error: unknown): void {
+  openDialog(
+    <Dialog title={title}>
+      <Failure error={error} />
+    </Dialog>,
+  );
+}

@@ -1,0 +1,116 @@
+import { defaultRangeExtractor, useVirtualizer } from '@tanstack/react-virtual';
+import { type KeyboardEvent, type ReactNode, type RefObject, useRef } from 'react';
+
+import { hasCommandKey } from '../base/browser-state.ts';
+
+export interface GridPosition {
+  readonly row: number;
+  /** From 0, without the column of the names. */
+  readonly column: number;
+}
+
+export interface GridCell {
+  readonly content: ReactNode;
+  readonly className?: string;
+}
+
+interface GridProps {
+  readonly ref: RefObject<HTMLDivElement | null>;
+  readonly label: string;
+  readonly look: string;
+  readonly headers: readonly ReactNode[];
+  /** The number of columns after the first that can have the focus. */
+  readonly columnCount: number;
+  readonly rowKeys: readonly string[];
+  readonly cellsOf: (row: number) => readonly GridCell[];
+  readonly active: GridPosition;
+  readonly onMove: (position: GridPosition) => void;
+  readonly onKey: (event: KeyboardEvent) => void;
+  readonly onOpen: () => void;
+}
+
+const rowPx = 36;
+const headerPxMax = 64;
+const pageRows = 15;
+export const activeCellId = 'active-cell';
+
+const within = (value: number, count: number): number => Math.max(0, Math.min(value, count - 1));
+
+/** A grid that renders only the visible rows and the active one. The focus stays on the grid, which names its active cell. */
+export function Grid({
+  ref,
+  label,
+  look,
+  headers,
+  columnCount,
+  rowKeys,
+  cellsOf,
+  active,
+  onMove,
+  onKey,
+  onOpen,
+}: GridProps): ReactNode {
+  const head = useRef<HTMLDivElement>(null);
+  const rows = useVirtualizer({
+    count: rowKeys.length,
+    getScrollElement: () => ref.current,
+    estimateSize: () => rowPx,
+    overscan: 6,
+    scrollPaddingEnd: headerPxMax,
+    rangeExtractor: (range) => [...new Set([...defaultRangeExtractor(range), active.row])].toSorted((a, b) => a - b),
+  });
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.target !== ref.current || event.altKey) return;
+    const down =
+      { ArrowDown: 1, ArrowUp: -1, PageDown: pageRows, PageUp: -pageRows, Home: -Infinity, End: Infinity }[event.key] ?? 0;
+    const right = { ArrowRight: 1, ArrowLeft: -1 }[event.key] ?? 0;
+    if (down === 0 && right === 0) {
+      if (!hasCommandKey(event)) onKey(event);
+      return;
+    }
+    event.preventDefault();
+    const next = { row: within(active.row + down, rowKeys.length), column: within(active.column + right, columnCount) };
+    onMove(next);
+    if (right === 0) rows.scrollToIndex(next.row);
+    else head.current!.children[next.column + 1]!.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  };
+  return (
+    <div
+      ref={ref}
+      className={`grid ${look}`}
+      style={{ ['--columns' as string]: columnCount }}
+      role="grid"
+      tabIndex={0}
+      aria-label={label}
+      aria-rowcount={rowKeys.length + 1}
+      aria-activedescendant={activeCellId}
+      onKeyDown={onKeyDown}
+    >
+      <div ref={head} role="row" aria-rowindex={1}>
+        {headers.map((header, at) => (
+          <div key={at} role="columnheader">
+            {header}
+          </div>
+        ))}
+      </div>
+      <div role="rowgroup" style={{ height: rows.getTotalSize() }}>
+        {rows.getVirtualItems().map(({ index: row, start }) => (
+          <div key={rowKeys[row]} role="row" aria-rowindex={row + 2} style={{ top: start }}>
+            {cellsOf(row).map(({ content, className }, at) => (
+              <div
+                key={at}
+                role={at === 0 ? 'rowheader' : 'gridcell'}
+                id={row === active.row && at === active.column + 1 ? activeCellId : undefined}
+                className={className}
+                onMouseDown={() => onMove({ row, column: within(at - 1, columnCount) })}
+                onDoubleClick={({ target }) => (target as Element).closest('button, .cell-overlay') === null && onOpen()}
+              >
+                {content}
+              </div>
+            ))}
+          </div>
+        ))}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,57 @@
+import { type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
+import type { ReactNode } from 'react';
+
+import { useNow } from '../base/browser-state.ts';
+import { formatRelative } from '../base/wording.ts';
+
+export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'neutral';
+
+interface LabelProps {
+  readonly tone?: Tone;
+  readonly children: ReactNode;
+}
+
+export function Tag({ tone = 'neutral', children }: LabelProps): ReactNode {
+  return <span className={`tag ${tone}`}>{children}</span>;
+}
+
+export function Light({ tone = 'neutral', children }: LabelProps): ReactNode {
+  return <span className={`light ${tone}`}>{children}</span>;
+}
+
+export function Labels({ labels }: { readonly labels: Readonly<Record<string, string>> }): ReactNode {
+  return Object.entries(labels).map(([key, value]) => <Tag key={key}>{value === '' ? key : `${key}=${value}`}</Tag>);
+}
+
+const ageIntervalMs = 30_000;
+
+export function Age({ time }: { readonly time: Timestamp | undefined }): ReactNode {
+  const now = useNow(ageIntervalMs);
+  if (time === undefined) return null;
+  const date = timestampDate(time);
+  return (
+    <time dateTime={date.toISOString()} title={date.toString()}>
+      {formatRelative(date.getTime() - now)}
+    </time>
+  );
+}
+
+export function Facts({
+  facts,
+  look = 'facts',
+}: {
+  readonly facts: Readonly<Record<string, ReactNode>>;
+  readonly look?: 'facts' | 'figures';
+}): ReactNode {
+  const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== '' && value !== false);
+  return (
+    <dl className={look}>
+      {known.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}

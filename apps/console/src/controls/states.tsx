@@ -1,0 +1,121 @@
+import { CircleAlert, Info, Lock, type LucideIcon, TriangleAlert } from 'lucide-react';
+import type { ReactNode } from 'react';
+
+import { isTemporary, needsLogin, problemOf } from '../api/problem.ts';
+import type { Pages } from '../api/queries.ts';
+import { Button } from './button.tsx';
+import { Command } from './command.tsx';
+
+const icons = { bad: CircleAlert, warn: TriangleAlert, neutral: Info };
+
+export function Callout({
+  tone,
+  children,
+  action,
+}: {
+  readonly tone: keyof typeof icons;
+  readonly children: ReactNode;
+  readonly action?: ReactNode;
+}): ReactNode {
+  const Icon = icons[tone];
+  return (
+    <div className={`callout ${tone}`}>
+      <Icon />
+      <div>{children}</div>
+      {action}
+    </div>
+  );
+}
+
+/** Shows nothing without an error. */
+export function Failure({ error, retry }: { readonly error: unknown; readonly retry?: () => unknown }): ReactNode {
+  if (error === null) return null;
+  const { message, reason } = problemOf(error);
+  return (
+    <Callout
+      tone="bad"
+      action={
+        retry && (
+          <Button look="small" onClick={() => retry()}>
+            Retry
+          </Button>
+        )
+      }
+    >
+      <p role="alert">{message}</p>
+      {reason !== null && reason !== 'OTHER' && <code className="note">{reason}</code>}
+    </Callout>
+  );
+}
+
+interface EmptyProps {
+  readonly icon: LucideIcon;
+  readonly title: string;
+  readonly detail?: string;
+  readonly command?: string;
+  readonly children?: ReactNode;
+}
+
+export function Empty({ icon: Icon, title, detail, command, children }: EmptyProps): ReactNode {
+  return (
+    <div className="empty">
+      <Icon />
+      <h2>{title}</h2>
+      {detail && <p className="muted">{detail}</p>}
+      {children && <div className="line">{children}</div>}
+      {command && <Command>{command}</Command>}
+    </div>
+  );
+}
+
+/** Shows the children only with the right, so that their calls cause no denials. */
+export function Allowed({ missing, children }: { readonly missing: string | null; readonly children: ReactNode }): ReactNode {
+  return missing === null ? (
+    children
+  ) : (
+    <Empty icon={Lock} title={missing} detail="Ask an administrator for a grant." command="env-cli who-am-i" />
+  );
+}
+
+export function Skeleton({ rows = 6 }: { readonly rows?: number }): ReactNode {
+  return (
+    <div className="skeleton" role="progressbar" aria-label="Loading">
+      {Array.from({ length: rows }, (_, at) => (
+        <div key={at} />
+      ))}
+    </div>
+  );
+}
+
+interface LoadedProps<Data> {
+  readonly query: { readonly data: Data | undefined; readonly error: unknown; readonly refetch: () => unknown };
+  readonly rows?: number;
+  readonly children: (data: Data) => ReactNode;
+}
+
+/** Earlier data stays during a temporary failure. A refusal replaces it. */
+export function Loaded<Data>({ query: { data, error, refetch }, rows = 6, children }: LoadedProps<Data>): ReactNode {
+  if (data === undefined && error === null) return <Skeleton rows={rows} />;
+  const keepsData = data !== undefined && (error === null || isTemporary(error) || needsLogin(error));
+  return (
+    <>
+      {error !== null && (
+        <div className={keepsData ? 'failure temporary' : 'failure'}>
+          <Failure error={error} retry={refetch} />
+        </div>
+      )}
+      {keepsData && children(data)}
+    </>
+  );
+}
+
+export function More({ query }: { readonly query: Pages<unknown> }): ReactNode {
+  if (!query.hasNextPage) return null;
+  return (
+    <div className="more">
+      <Button look="small" onClick={() => void query.fetchNextPage()}>
+        {query.isFetchingNextPage ? 'Loading…' : 'Show more'}
+      </Button>
+    </div>
+  );
+}

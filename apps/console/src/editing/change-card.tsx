@@ -1,0 +1,109 @@
+import { canRebase, isSecretAfter, type PendingChange, valueWarningOf } from '@env-cli/editing';
+import { Lock, LockOpen, TriangleAlert, Undo2 } from 'lucide-react';
+import { memo, type ReactNode } from 'react';
+
+import { type Shown, useRecentChanges } from '../api/environments.ts';
+import { authorOf } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
+import { Age, Tag } from '../controls/labels.tsx';
+import { Difference, MaskedValue, PropertyChanges } from '../values/difference.tsx';
+import { type ChangeState, toneOfState, variableAfter } from './change-state.ts';
+import { discard, keepOwn, stage } from './pending.ts';
+
+/** The number of changes in which the console looks for an author. */
+export const recentChangesMax = 30;
+
+interface ChangeCardProps {
+  readonly change: PendingChange;
+  readonly state: ChangeState;
+  readonly present: Shown | undefined;
+}
+
+export const ChangeCard = memo(function ChangeCard({ change, state, present }: ChangeCardProps): ReactNode {
+  const { name, base, edit } = change;
+  const { message, corrected } = valueWarningOf(edit?.value ?? '') ?? {};
+  const secret = isSecretAfter(change);
+  return (
+    <li className={state === 'Conflict' ? 'change conflict' : 'change'} aria-label={name}>
+      <div className="change-head">
+        <code className="name grow">{name}</code>
+        {state === 'Added' && (
+          <Button
+            look="quiet"
+            icon={secret ? Lock : LockOpen}
+            label={secret ? `Unmark ${name} as a secret` : `Mark ${name} as a secret`}
+            onClick={() => stage([{ ...change, edit: { secret: !secret } }])}
+          />
+        )}
+        <Button look="quiet" icon={Undo2} label={`Discard the change of ${name}`} onClick={() => discard([change])} />
+        <Tag tone={toneOfState[state]}>{state}</Tag>
+      </div>
+      {state === 'Conflict' ? (
+        <Conflict change={change} present={present!} />
+      ) : (
+        <Difference before={base} after={variableAfter(change)} keepsValue={edit !== null && edit.value === undefined} />
+      )}
+      {message && (
+        <div className="change-foot warn">
+          <TriangleAlert />
+          <span className="grow">{message}</span>
+          {corrected !== undefined && (
+            <Button look="small" onClick={() => stage([{ ...change, edit: { value: corrected } }])}>
+              Remove
+            </Button>
+          )}
+        </div>
+      )}
+    </li>
+  );
+});
+
+function Conflict({ change, present }: { readonly change: PendingChange; readonly present: Shown }): ReactNode {
+  const { name, base, edit } = change;
+  const [theirs, own] = [present.variables.get(name), variableAfter(change)];
+  const cause = useRecentChanges(present, recentChangesMax).find(
+    ({ revision, variables }) =>
+      revision === (theirs?.modifyRevision ?? revision) && variables.some((each) => each.name === name),
+  );
+  const deed = present.modifyRevision === 0n ? 'deleted the environment' : theirs === undefined ? 'deleted it' : 'changed it';
+  return (
+    <>
+      <p className="side note">
+        <span>
+          {cause ? authorOf(cause.principal) : 'Another write'} {deed} <Age time={cause?.time} />
+          {cause?.reason && (
+            <>
+              : <q>{cause.reason}</q>
+            </>
+          )}
+        </span>
+      </p>
+      <div className="side">
+        <small>Before</small>
+        <MaskedValue variable={base} />
+      </div>
+      <div className="side warn">
+        <small>Theirs</small>
+        <MaskedValue variable={theirs} />
+      </div>
+      <PropertyChanges before={base} after={theirs} />
+      <div className="side warn">
+        <small>Yours</small>
+        {edit !== null && edit.value === undefined ? 'keeps the value' : <MaskedValue variable={own} />}
+      </div>
+      <PropertyChanges before={base} after={own} />
+      <div className="change-foot">
+        <Button look="small" onClick={() => discard([change])}>
+          Keep theirs
+        </Button>
+        <Button
+          look="small"
+          blocked={canRebase(change, present) ? null : 'The secret was deleted. Enter a new value first.'}
+          onClick={() => keepOwn(change, present)}
+        >
+          Use mine
+        </Button>
+      </div>
+    </>
+  );
+}

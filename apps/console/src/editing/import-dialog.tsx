@@ -1,0 +1,153 @@
+import { keyOf } from '@env-cli/editing';
+import type { ImportFormat } from '@env-cli/formats';
+import { useMutation } from '@tanstack/react-query';
+import { FileText, Upload } from 'lucide-react';
+import { type ReactNode, useEffect, useState } from 'react';
+import { useLocation } from 'wouter';
+
+import { useMissingRight } from '../api/identity.ts';
+import { isInField, useWindowEvent } from '../base/browser-state.ts';
+import { folderOf, isFolder, nameIn, routeOf } from '../base/place.ts';
+import { counted } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
+import { Dialog, openDialog } from '../controls/dialog.tsx';
+import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
+import { FileButton } from '../controls/file-button.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Callout, Failure } from '../controls/states.tsx';
+import { changesOfImport, parseFile, proposedName } from './imported-file.ts';
+import { pending, stage } from './pending.ts';
+
+const filesMax = 8;
+const warningsShownMax = 10;
+const formats = [['', 'By the name of the file'], 'dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd'] as const;
+
+export function ImportButton({
+  place,
+  children = 'Import',
+  look = 'plain',
+}: {
+  readonly place: string;
+  readonly children?: string;
+  readonly look?: 'plain' | 'filled';
+}): ReactNode {
+  return (
+    <Button
+      icon={Upload}
+      look={look}
+      blocked={useMissingRight()('write', place)}
+      onClick={() => openDialog(<ImportDialog place={place} files={[]} />)}
+    >
+      {children}
+    </Button>
+  );
+}
+
+/** Opens the import for files that are dropped or pasted anywhere. It never replaces another dialog, which can contain input. */
+export function useDroppedFiles(): void {
+  const place = nameIn(useLocation()[0]);
+  const open = (files: readonly File[]): void => {
+    if (document.querySelector('dialog:not(:has(.drop))') === null) openDialog(<ImportDialog place={place} files={files} />);
+  };
+  useWindowEvent('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
+  useWindowEvent('drop', (event) => {
+    if (!event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    open([...event.dataTransfer.files]);
+  });
+  useWindowEvent('paste', (event) => {
+    if (event.target instanceof HTMLInputElement || (isInField(event) && document.querySelector('.drop') === null)) return;
+    const [files, lines] = [[...event.clipboardData!.files], event.clipboardData!.getData('text/plain')];
+    event.preventDefault();
+    if (files.length > 0 || lines !== '') open(files.length > 0 ? files : [new File([lines], 'The clipboard')]);
+  });
+}
+
+function ImportDialog({ place, files }: { readonly place: string; readonly files: readonly File[] }): ReactNode {
+  const [format, setFormat] = useState<ImportFormat | ''>('');
+  const [missing, [, navigate]] = [useMissingRight(), useLocation()];
+  const {
+    data: parsed = [],
+    error,
+    mutate: parse,
+  } = useMutation({
+    mutationFn: async (chosen: ImportFormat | null) => {
+      if (files.length > filesMax)
+        throw new Error(`Import at most ${filesMax} files at a time, or use 'env-cli import' for a folder.`);
+      return await Promise.all(files.map((file) => parseFile(file, chosen)));
+    },
+  });
+  useEffect(() => parse(format || null), [parse, format]);
+
+  const submit = async (fields: FormFields): Promise<void> => {
+    const names = files.map((_, at) => fields(`environment-${at}`).trim());
+    const lack = names.map((name) => missing('write', name)).find(Boolean);
+    if (lack) throw new Error(lack);
+    if (new Set(names).size < names.length) throw new Error('Choose a different environment for each file.');
+    const changes = (
+      await Promise.all(names.map((name, at) => changesOfImport(name, parsed[at]!, fields('secret') !== '')))
+    ).flat();
+    const edited = changes.find((change) => pending.get().has(keyOf(change)));
+    if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or discard it first.`);
+    stage(changes);
+    if (changes.length === 0) announce('All values are already equal.');
+    const isSideBySide = names.length > 1 || (place !== '' && isFolder(place));
+    navigate(routeOf(isSideBySide ? folderOf(names[0]!) : names[0]!));
+  };
+  return (
+    <Dialog
+      title="Import variables"
+      action="Review changes"
+      blocked={parsed.length === 0 ? 'Choose a file with variables.' : null}
+      onSubmit={submit}
+    >
+      <div className={files.length === 0 ? 'drop large' : 'drop'}>
+        <span className="muted">Drop .env, JSON or YAML files, or paste their lines</span>
+        <FileButton icon={Upload} multiple onFiles={(chosen) => openDialog(<ImportDialog place={place} files={chosen} />)}>
+          Choose files
+        </FileButton>
+      </div>
+      {files.slice(0, filesMax).map((file, at) => (
+        <div key={at} className="card stack tight">
+          <p className="line">
+            <FileText />
+            <strong className="grow">{file.name}</strong>
+            {parsed[at] && <small>{counted(Object.keys(parsed[at].values).length, 'variable')}</small>}
+          </p>
+          <Input
+            label="Into the environment"
+            name={`environment-${at}`}
+            className="mono"
+            required
+            defaultValue={proposedName(files.length > 1 ? folderOf(place) : place, file.name)}
+          />
+          {parsed[at]?.warnings.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (
+            <Callout key={index} tone="warn">
+              Line {line}, {name}: {problem}
+            </Callout>
+          ))}
+          {parsed[at] && parsed[at].warnings.length > warningsShownMax && (
+            <small>{counted(parsed[at].warnings.length - warningsShownMax, 'more warning')}</small>
+          )}
+        </div>
+      ))}
+      <Failure error={error} />
+      {files.length > 0 && (
+        <>
+          <Select
+            label="Format"
+            choices={formats}
+            value={format}
+            onChange={({ target }) => setFormat(target.value as ImportFormat)}
+          />
+          <Checkbox
+            label="New variables are secrets"
+            hint="You can unmark each of them in the review"
+            name="secret"
+            defaultChecked
+          />
+        </>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,40 @@
+import { type PendingChange, startOf } from '@env-cli/editing';
+import { type FileVariables, type ImportFormat, parseVariables, requestBytesMax } from '@env-cli/formats';
+import { SecretMatch } from '@env-cli/wire/messages';
+
+import { api } from '../api/clients.ts';
+import { readEnvironments } from '../api/environments.ts';
+import { isFolder, namespace } from '../base/place.ts';
+import { formatBytes } from '../base/wording.ts';
+
+export async function parseFile(file: File, format: ImportFormat | null): Promise<FileVariables> {
+  if (file.size > requestBytesMax)
+    throw new Error(`${file.name} has ${formatBytes(file.size)}. The limit is ${formatBytes(requestBytesMax)}.`);
+  const parsed = await parseVariables(file.name, new Uint8Array(await file.arrayBuffer()), { format, resolveReferences: false });
+  if (Object.keys(parsed.values).length === 0) throw new Error(`${file.name} contains no variables.`);
+  return parsed;
+}
+
+/** Proposes `shop/staging` for the file `.env.staging` in the folder `shop/`. */
+export function proposedName(place: string, fileName: string): string {
+  if (!isFolder(place)) return place;
+  const stage = fileName
+    .toLowerCase()
+    .split('.')
+    .findLast((part) => /^(?!(env|json|ya?ml|properties|txt)$)[a-z0-9][a-z0-9_-]*$/.test(part));
+  return `${place || 'app/'}${stage ?? 'dev'}`;
+}
+
+/** An import deletes nothing, and unmarks no secret. Secrets that are known to be equal are no changes. */
+export async function changesOfImport(name: string, { values }: FileVariables, areNewSecret: boolean): Promise<PendingChange[]> {
+  const [present] = await readEnvironments([name]);
+  const all = Object.entries(values).map(([variable, value]) => ({ start: startOf(present!, variable), value }));
+  const candidates = all
+    .filter(({ start }) => start.base?.valueHash && start.home === '')
+    .map(({ start, value }) => ({ name: start.name, content: { case: 'value', value } as const }));
+  const results = candidates.length === 0 ? [] : (await api.environments.compareSecrets({ namespace, name, candidates })).results;
+  const equal = new Set(results.filter(({ match }) => match === SecretMatch.EQUAL).map((result) => result.name));
+  return all
+    .filter(({ start, value }) => !equal.has(start.name) && start.base?.value !== value)
+    .map(({ start, value }) => ({ ...start, edit: start.base === undefined ? { value, secret: areNewSecret } : { value } }));
+}

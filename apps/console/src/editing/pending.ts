@@ -1,0 +1,59 @@
+import { keyOf, type PendingChange, type PendingChanges, planWrite, rebased, withEdits } from '@env-cli/editing';
+import type { VariableType } from '@env-cli/wire/messages';
+
+import type { Shown } from '../api/environments.ts';
+import { type ConditionInit, type OperationInit, write } from '../api/write.ts';
+import { Store } from '../base/store.ts';
+
+/** Edits stay here until they are saved or discarded, also across screens and logins. They never reach a storage. */
+export const pending = new Store<PendingChanges>(new Map());
+/** The changes of the running write. */
+export const saving = new Store<ReadonlySet<PendingChange>>(new Set());
+
+export function stage(changes: readonly PendingChange[]): void {
+  pending.set(withEdits(pending.get(), changes));
+}
+
+/** A change that the user has edited again in the meantime stays. */
+export function discard(changes: readonly PendingChange[]): void {
+  const next = new Map(pending.get());
+  for (const change of changes) if (next.get(keyOf(change)) === change) next.delete(keyOf(change));
+  pending.set(next);
+}
+
+export function keepOwn(change: PendingChange, present: Shown): void {
+  discard([change]);
+  stage([rebased(change, present)]);
+}
+
+export function environmentsOf(changes: Iterable<PendingChange>): string[] {
+  return [...new Set(Array.from(changes, ({ environment }) => environment))];
+}
+
+/** Saves the pending changes of these environments in one revision. */
+export async function save(present: readonly Shown[], reason: string): Promise<void> {
+  const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
+  const { home } = present[0]!;
+  if (present.some((each) => each.home !== home))
+    throw new Error('These environments have different home regions. Save each of them alone.');
+  const plan = planWrite(changes, present);
+  if (plan === null) throw new Error('Resolve the conflicts first.');
+  const operations: OperationInit[] = [];
+  const conditions: ConditionInit[] = [];
+  for (const { environment, createIfAbsent, set, unset, ...planned } of plan) {
+    const variables = set.map((update) => ({ ...update, type: update.type as VariableType | undefined }));
+    if (unset.length > 0) operations.push({ environment, action: { case: 'unset', value: { names: [...unset] } } });
+    if (set.length > 0) operations.push({ environment, action: { case: 'set', value: { variables, createIfAbsent } } });
+    for (const { name, revision } of planned.conditions) {
+      const demand = { case: 'modifyRevision', value: revision } as const;
+      conditions.push({ environment, demand: name === undefined ? demand : { case: 'variable', value: { name, demand } } });
+    }
+  }
+  saving.set(new Set(changes));
+  try {
+    await write({ operations, conditions, reason, home });
+    discard(changes);
+  } finally {
+    saving.set(new Set());
+  }
+}

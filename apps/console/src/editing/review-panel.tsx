@@ -1,0 +1,148 @@
+import { compareStages } from '@env-cli/editing';
+import { useMutation } from '@tanstack/react-query';
+import { CloudUpload, X } from 'lucide-react';
+import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { flushSync } from 'react-dom';
+
+import { type Shown, useEnvironments } from '../api/environments.ts';
+import { useIdentity } from '../api/identity.ts';
+import { loginState } from '../api/login.ts';
+import { problemOf } from '../api/problem.ts';
+import { hasCommandKey, isNarrow, useWindowEvent } from '../base/browser-state.ts';
+import { useStore } from '../base/store.ts';
+import { counted } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
+import { Dialog, Modal, openDialog } from '../controls/dialog.tsx';
+import { Input } from '../controls/fields.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Failure } from '../controls/states.tsx';
+import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
+import { ChangeList } from './change-list.tsx';
+import { stateOf } from './change-state.ts';
+import { discard, environmentsOf, pending, save, saving } from './pending.ts';
+import { Receipt } from './receipt.tsx';
+
+/** The pending changes of all environments, and the only way to save them. */
+export function ReviewPanel(): ReactNode {
+  const changes = [...useStore(pending).values()];
+  const [sent, isOverlay, identity] = [useStore(saving), useStore(isNarrow), useIdentity()];
+  const names = environmentsOf(changes).toSorted(compareStages);
+  const query = useEnvironments(names);
+  const present = new Map(query.data?.filter(({ name }) => names.includes(name)).map((each) => [each.name, each]));
+  const mirrors = useMirrorsOf([...present.values()]);
+  const [reason, setReason] = useState('');
+  const [isOpen, setOpen] = useState(false);
+  const reasonField = useRef<HTMLInputElement>(null);
+  const write = useMutation({
+    mutationFn: (environments: readonly Shown[]) => save(environments, reason),
+    onSuccess: () => document.querySelector<HTMLElement>('[role=grid]:not(:focus-within)')?.focus(),
+  });
+  const [isEmpty, { isError, reset }] = [changes.length === 0, write];
+  useEffect(() => {
+    if (!isEmpty) return;
+    setReason('');
+    setOpen(false);
+    if (isError) reset();
+  }, [isEmpty, isError, reset]);
+
+  const conflictCount = changes.filter((change) => stateOf(change, present.get(change.environment), sent) === 'Conflict').length;
+  const obstacles = [
+    write.isPending && 'Saving…',
+    identity.isError && 'No connection',
+    !identity.data!.hasLeader && 'The cluster has no leader',
+    conflictCount > 0 && `Resolve ${counted(conflictCount, 'conflict')} to save`,
+    present.size < names.length && 'Checking for conflicts…',
+  ];
+  const blocked = obstacles.find((each) => each !== false);
+  const saveAll = (): void => (blocked ? announce(blocked) : write.mutate([...present.values()]));
+
+  useWindowEvent('beforeunload', (event) => {
+    if (loginState.get() !== null && (!isEmpty || document.querySelector('textarea') !== null)) event.preventDefault();
+  });
+  useWindowEvent('keydown', (event) => {
+    if (!hasCommandKey(event) || document.querySelector('dialog:not(.review)') !== null) return;
+    if (event.key === 'Enter' && !isEmpty && !event.defaultPrevented) saveAll();
+    else if (event.key !== 's') return;
+    event.preventDefault();
+    flushSync(() => setOpen(pending.get().size > 0));
+    reasonField.current?.focus();
+  });
+
+  if (isEmpty) return write.isSuccess && <Receipt names={write.variables.map(({ name }) => name)} onClose={reset} />;
+  const title = counted(changes.length, 'pending change');
+  const confirmDiscard = (): void =>
+    openDialog(
+      <Dialog title={`Discard ${title}?`} action="Discard" isDangerous onSubmit={() => discard(changes)}>
+        <p>Your input is lost. The cluster keeps its values.</p>
+      </Dialog>,
+    );
+  const actionsFor = (name: string): ReactNode =>
+    names.length > 1 && (
+      <Button look="small" aria-label={`Save only ${name}`} blocked={blocked} onClick={() => write.mutate([present.get(name)!])}>
+        Save only this
+      </Button>
+    );
+  // The cards show a failed condition.
+  const error =
+    write.error !== null && problemOf(write.error).reason === 'CONDITION_FAILED'
+      ? new Error('Another write came first, and nothing was saved. Review the changes, and save again.')
+      : write.error;
+  const panel = (
+    <aside className="panel" aria-label="Pending changes">
+      <div className="line">
+        <h2 className="grow" aria-live="polite">
+          {title}
+        </h2>
+        <Button look="small" blocked={write.isPending ? blocked : null} onClick={confirmDiscard}>
+          Discard all
+        </Button>
+        {isOverlay && <Button look="quiet" icon={X} label="Close" onClick={() => setOpen(false)} />}
+      </div>
+      <div className="stack" inert={write.isPending}>
+        {names.map((name) => (
+          <ChangeList
+            key={name}
+            name={name}
+            changes={changes.filter(({ environment }) => environment === name)}
+            present={present.get(name)}
+            action={actionsFor(name)}
+          />
+        ))}
+      </div>
+      <div className="stack tight">
+        <Failure error={error ?? (identity.isError ? null : query.error)} />
+        <Input
+          ref={reasonField}
+          label="Reason"
+          placeholder="Shown in the history"
+          value={reason}
+          onChange={({ target }) => setReason(target.value)}
+        />
+        <p className="line note">
+          <CloudUpload />
+          <span className="grow">
+            One revision. {mirrors.length > 0 && `Mirrors: ${mirrors.map(({ name }) => name).join(', ')}`}
+          </span>
+        </p>
+        <Button look="filled" aria-live="polite" blocked={blocked} onClick={saveAll}>
+          {blocked ?? `Save ${counted(changes.length, 'change')}`}
+        </Button>
+      </div>
+    </aside>
+  );
+  if (!isOverlay) return panel;
+  return (
+    <>
+      <aside className="review-bar" aria-label="Review">
+        <Button look="filled" onClick={() => setOpen(true)}>
+          Review {title}
+        </Button>
+      </aside>
+      {isOpen && (
+        <Modal label="Review" look="drawer review" closesOutside onClose={() => setOpen(false)}>
+          {panel}
+        </Modal>
+      )}
+    </>
+  );
+}

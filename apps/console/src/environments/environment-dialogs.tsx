@@ -1,0 +1,105 @@
+import { type ReactNode, useState } from 'react';
+import { useLocation } from 'wouter';
+
+import { readEnvironments, type Shown } from '../api/environments.ts';
+import { type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
+import { folderOf, routeOf } from '../base/place.ts';
+import { counted } from '../base/wording.ts';
+import { Dialog } from '../controls/dialog.tsx';
+import { Field, type FormFields, Input } from '../controls/fields.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Callout } from '../controls/states.tsx';
+import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
+import { ValueField } from '../values/value-field.tsx';
+
+const labelsField = { label: 'Labels', name: 'labels', className: 'mono', placeholder: 'team=payments, tier=1' };
+
+function labelsIn(fields: FormFields): Record<string, string> {
+  const pairs = fields('labels')
+    .split(',')
+    .filter((pair) => pair.trim() !== '')
+    .map((pair) => pair.split('='));
+  return Object.fromEntries(pairs.map(([key, ...value]) => [key!.trim(), value.join('=').trim()]));
+}
+
+export function CreateDialog({ name }: { readonly name: string }): ReactNode {
+  const [, navigate] = useLocation();
+  const submit = async (fields: FormFields): Promise<void> => {
+    const environment = fields('environment').trim();
+    const [present] = await readEnvironments([environment]);
+    const action = { case: 'create', value: { labels: labelsIn(fields), description: fields('description') } } as const;
+    await write({ operations: [{ environment, action }], conditions: [], reason: '', home: present!.home });
+    navigate(routeOf(environment));
+  };
+  return (
+    <Dialog title="New environment" action="Create" onSubmit={submit}>
+      <Input
+        label="Name"
+        name="environment"
+        className="mono"
+        placeholder="payments/prod"
+        hint="Lower case. A slash makes a folder."
+        required
+        defaultValue={name}
+        onFocus={({ target }) => target.value === name && target.setSelectionRange(name.length, name.length)}
+      />
+      <Input {...labelsField} />
+      <Input label="Description" name="description" />
+    </Dialog>
+  );
+}
+
+export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
+  const [description, setDescription] = useState(seen.description);
+  const submit = async (fields: FormFields): Promise<void> => {
+    const labels = labelsIn(fields);
+    const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
+    const remove = Object.keys(seen.labels).filter((key) => !Object.hasOwn(labels, key));
+    const actions: NonNullable<OperationInit['action']>[] = [{ case: 'describe', value: { description } }];
+    if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
+    await writeIfUnchanged(seen, actions, fields('reason'));
+  };
+  return (
+    <Dialog title="Labels and description" action="Save" onSubmit={submit}>
+      <Input
+        {...labelsField}
+        hint="Mirrors can select environments by their labels."
+        defaultValue={Object.entries(seen.labels)
+          .map((pair) => pair.join('='))
+          .join(', ')}
+      />
+      <Field label="Description">
+        {(id) => <ValueField id={id} className="prose" rows={2} value={description} onChange={setDescription} />}
+      </Field>
+      <Input label="Reason" name="reason" />
+    </Dialog>
+  );
+}
+
+export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
+  const [typed, setTyped] = useState('');
+  const [mirrors, [, navigate]] = [useMirrorsOf([seen]), useLocation()];
+  const submit = async (fields: FormFields): Promise<void> => {
+    await writeIfUnchanged(seen, [{ case: 'delete', value: {} }], fields('reason'));
+    announce(`Deleted ${seen.name}.`);
+    navigate(routeOf(folderOf(seen.name)));
+  };
+  return (
+    <Dialog
+      title={`Delete ${seen.name}?`}
+      action="Delete"
+      isDangerous
+      blocked={typed === seen.name ? null : 'Type the name first.'}
+      onSubmit={submit}
+    >
+      <p>Programs lose its {counted(seen.variables.size, 'variable')}. You can restore them until the history is compacted.</p>
+      {mirrors.length > 0 && (
+        <Callout tone="warn">
+          These mirrors can delete its data at their targets: {mirrors.map(({ name }) => name).join(', ')}.
+        </Callout>
+      )}
+      <Input label="Name of the environment" className="mono" value={typed} onChange={({ target }) => setTyped(target.value)} />
+      <Input label="Reason" name="reason" />
+    </Dialog>
+  );
+}

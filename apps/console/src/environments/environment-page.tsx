@@ -1,0 +1,90 @@
+import { Ellipsis, FileQuestionMark, Tags, Trash2 } from 'lucide-react';
+import type { ReactNode } from 'react';
+
+import { Grants } from '../access/grants.tsx';
+import { useEnvironments } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { commandOf } from '../base/place.ts';
+import { useStore } from '../base/store.ts';
+import { Button } from '../controls/button.tsx';
+import { openDialog } from '../controls/dialog.tsx';
+import { Labels } from '../controls/labels.tsx';
+import { MenuButton } from '../controls/menu.tsx';
+import { Page, Path } from '../controls/page.tsx';
+import { Allowed, Empty, Loaded } from '../controls/states.tsx';
+import { ImportButton } from '../editing/import-dialog.tsx';
+import { environmentsOf, pending } from '../editing/pending.ts';
+import { Timeline } from '../history/timeline.tsx';
+import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
+import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
+import { CreateDialog, DeleteDialog, LabelsDialog } from './environment-dialogs.tsx';
+import { Usage } from './usage.tsx';
+
+export function EnvironmentPage({ name }: { readonly name: string }): ReactNode {
+  const missing = useMissingRight();
+  const noRead = missing('read', name);
+  const query = useEnvironments(noRead === null ? [name] : []);
+  const shown = query.data?.[0];
+  const exists = shown !== undefined && shown.modifyRevision > 0n;
+  const hasPending = environmentsOf(useStore(pending).values()).includes(name);
+  const loaded = (content: ReactNode): ReactNode => (
+    <Allowed missing={noRead}>
+      <Loaded query={query}>{() => content}</Loaded>
+    </Allowed>
+  );
+  const absent = (
+    <Empty
+      icon={FileQuestionMark}
+      title={`${name} does not exist`}
+      detail="If it was deleted, you can restore it from its history."
+      command={commandOf('create', name)}
+    >
+      <Button blocked={missing('write', name)} onClick={() => openDialog(<CreateDialog name={name} />)}>
+        Create it
+      </Button>
+    </Empty>
+  );
+  return (
+    <Page
+      title={name}
+      heading={<Path name={name} />}
+      tags={shown && <Labels labels={shown.labels} />}
+      description={shown?.description ?? ''}
+      actions={
+        shown && (
+          <>
+            <ImportButton place={name} />
+            <AddVariableButton environments={[shown]} />
+            {exists && (
+              <MenuButton
+                icon={Ellipsis}
+                label="More actions"
+                actions={[
+                  {
+                    title: 'Labels and description',
+                    icon: Tags,
+                    blocked: missing('write', name),
+                    run: () => openDialog(<LabelsDialog seen={shown} />),
+                  },
+                  {
+                    title: 'Delete environment',
+                    icon: Trash2,
+                    blocked: missing('delete', name),
+                    run: () => openDialog(<DeleteDialog seen={shown} />),
+                  },
+                ]}
+              />
+            )}
+          </>
+        )
+      }
+      tabs={{
+        Variables: loaded(shown && (exists || hasPending ? <VariablesView environments={query.data!} /> : absent)),
+        History: loaded(shown && <Timeline present={shown} />),
+        Mirrors: loaded(shown && <EnvironmentMirrors environment={shown} />),
+        Access: <Grants scope={name} />,
+        Use: <Usage name={name} />,
+      }}
+    />
+  );
+}

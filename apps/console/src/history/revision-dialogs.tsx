@@ -1,0 +1,97 @@
+import type { DiffResponse } from '@env-cli/wire/messages';
+import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { readEnvironments } from '../api/environments.ts';
+import { problemOf } from '../api/problem.ts';
+import { read } from '../api/read.ts';
+import { writeIfUnchanged } from '../api/write.ts';
+import { namespace } from '../base/place.ts';
+import { formatNumber } from '../base/wording.ts';
+import { Dialog } from '../controls/dialog.tsx';
+import { type FormFields, Input } from '../controls/fields.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Loaded } from '../controls/states.tsx';
+import { DifferenceList } from '../values/difference.tsx';
+
+interface Revisions {
+  readonly name: string;
+  readonly home: string;
+  readonly from: bigint;
+  readonly to: bigint;
+}
+
+function compare({ name, home, from, to }: Revisions): Promise<DiffResponse> {
+  return read(
+    (options, call) => api.environments.diff({ namespace, name, revision: from, otherRevision: to, options }, call),
+    home,
+  );
+}
+
+function Comparison({ differences }: { readonly differences: DiffResponse }): ReactNode {
+  return (
+    <div className="change">
+      {differences.variables.length === 0 && <p className="change-head muted">The variables are equal.</p>}
+      <DifferenceList differences={differences} isComparison />
+    </div>
+  );
+}
+
+export function ComparisonDialog(revisions: Revisions): ReactNode {
+  const title = `Revision ${formatNumber(revisions.from)} to ${formatNumber(revisions.to)}`;
+  const query = useQuery({ queryKey: ['comparison', revisions.name, title], queryFn: () => compare(revisions) });
+  return (
+    <Dialog title={title} isWide>
+      <Loaded query={query} rows={3}>
+        {(differences) => <Comparison differences={differences} />}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+export function RollbackDialog({
+  name,
+  home,
+  revision,
+}: Pick<Revisions, 'name' | 'home'> & { readonly revision: bigint }): ReactNode {
+  const query = useQuery({
+    queryKey: ['rollback', name, String(revision)],
+    // The condition belongs to the differences on screen, so they must not change by themselves.
+    staleTime: Infinity,
+    queryFn: async () => {
+      const [seen] = await readEnvironments([name]);
+      if (seen!.home !== home) throw new Error('The home of the environment has moved. Open its history again.');
+      return { seen: seen!, differences: await compare({ name, home, from: 0n, to: revision }) };
+    },
+  });
+  const submit = async (fields: FormFields): Promise<void> => {
+    try {
+      await writeIfUnchanged(query.data!.seen, [{ case: 'restore', value: { revision } }], fields('reason'));
+    } catch (error) {
+      if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
+      await query.refetch();
+      throw new Error('The environment has changed, and nothing was written. Review the new differences.', { cause: error });
+    }
+    announce(`Rolled back ${name}.`);
+  };
+  return (
+    <Dialog
+      title={`Roll back to revision ${formatNumber(revision)}`}
+      isWide
+      action="Roll back"
+      blocked={query.isSuccess ? null : 'The differences are not loaded.'}
+      onSubmit={submit}
+    >
+      <Input
+        label="Reason"
+        name="reason"
+        defaultValue={`Roll back to revision ${revision}`}
+        hint="The rollback is a new revision. It also restores labels and description."
+      />
+      <Loaded query={query} rows={3}>
+        {({ differences }) => <Comparison differences={differences} />}
+      </Loaded>
+    </Dialog>
+  );
+}

@@ -1,0 +1,101 @@
+import { type Mirror, PlanAction } from '@env-cli/wire/messages';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { ListChecks, Pause, Play, RefreshCw } from 'lucide-react';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { queries } from '../api/queries.ts';
+import { folderOf, namespace } from '../base/place.ts';
+import { counted, enumName } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
+import { Dialog, openDialog, showFailure } from '../controls/dialog.tsx';
+import { Tag, type Tone } from '../controls/labels.tsx';
+import { announce } from '../controls/notice.tsx';
+import { Table } from '../controls/page.tsx';
+import { Loaded } from '../controls/states.tsx';
+
+const results = { retry: 'tries again', pause: 'is paused', resume: 'delivers again' };
+const planTimeoutMs = 120_000;
+const planRowsMax = 500;
+const tones: Readonly<Record<number, Tone>> = {
+  [PlanAction.CREATE]: 'good',
+  [PlanAction.UPDATE]: 'accent',
+  [PlanAction.ORPHAN]: 'bad',
+};
+
+export function MirrorButtons({
+  mirror: { name, prefix, paused, failedCount },
+  look,
+}: {
+  readonly mirror: Mirror;
+  readonly look: 'small' | 'plain';
+}): ReactNode {
+  const shared = { look, blocked: useMissingRight()('mirror', folderOf(prefix)) };
+  const { mutate } = useMutation({
+    mutationFn: async (method: keyof typeof results) => {
+      await api.mirrors[method]({ namespace, name });
+      announce(`The mirror ${name} ${results[method]}.`);
+      await queries.invalidateQueries({ queryKey: ['mirrors'] });
+    },
+    onError: (error, method) => showFailure(`Cannot ${method} ${name}`, error),
+  });
+  return (
+    <>
+      {failedCount > 0n && (
+        <Button {...shared} icon={RefreshCw} onClick={() => mutate('retry')}>
+          Retry
+        </Button>
+      )}
+      <Button {...shared} icon={ListChecks} onClick={() => openDialog(<PlanDialog name={name} />)}>
+        Plan
+      </Button>
+      <Button {...shared} icon={paused ? Play : Pause} onClick={() => mutate(paused ? 'resume' : 'pause')}>
+        {paused ? 'Resume' : 'Pause'}
+      </Button>
+    </>
+  );
+}
+
+function PlanDialog({ name }: { readonly name: string }): ReactNode {
+  // A plan calls the target, which can cost money, so it runs once.
+  const query = useQuery({
+    queryKey: ['plan', name],
+    queryFn: () => api.mirrors.plan({ namespace, name }, { timeoutMs: planTimeoutMs }),
+    staleTime: Infinity,
+    retry: false,
+  });
+  return (
+    <Dialog title={`Plan for ${name}`} isWide>
+      <Loaded query={query} rows={3}>
+        {({ items, truncated }) => {
+          const changes = items.filter(({ action }) => action !== PlanAction.UNCHANGED);
+          return (
+            <>
+              <p>
+                {counted(changes.length, 'difference')} and {counted(items.length - changes.length, 'equal key')}
+                {truncated && ' in the first 100 environments'}. Nothing was written.
+                {changes.length > planRowsMax && ` These are the first ${planRowsMax}.`}
+              </p>
+              {changes.length > 0 && (
+                <Table
+                  label="Plan"
+                  rows={changes.slice(0, planRowsMax)}
+                  columns={{
+                    Change: ({ action }) => (
+                      <Tag tone={tones[action] ?? 'warn'}>
+                        {action === PlanAction.UNSPECIFIED ? 'blocked' : enumName(PlanAction, action)}
+                      </Tag>
+                    ),
+                    Key: ({ key, environment }) => <code>{key || environment}</code>,
+                    Note: ({ note }) => note,
+                  }}
+                />
+              )}
+            </>
+          );
+        }}
+      </Loaded>
+    </Dialog>
+  );
+}

@@ -1,0 +1,138 @@
+import { type JsonObject, toJson } from '@bufbuild/protobuf';
+import { DeliveryState, DriftPolicy, type Mirror, MirrorTargetSchema, WithdrawalPolicy } from '@env-cli/wire/messages';
+import { CircleCheck } from 'lucide-react';
+import { type ReactNode, useState } from 'react';
+import { Link } from 'wouter';
+
+import { api } from '../api/clients.ts';
+import { pollMs, usePages } from '../api/queries.ts';
+import { commandOf, namespace, routeOf } from '../base/place.ts';
+import { capitalized, enumName, formatNumber } from '../base/wording.ts';
+import { Segments } from '../controls/button.tsx';
+import { Command } from '../controls/command.tsx';
+import { Facts, Light, Tag } from '../controls/labels.tsx';
+import { Page, Section, Table } from '../controls/page.tsx';
+import { Empty, Loaded, More } from '../controls/states.tsx';
+import { DeliveryDetails } from './deliveries.tsx';
+import { MirrorButtons } from './mirror-buttons.tsx';
+import { useMirrors } from './mirror-queries.ts';
+import { byUrgency, deliveryHealth, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { dollars, failedStates } from './mirrors-page.tsx';
+
+const filters: Readonly<Record<string, DeliveryState[]>> = {
+  All: [],
+  Failed: failedStates,
+  Drift: [DeliveryState.UNSYNCED],
+  Pending: [DeliveryState.PENDING],
+};
+
+export function MirrorPage({ name }: { readonly name: string }): ReactNode {
+  const [filter, setFilter] = useState('All');
+  const query = usePages(
+    ['mirrors', name, filter],
+    (pageToken) => api.mirrors.status({ namespace, name, pageToken, states: filters[filter]!, deadLetters: filter === 'Failed' }),
+    { pollMs, isEmpty: ({ environments }) => environments.length === 0 },
+  );
+  const mirror = useMirrors(pollMs).data?.find((each) => each.name === name) ?? query.pages[0]?.mirror;
+  const cost = query.pages[0]?.monthlyCostUsd;
+  const rows = query.pages
+    .flatMap((page) => page.environments)
+    .toSorted((one, other) => byUrgency(deliveryHealth(one, mirror!), deliveryHealth(other, mirror!)));
+  const deliveries = (
+    <>
+      {mirror && (
+        <Facts
+          look="figures"
+          facts={{
+            State: <Light {...mirrorHealth(mirror)} />,
+            Pending: formatNumber(mirror.pendingCount),
+            Failed: formatNumber(mirror.failedCount),
+            'Monthly cost': cost === undefined ? 'Not known' : dollars.format(cost),
+          }}
+        />
+      )}
+      <div className="toolbar">
+        <Segments
+          label="Deliveries"
+          choices={Object.keys(filters).map((title) => [title, title])}
+          value={filter}
+          onChange={setFilter}
+        />
+      </div>
+      <Loaded query={query}>
+        {() =>
+          rows.length === 0 && !query.hasNextPage ? (
+            <Empty icon={CircleCheck} title="No such deliveries" />
+          ) : (
+            <Table
+              label="Deliveries"
+              rows={rows}
+              keyOf={({ environment }) => environment}
+              columns={{
+                Environment: ({ environment }) => (
+                  <Link className="name" href={routeOf(environment)}>
+                    {environment}
+                  </Link>
+                ),
+                State: (delivery) => <Light {...deliveryHealth(delivery, mirror!)} />,
+                'Revision at the target': ({ deliveredRevision }) =>
+                  deliveredRevision > 0n ? formatNumber(deliveredRevision) : '–',
+                Details: (delivery) => <DeliveryDetails delivery={delivery} />,
+              }}
+            />
+          )
+        }
+      </Loaded>
+      <More query={query} />
+    </>
+  );
+  return (
+    <Page
+      title={name}
+      heading={
+        <>
+          <Link href="/mirrors">Mirrors</Link>
+          <span> / </span>
+          {name}
+        </>
+      }
+      tags={mirror && <Tag>{providerOf(mirror)}</Tag>}
+      actions={mirror && <MirrorButtons mirror={mirror} look="plain" />}
+      tabs={{ Deliveries: deliveries, Definition: <Loaded query={query}>{() => <Definition mirror={mirror!} />}</Loaded> }}
+    />
+  );
+}
+
+function settingsOf(json: JsonObject): [string, ReactNode][] {
+  return Object.entries(json).flatMap(([key, value]) =>
+    typeof value === 'object'
+      ? settingsOf(value as JsonObject)
+      : [[capitalized(key.replaceAll('_', ' ')), <code key={key}>{String(value)}</code>]],
+  );
+}
+
+function Definition({ mirror }: { readonly mirror: Mirror }): ReactNode {
+  const target = mirror.target && (toJson(MirrorTargetSchema, mirror.target, { useProtoFieldName: true }) as JsonObject);
+  return (
+    <div className="column">
+      <Section title="Selection and policies">
+        <Facts
+          facts={{
+            Environments: selectionOf(mirror),
+            'On drift': enumName(DriftPolicy, mirror.drift || DriftPolicy.OVERWRITE),
+            'On withdrawal': enumName(WithdrawalPolicy, mirror.withdrawal || WithdrawalPolicy.DELETE),
+            'Delete brake': mirror.deleteBrakePercent !== undefined && `${mirror.deleteBrakePercent} % an hour`,
+            Owner: mirror.owner || 'the cluster',
+            'Missing right': mirror.missingRight,
+          }}
+        />
+      </Section>
+      <Section title="Target">
+        <Facts facts={Object.fromEntries(settingsOf(target ?? {}))} />
+      </Section>
+      <Section title="Change the definition">
+        <Command>{commandOf('mirror', 'update', mirror.name, '--help')}</Command>
+      </Section>
+    </div>
+  );
+}

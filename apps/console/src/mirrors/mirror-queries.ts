@@ -1,0 +1,69 @@
+import { matchesLabels, parseLabelSelector } from '@env-cli/mirroring';
+import { DeliveryState, type EnvironmentDelivery, type Mirror } from '@env-cli/wire/messages';
+import { useQueries, useQuery, type UseQueryResult } from '@tanstack/react-query';
+
+import { api } from '../api/clients.ts';
+import type { Shown } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { pollMs, slowPollMs } from '../api/queries.ts';
+import { read } from '../api/read.ts';
+import { namespace } from '../base/place.ts';
+
+/** A delivery usually takes less than a second, so the first polls are quick. */
+const quickPollMs = 400;
+const quickPollsMax = 10;
+
+export function useMirrors(intervalMs: number | false = false): UseQueryResult<Mirror[]> {
+  return useQuery({
+    queryKey: ['mirrors'],
+    queryFn: async () => (await read((options, call) => api.mirrors.list({ namespace, options }, call))).mirrors,
+    enabled: useMissingRight()('read') === null,
+    refetchInterval: intervalMs,
+    staleTime: pollMs,
+  });
+}
+
+/** The visible mirrors that select at least one of the environments. */
+export function useMirrorsOf(environments: readonly Shown[]): Mirror[] {
+  return (useMirrors().data ?? []).filter(({ prefix, selector, standby, deleting }) => {
+    const parsed = parseLabelSelector(selector);
+    return (
+      !standby &&
+      !deleting &&
+      environments.some(
+        ({ name, labels }) =>
+          name.startsWith(prefix) &&
+          parsed.kind === 'selector' &&
+          matchesLabels(
+            parsed.selector,
+            Object.entries(labels).map(([key, value]) => ({ key, value })),
+          ),
+      )
+    );
+  });
+}
+
+export interface MirrorDelivery {
+  readonly mirror: Mirror;
+  /** Undefined while the state is unknown. */
+  readonly delivery: EnvironmentDelivery | undefined;
+}
+
+export function useDeliveries(environment: Shown): MirrorDelivery[] {
+  const mirrors = useMirrorsOf(environment.modifyRevision === 0n ? [] : [environment]);
+  const results = useQueries({
+    queries: mirrors.map(({ name }) => ({
+      // With the revision in the key, the state of an earlier write never stands for a later one.
+      queryKey: ['mirrors', name, 'delivery', environment.name, String(environment.modifyRevision)],
+      queryFn: async () => (await api.mirrors.status({ namespace, name, environment: environment.name })).environments,
+      refetchInterval: ({ state }: { state: { data: EnvironmentDelivery[] | undefined; dataUpdateCount: number } }) => {
+        if (state.data?.[0]?.state !== DeliveryState.PENDING) return slowPollMs;
+        return state.dataUpdateCount < quickPollsMax ? quickPollMs : pollMs;
+      },
+    })),
+  });
+  return mirrors.flatMap((mirror, at) => {
+    const { data, isError } = results[at]!;
+    return data?.length === 0 ? [] : { mirror, delivery: isError ? undefined : data?.[0] };
+  });
+}

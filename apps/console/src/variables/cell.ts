@@ -1,0 +1,31 @@
+import { keyOf, type PendingChange, type PendingChanges, type SeenVariable } from '@env-cli/editing';
+
+import type { Shown } from '../api/environments.ts';
+import { type ChangeState, stateOf, variableAfter } from '../editing/change-state.ts';
+
+/** A variable in one environment. */
+export interface Cell {
+  readonly key: string;
+  readonly name: string;
+  readonly environment: Shown;
+  readonly stored: SeenVariable | undefined;
+  readonly change: PendingChange | undefined;
+  readonly state: ChangeState | undefined;
+  /** The variable with its pending change. One that is to be deleted stays visible. */
+  readonly variable: SeenVariable | undefined;
+}
+
+export function cellOf(environment: Shown, name: string, changes: PendingChanges, sent: ReadonlySet<PendingChange>): Cell {
+  const key = keyOf({ environment: environment.name, name });
+  const [stored, change] = [environment.variables.get(name), changes.get(key)];
+  const variable = change === undefined ? stored : (variableAfter(change) ?? stored ?? change.base);
+  return { key, name, environment, stored, change, variable, state: change && stateOf(change, environment, sent) };
+}
+
+/** The sorted names of all stored and pending variables. */
+export function variableNames(environments: readonly Shown[], changes: PendingChanges): string[] {
+  const own = [...changes.values()].filter(({ environment }) => environments.some(({ name }) => name === environment));
+  return [
+    ...new Set([...environments.flatMap(({ variables }) => [...variables.keys()]), ...own.map(({ name }) => name)]),
+  ].toSorted();
+}

@@ -1,0 +1,74 @@
+import { View } from '@env-cli/wire/messages';
+import { useEffect, useRef, useState } from 'react';
+
+import { api } from '../api/clients.ts';
+import { read } from '../api/read.ts';
+import { isTabVisible } from '../base/browser-state.ts';
+import { namespace } from '../base/place.ts';
+import { showFailure } from '../controls/dialog.tsx';
+import type { Cell } from './cell.ts';
+
+const revealMs = 30_000;
+
+/** The only call of the console with the full view. It names one variable, and its result enters no cache. */
+export async function valueOf({ name, environment, change, stored }: Cell): Promise<string> {
+  const known = change?.edit?.value ?? stored?.value;
+  if (known !== undefined) return known;
+  const response = await read((options, call) =>
+    api.environments.get(
+      { namespace, name: environment.name, variables: [name], options: { ...options, view: View.FULL } },
+      call,
+    ),
+  );
+  const value = response.environment?.variables[0]?.value;
+  if (value === undefined) throw new Error(`${environment.name} no longer has ${name}.`);
+  return value;
+}
+
+export interface Revealed {
+  readonly cell: Cell;
+  readonly value: string;
+  readonly untilMs: number;
+}
+
+export interface Reveal {
+  /** Null unless this cell is revealed, and has not changed since. */
+  readonly of: (cell: Cell) => Revealed | null;
+  readonly show: (cell: Cell) => Promise<void>;
+  readonly hide: () => void;
+}
+
+/** Holds at most one secret, until its time ends, the tab is hidden, or the screen closes. */
+export function useReveal(): Reveal {
+  const [revealed, setRevealed] = useState<Revealed | null>(null);
+  const wanted = useRef<Cell>(null);
+  useEffect(() => {
+    const timer = setTimeout(() => setRevealed(null), revealMs);
+    const unsubscribe = isTabVisible.subscribe(() => setRevealed(null));
+    return () => {
+      clearTimeout(timer);
+      unsubscribe();
+    };
+  }, [revealed]);
+  return {
+    of: ({ key, change, stored }) =>
+      revealed?.cell.key === key &&
+      revealed.cell.change === change &&
+      revealed.cell.stored?.modifyRevision === stored?.modifyRevision
+        ? revealed
+        : null,
+    show: async (cell) => {
+      wanted.current = cell;
+      try {
+        const value = await valueOf(cell);
+        if (wanted.current === cell && isTabVisible.get()) setRevealed({ cell, value, untilMs: Date.now() + revealMs });
+      } catch (error) {
+        showFailure(`Cannot reveal ${cell.name}`, error);
+      }
+    },
+    hide: () => {
+      wanted.current = null;
+      setRevealed(null);
+    },
+  };
+}

@@ -1,0 +1,160 @@
+import { type CellRelation, type ComparedRow } from '@env-cli/editing';
+import { MessageSquare } from 'lucide-react';
+import { type KeyboardEvent, type ReactNode, type RefObject, useState } from 'react';
+import { useLocation } from 'wouter';
+
+import { useMissingRight } from '../api/identity.ts';
+import { lastSegmentOf } from '../base/place.ts';
+import { activeCellId, Grid, type GridCell, type GridPosition } from '../controls/grid.tsx';
+import { Tag } from '../controls/labels.tsx';
+import { type Action, Menu, perform } from '../controls/menu.tsx';
+import { toneOfState } from '../editing/change-state.ts';
+import { typeName } from '../values/difference.tsx';
+import { actionsOf, type CellContext } from './cell-actions.tsx';
+import { CellContent } from './cell-content.tsx';
+import { CellEditor } from './cell-editor.tsx';
+import type { Cell } from './cell.ts';
+import { useReveal } from './reveal.ts';
+
+export interface VariableRow {
+  readonly name: string;
+  readonly cells: readonly Cell[];
+  readonly compared: ComparedRow;
+}
+
+interface VariableGridProps {
+  readonly ref: RefObject<HTMLDivElement | null>;
+  readonly headers: readonly ReactNode[];
+  /** At least one. */
+  readonly rows: readonly VariableRow[];
+  /** Only for a single environment. */
+  readonly lastChangeOf: ((cell: Cell) => ReactNode) | undefined;
+  readonly edited: Cell | null;
+  readonly onEdit: (cell: Cell | null) => void;
+}
+
+export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit }: VariableGridProps): ReactNode {
+  // By names, so that a live change never moves the focus to another variable.
+  const [chosen, choose] = useState({ name: '', environment: '' });
+  const [menu, setMenu] = useState<{ readonly anchor: Element; readonly actions: readonly Action[] } | null>(null);
+  const reveal = useReveal();
+  const found = rows.findIndex(({ name }) => name >= chosen.name);
+  const column = Math.max(
+    0,
+    rows[0]!.cells.findIndex(({ environment }) => environment.name === chosen.environment),
+  );
+  const active = { row: found === -1 ? rows.length - 1 : found, column };
+  const select = ({ name, environment }: Cell): void => choose({ name, environment: environment.name });
+  const context: CellContext = {
+    missing: useMissingRight(),
+    reveal,
+    navigate: useLocation()[1],
+    edit: (cell) => {
+      select(cell);
+      onEdit(cell);
+    },
+  };
+  const cellAt = (position: GridPosition): Cell => rows[position.row]!.cells[position.column]!;
+  const actions = actionsOf(cellAt(active), rows[active.row]!.cells, context);
+  const openMenu = (): void => setMenu({ anchor: document.getElementById(activeCellId)!, actions });
+
+  const onKey = (event: KeyboardEvent): void => {
+    const key = event.key.length === 1 ? event.key.toUpperCase() : event.key.replace('Backspace', 'Delete');
+    const action = actions.find((each) => each.key === key);
+    if (action !== undefined) perform(action);
+    else if (key === 'M' || key === 'ContextMenu') openMenu();
+    else if (key === 'Escape') reveal.hide();
+    else return;
+    event.preventDefault();
+  };
+  const endEdit = (returnsFocus: boolean): void => {
+    onEdit(null);
+    if (returnsFocus) ref.current!.focus();
+  };
+  const cellsOf = (at: number): GridCell[] => {
+    const { name, cells, compared } = rows[at]!;
+    const values = cells.map((cell, index) => {
+      const relation = compared.cells[index]!;
+      const tags = lastChangeOf ? <PropertyTags cell={cell} /> : <ComparisonTag cell={cell} relation={relation} row={cells} />;
+      const content =
+        edited?.key === cell.key ? (
+          <CellEditor key={cell.key} cell={edited} others={cells.flatMap(({ variable }) => variable ?? [])} onEnd={endEdit} />
+        ) : (
+          <CellContent
+            key={cell.key}
+            cell={cell}
+            relation={relation}
+            tags={tags}
+            revealed={reveal.of(cell)}
+            actions={actionsOf(cell, cells, context)}
+            onMenu={openMenu}
+          />
+        );
+      return { content, className: cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind };
+    });
+    const heading = (
+      <code className="name clipped" translate="no" title={name}>
+        {name}
+      </code>
+    );
+    if (lastChangeOf === undefined) return [{ content: heading }, ...values];
+    const { className } = values[0]!;
+    return [
+      { content: heading, className },
+      ...values,
+      { content: <span className="clipped">{cells[0]!.state ?? lastChangeOf(cells[0]!)}</span>, className },
+    ];
+  };
+  return (
+    <>
+      <Grid
+        ref={ref}
+        label="Variables"
+        look={lastChangeOf ? 'single' : 'matrix'}
+        headers={headers}
+        columnCount={rows[0]!.cells.length}
+        rowKeys={rows.map(({ name }) => name)}
+        cellsOf={cellsOf}
+        active={active}
+        onMove={(position) => {
+          if (reveal.of(cellAt(position)) === null) reveal.hide();
+          select(cellAt(position));
+        }}
+        onKey={onKey}
+        onOpen={() => perform(actions[0]!)}
+      />
+      {menu && <Menu {...menu} onClose={() => setMenu(null)} />}
+    </>
+  );
+}
+
+function PropertyTags({ cell: { variable } }: { readonly cell: Cell }): ReactNode {
+  return (
+    variable && (
+      <>
+        {variable.comment && (
+          <small className="comment" title={variable.comment}>
+            <MessageSquare />
+            <span className="clipped">{variable.comment}</span>
+          </small>
+        )}
+        {variable.type !== 0 && <Tag>{typeName(variable.type)}</Tag>}
+      </>
+    )
+  );
+}
+
+function ComparisonTag({
+  cell: { state },
+  relation,
+  row,
+}: {
+  readonly cell: Cell;
+  readonly relation: CellRelation;
+  readonly row: readonly Cell[];
+}): ReactNode {
+  if (state !== undefined) return <Tag tone={toneOfState[state]}>{state}</Tag>;
+  if (relation.kind === 'reused-secret')
+    return <Tag tone="warn">same as {lastSegmentOf(row[relation.column]!.environment.name)}</Tag>;
+  return relation.kind === 'not-compared' && <Tag>not compared</Tag>;
+}

@@ -1,0 +1,178 @@
+import { type ComparedRow, compareRow } from '@env-cli/editing';
+import { FilePlus, Plus, SearchX } from 'lucide-react';
+import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react';
+import { Link } from 'wouter';
+
+import { type Shown, useRecentChanges } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { commandOf, lastSegmentOf, routeOf } from '../base/place.ts';
+import { useStore } from '../base/store.ts';
+import { authorOf, counted, formatNumber } from '../base/wording.ts';
+import { Button, type ButtonProps, Segments } from '../controls/button.tsx';
+import { openDialog } from '../controls/dialog.tsx';
+import { Filter } from '../controls/fields.tsx';
+import { Age, Tag } from '../controls/labels.tsx';
+import { Empty } from '../controls/states.tsx';
+import { recentChangesMax } from '../editing/change-card.tsx';
+import { ImportButton } from '../editing/import-dialog.tsx';
+import { pending, saving } from '../editing/pending.ts';
+import { VariableDialog } from '../editing/variable-dialog.tsx';
+import { MirrorLight } from '../mirrors/deliveries.tsx';
+import { type Cell, cellOf, variableNames } from './cell.ts';
+import { VariableGrid } from './variable-grid.tsx';
+
+const selections: Readonly<Record<string, (row: ComparedRow) => boolean>> = {
+  All: () => true,
+  Missing: (row) => row.isMissing,
+  Different: (row) => row.isDifferent,
+  'Same secret': (row) => row.reusesSecret,
+};
+const hints = { Enter: 'Edit', R: 'Reveal', C: 'Copy', 'Ctrl S': 'Review', '?': 'All keys' };
+
+/** The variables of one environment, or of several side by side. */
+export function VariablesView({
+  environments,
+  isMatrix = false,
+}: {
+  readonly environments: readonly Shown[];
+  readonly isMatrix?: boolean;
+}): ReactNode {
+  const [changes, sent, first] = [useStore(pending), useStore(saving), environments[0]!];
+  const [filter, setFilter] = useState('');
+  const [selection, select] = useState('All');
+  const [edited, setEdited] = useState<Cell | null>(null);
+  const grid = useRef<HTMLDivElement>(null);
+  const recent = useRecentChanges(first, isMatrix ? 1 : recentChangesMax);
+  // The row of an open editor stays, even if another write deletes its variable.
+  const kept = edited !== null && environments.every(({ variables }) => !variables.has(edited.name)) ? edited.name : null;
+  const all = useMemo(() => {
+    const names = variableNames(environments, changes);
+    return (kept === null || names.includes(kept) ? names : [...names, kept].toSorted()).map((name) => {
+      const cells = environments.map((each) => cellOf(each, name, changes, sent));
+      return {
+        name,
+        cells,
+        compared: compareRow(cells.map(({ variable, environment }) => variable && { ...variable, home: environment.home })),
+      };
+    });
+  }, [environments, changes, sent, kept]);
+  const word = useDeferredValue(filter).trim().toLowerCase();
+  const rows = all.filter(
+    ({ name, compared, cells }) =>
+      name === edited?.name ||
+      (name.toLowerCase().includes(word) && (selections[selection]!(compared) || cells.some(({ change }) => change))),
+  );
+
+  if (all.length === 0) {
+    return (
+      <Empty
+        icon={FilePlus}
+        title="No variables yet"
+        detail="Drop a .env file on this page, or paste its lines."
+        command={commandOf('import', '.env', first.name)}
+      >
+        <ImportButton place={first.name}>Import a .env file</ImportButton>
+      </Empty>
+    );
+  }
+  const lastChangeOf = ({ stored }: Cell): ReactNode => {
+    const change = recent.find(({ revision }) => revision === stored?.modifyRevision);
+    return change ? (
+      <>
+        {change.principal && `${change.principal} · `}
+        <Age time={change.time} />
+      </>
+    ) : (
+      stored && `revision ${formatNumber(stored.modifyRevision)}`
+    );
+  };
+  const counts = Object.entries(selections).map(
+    ([title, selects]) => [title, `${title} ${formatNumber(all.filter(({ compared }) => selects(compared)).length)}`] as const,
+  );
+  const headers = isMatrix
+    ? environments.map((each) => <ColumnHead key={each.name} environment={each} />)
+    : ['Value', 'Last change'];
+  return (
+    <>
+      <div className="toolbar">
+        <Filter
+          label="Filter variables"
+          value={filter}
+          onChange={setFilter}
+          onKeyDown={({ key }) => ['Enter', 'ArrowDown'].includes(key) && grid.current?.focus()}
+        />
+        {isMatrix && <Segments label="Rows" choices={counts} value={selection} onChange={select} />}
+        <span className="grow" />
+        {environments.some(({ isEventual }) => isEventual) && <Tag tone="warn">Eventual read: can be out of date</Tag>}
+        {!isMatrix && <MirrorLight environment={first} />}
+      </div>
+      {rows.length === 0 ? (
+        <Empty icon={SearchX} title="No variable matches" />
+      ) : (
+        <>
+          <VariableGrid
+            ref={grid}
+            headers={['Variable', ...headers]}
+            rows={rows}
+            lastChangeOf={isMatrix ? undefined : lastChangeOf}
+            edited={edited}
+            onEdit={setEdited}
+          />
+        </>
+      )}
+      <footer className="page-foot">
+        <span className="grow">
+          {counted(all.length, 'variable')}{' '}
+          {isMatrix
+            ? `in ${counted(environments.length, 'environment')}`
+            : first.modifyRevision > 0n && `· revision ${formatNumber(first.modifyRevision)}`}
+          {first.home && ` · read from ${first.home}`}
+        </span>
+        {Object.entries(hints).map(([key, title]) => (
+          <span key={key} className="hint">
+            <kbd>{key}</kbd> {title}
+          </span>
+        ))}
+      </footer>
+    </>
+  );
+}
+
+function ColumnHead({ environment }: { readonly environment: Shown }): ReactNode {
+  const [last] = useRecentChanges(environment, 1);
+  return (
+    <>
+      <Link className="clipped" href={routeOf(environment.name)}>
+        {lastSegmentOf(environment.name)}
+      </Link>
+      <MirrorLight environment={environment} isShort />
+      <small className="clipped">
+        {environment.modifyRevision === 0n
+          ? 'does not exist yet'
+          : last && (
+              <>
+                {last.principal && `${authorOf(last.principal)} · `}
+                <Age time={last.time} />
+              </>
+            )}
+      </small>
+    </>
+  );
+}
+
+export function AddVariableButton({ environments }: { readonly environments: readonly Shown[] }): ReactNode {
+  const missing = useMissingRight();
+  const lacks = environments.map(({ name }) => missing('write', name));
+  // With pending changes, the one filled button saves them.
+  const look: ButtonProps['look'] = useStore(pending).size === 0 ? 'filled' : 'plain';
+  return (
+    <Button
+      icon={Plus}
+      look={look}
+      blocked={lacks.includes(null) ? null : lacks[0]}
+      onClick={() => openDialog(<VariableDialog environments={environments} />)}
+    >
+      Add variable
+    </Button>
+  );
+}

@@ -1,0 +1,10 @@
+/** The messages and error reasons without gRPC and Node.js, for a browser. */
+export * from './gen/envcli/v1/access_pb.ts';
+export * from './gen/envcli/v1/cluster_pb.ts';
+export * from './gen/envcli/v1/common_pb.ts';
+export * from './gen/envcli/v1/environments_pb.ts';
+export * from './gen/envcli/v1/mirrors_pb.ts';
+export * from './gen/envcli/v1/regions_pb.ts';
+export * from './gen/envcli/v1/sessions_pb.ts';
+export { ErrorInfoSchema } from './gen/google/rpc/error_details_pb.ts';
+export { type Reason, reasonTable } from './reasons.ts';

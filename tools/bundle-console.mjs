@@ -1,0 +1,46 @@
+/** Bundles the web console. Its files are compressed here, because a member must not use its thread pool for that. */
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+
+import { build } from 'esbuild';
+
+export const consoleFolder = 'dist/console';
+const sources = 'apps/console/src';
+
+/** Resolves to the contents by their paths, and to the paths of the bundled files. Writes nothing. */
+export async function bundleConsole() {
+  const { metafile, outputFiles } = await build({
+    absWorkingDir: process.cwd(),
+    entryPoints: [`${sources}/main.tsx`, `${sources}/styles/console.css`],
+    outdir: consoleFolder,
+    publicPath: '/ui/assets',
+    entryNames: '[name]-[hash]',
+    bundle: true,
+    splitting: true,
+    format: 'esm',
+    minify: true,
+    target: ['chrome123', 'firefox128', 'safari18'],
+    conditions: ['@env-cli/source'],
+    loader: { '.woff2': 'file', '.svg': 'file' },
+    legalComments: 'none',
+    logLevel: 'warning',
+    metafile: true,
+    write: false,
+  });
+  const files = new Map(outputFiles.map(({ path, contents }) => [basename(path), contents]));
+  const hashed = new Map([...files.keys()].map((name) => [name.replace(/-\w+(?=\.)/, ''), name]));
+  const page = readFileSync(`${sources}/index.html`, 'utf8');
+  files.set(
+    'index.html',
+    page.replaceAll(/(?<=\/ui\/assets\/)[^"]+/g, (name) => hashed.get(name)),
+  );
+  return {
+    files: [...files].map(([name, contents]) =>
+      name.endsWith('.woff2')
+        ? [join(consoleFolder, name), contents]
+        : [join(consoleFolder, `${name}.gz`), gzipSync(contents, { level: 9 })],
+    ),
+    inputs: Object.keys(metafile.inputs),
+  };
+}
