@@ -35,7 +35,8 @@ let cluster: LocalCluster;
 beforeAll(async () => {
   cluster = await LocalCluster.start({ memberCount: 1, memberFlags: () => [`--http-listen=127.0.0.1:${port}`] });
   const client = await connect(cluster.addresses);
-  await loadExample(client, { mirrorDirectory: join(cluster.directory, 'example') }).finally(() => client.close());
+  await loadExample(client, { mirrorDirectory: join(cluster.directory, 'example') });
+  await client.close();
 }, 120_000);
 afterAll(() => cluster.close());
 

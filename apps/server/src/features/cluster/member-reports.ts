@@ -20,10 +20,10 @@ export function memberReports(
   calls: LeaderCalls,
   view: MemberView,
   own: Encoded,
-  { identity, viaRegion, trace, deadline, onCancelled }: CallContext,
+  caller: CallContext,
 ): Promise<MessageInitShape<typeof MemberReportSchema>[]> {
   const now = performance.now();
-  const context = { identity, viaRegion, trace, onCancelled, deadline: now + Math.min(waitMsMax, (deadline - now) * waitShare) };
+  const context = { ...caller, deadline: now + Math.min(waitMsMax, (caller.deadline - now) * waitShare) };
   return Promise.all(
     membersOf(view).map(async (member) => {
       const isOwn = Number(member.memberId) === view.memberId;

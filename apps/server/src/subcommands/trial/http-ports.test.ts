@@ -7,6 +7,8 @@ import { freePorts } from '../../testing/free-ports.ts';
 import { withFreeHttpPorts } from './http-ports.ts';
 import { trialSettings } from './settings.ts';
 
+const portOf = async (...flags: string[]): Promise<number> => (await withFreeHttpPorts(trialSettings(flags)!)).httpPort;
+
 test.each([
   [[], 7391],
   [['--api-port=8371'], 8391],
@@ -17,7 +19,6 @@ test('a trial avoids used ports and its own other ports for HTTP, unless --http-
   const first = (await freePorts(9))[0]!;
   const taken = createServer().listen(first + 4, '127.0.0.1');
   await once(taken, 'listening');
-  const portOf = async (...flags: string[]): Promise<number> => (await withFreeHttpPorts(trialSettings(flags)!)).httpPort;
   try {
     expect(await portOf(`--api-port=${first - 20}`, `--peer-port=${first}`)).toBe(first + 5);
     expect(await portOf(`--http-port=${first + 4}`)).toBe(first + 4);

@@ -1,5 +1,5 @@
 import { create, fromBinary, type MessageShape } from '@bufbuild/protobuf';
-import { boundShape, type Federation, type Placed, placedAt, selects, shape } from '@env-cli/regions';
+import { type Federation, type Placed, placedAt, selects, shape } from '@env-cli/regions';
 import {
   anyHome,
   type BatchGetRequest,
