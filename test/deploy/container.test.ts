@@ -46,6 +46,8 @@ describe('the image of deploy/Containerfile', () => {
       'jest',
       '@swc/core',
       'oxlint',
+      'react-dom',
+      'lucide-react',
       'dockerfile-utils',
       '@env-cli/test',
       '@env-cli/simulation',
@@ -61,13 +63,14 @@ describe('the image of deploy/Containerfile', () => {
     expect([await operator.exited, operator.said()]).toEqual([0, expect.stringContaining('--store-config')]);
   }, 120_000);
 
-  test('a member in the image starts, serves metrics outside of loopback, and accepts calls of the command line', async () => {
-    const [api, peers, metrics] = await freePorts(3);
+  test('a member in the image starts, serves metrics outside of loopback and the console, and accepts calls of the command line', async () => {
+    const [api, peers, metrics, http] = await freePorts(4);
     const member = start('env-cli-server', [
       '--bootstrap',
       `--data-dir=${join(root, 'var/lib/env-cli')}`,
       `--listen=127.0.0.1:${api}`,
       `--peer-listen=127.0.0.1:${peers}`,
+      `--http-listen=127.0.0.1:${http}`,
       `--metrics-port=${metrics}`,
     ]);
     try {
@@ -85,6 +88,10 @@ describe('the image of deploy/Containerfile', () => {
       expect(await cli('create', 'a')).toEqual([0, expect.stringContaining('created')]);
       expect(await cli('set', 'a', 'V=1')).toEqual([0, expect.stringContaining('revision 2')]);
       expect(await cli('get', 'a', 'V')).toEqual([0, '1\n']);
+      const page = await (await fetch(`http://127.0.0.1:${http}/ui/`)).text();
+      const [script = '/absent'] = /\/ui\/assets\/[\w-]+\.js/.exec(page) ?? [];
+      for (const path of [script, '/openapi.json'])
+        expect([path, (await fetch(`http://127.0.0.1:${http}${path}`, { method: 'HEAD' })).status]).toEqual([path, 200]);
     } finally {
       member.child.kill('SIGTERM');
     }
