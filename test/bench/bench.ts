@@ -10,6 +10,7 @@ import { curveChart } from './curve-chart.ts';
 import { EtcdCluster } from './etcd-cluster.ts';
 import { stoppableEtcd, type Failovers, measureOurs, measurePauses } from './failover.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
+import { measureHttp } from './http.ts';
 import { machine, noise, type Noise } from './machine.ts';
 import { summary, type Measurement, type Summary } from './measurement.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
@@ -194,6 +195,7 @@ if (options.help) {
   try {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
+    else if (options.http) printLine(await measureHttp(data));
     else
       await (
         options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure

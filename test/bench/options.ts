@@ -23,6 +23,8 @@ export interface BenchOptions {
   readonly access: boolean;
   /** Measure a cluster over three regions instead of comparing with etcd. */
   readonly stretched: boolean;
+  /** Measure the HTTP API instead of comparing with etcd. */
+  readonly http: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
   readonly counters: boolean;
   /** Measure this number of environments instead of comparing with etcd; null otherwise. */
@@ -51,6 +53,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --access       measure the cost of access control instead: ${accessWorkNames.join(', ')} with access control off, in a dry run and on
                  (three minutes; --only and --seconds apply)
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
+  --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
@@ -78,6 +81,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       curve: { type: 'boolean', default: false },
       access: { type: 'boolean', default: false },
       stretched: { type: 'boolean', default: false },
+      http: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
       pause: { type: 'string' },
@@ -112,6 +116,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     curve,
     access,
     stretched: values.stretched,
+    http: values.http,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,

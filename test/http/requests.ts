@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { request as requestSecure } from 'node:https';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 export interface ClientTls {
@@ -19,6 +19,8 @@ export interface Sent {
   readonly body?: string | Uint8Array | Uint8Array[];
   /** The request never ends. */
   readonly isUnfinished?: boolean;
+  /** Closes the connection. */
+  readonly signal?: AbortSignal;
 }
 
 export interface Reply<Body = Buffer> {
@@ -50,11 +52,12 @@ export class HttpUser {
 
   async open(
     path: string,
-    { body, method = body === undefined ? 'GET' : 'POST', headers, isUnfinished }: Sent = {},
+    { body, method = body === undefined ? 'GET' : 'POST', headers, isUnfinished, signal }: Sent = {},
   ): Promise<Reply<Readable>> {
     const stream = this.session?.request({ ':path': path, ':method': method, ...headers }, { endStream: false });
     const request = stream ?? (this.#tls ? requestSecure : requestPlain)(this.origin, { path, method, headers, ...this.#tls });
     const output: NodeJS.WritableStream = request;
+    signal?.addEventListener('abort', () => (this.session ?? request).destroy());
     if (Array.isArray(body)) for (const part of body) output.write(part);
     if (isUnfinished !== true) output.end(Array.isArray(body) ? '' : (body ?? ''));
     output.on('error', () => undefined);
@@ -105,4 +108,9 @@ export function framed(message: Uint8Array): Buffer {
 export function writeOf(action: 'create' | 'set', environment: string, values: Readonly<Record<string, string>>): object {
   const variables = Object.entries(values).map(([name, value]) => ({ name, value, secret: name.startsWith('SECRET') }));
   return { operations: [{ environment, [action]: { variables } }] };
+}
+
+/** Reads a stream to its end. */
+export function messagesOf(stream: AsyncIterable<unknown>): Promise<unknown[]> {
+  return Readable.from(stream).toArray();
 }

@@ -3,14 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { AuditedEvent } from '@env-cli/audit';
 import { createAuthority, type Credential, issue } from '@env-cli/certificates';
 import { until } from '@env-cli/support/testing';
 
 import type { OptionValues } from '../../apps/server/src/base/options/table.ts';
 import { constant } from '../../apps/server/src/base/providers.ts';
 import { TLS, TlsIdentity } from '../../apps/server/src/base/tls/tls-identity.ts';
-import { noAudit } from '../../apps/server/src/calls/audit/audit.ts';
+import { type AuditedEvent, noAudit } from '../../apps/server/src/calls/audit/audit.ts';
 import { Dispatcher } from '../../apps/server/src/features/environments/watch/dispatcher.ts';
 import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
 import { TestServer } from '../../apps/server/src/testing/test-server.ts';

@@ -77,7 +77,10 @@ test('the SDK can send every field of the calls in a pipeline', () => {
       session: { sessionId: new Uint8Array(16), sequence: 1, firstIncomplete: 1 },
     },
   ]);
-  expect(unsetFieldsOf([[PipelineRequestSchema, fromBinary(PipelineRequestSchema, bytes)]])).toEqual([]);
+  // The SDK follows changes with watches, so it has no conditional read.
+  expect(unsetFieldsOf([[PipelineRequestSchema, fromBinary(PipelineRequestSchema, bytes)]])).toEqual([
+    'GetRequest.unless_revision',
+  ]);
 });
 
 /** Responses to reads of two environments, one of which has every attribute and a compacted history. */

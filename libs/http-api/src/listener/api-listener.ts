@@ -78,7 +78,8 @@ export class ApiListener {
   }
 
   async listen(address: { readonly host: string; readonly port: number }): Promise<void> {
-    await once(this.#server.listen(address), 'listening');
+    // One change can make all waiting clients connect again. By default, the system queues only 511 of them.
+    await once(this.#server.listen({ ...address, backlog: limits.connectionsMax }), 'listening');
     this.#server.on('error', this.#options.onFault);
     this.#timer = setInterval(() => this.#connections.closeIdle(performance.now()), checkIntervalMs);
   }

@@ -1,4 +1,4 @@
-import { setTimeout } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 
 import { limits } from '../limits.ts';
 
@@ -18,6 +18,8 @@ export class Conversions {
       try {
         return await work();
       } finally {
+        // The rest of this turn counts too: it contains the handler of a call that the step has started.
+        await setImmediate();
         await setTimeout(performance.now() - startMs);
       }
     };

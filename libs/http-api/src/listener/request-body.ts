@@ -33,7 +33,7 @@ export function readBody(exchange: Exchange, admitLarge?: () => Promise<unknown>
     };
     const fail = (error: unknown): void => {
       stop();
-      reject(error as Error);
+      reject(error);
     };
     const append = (part: Buffer): void => {
       if (length + part.length > body.length) {

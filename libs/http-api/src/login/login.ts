@@ -49,7 +49,7 @@ export function loginRoute(login: Login, cluster: { readonly tls: boolean; reado
     matches: (path) => actions.has(path),
     serve: async (exchange) => {
       contentTypeOf(exchange, ['application/json']);
-      const body = parseObject(await readBody(exchange));
+      const body = await parseObject(await readBody(exchange));
       const field = (name: string): string => {
         const value = body[name];
         if (typeof value !== 'string') throw refusal('INVALID_FIELD', `${name}: must be a string`);

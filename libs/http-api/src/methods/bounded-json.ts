@@ -4,13 +4,18 @@ import type { JsonObject } from '@bufbuild/protobuf';
 
 import { refusal } from '../failure.ts';
 import { limits } from '../limits.ts';
+import type { Step } from '../listener/conversions.ts';
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}');
 
 /** Parses a JSON object. Its refusals never contain the message of the parser, which quotes the text. */
-export function parseObject(body: Buffer): JsonObject {
+export async function parseObject(body: Buffer, step: Step = (work) => work()): Promise<JsonObject> {
   if (!isUtf8(body)) throw refusal('MALFORMED_MESSAGE', 'the body is not valid UTF-8. Convert it');
-  requireLimits(body);
+  await step(() => requireLimits(body));
+  return step(() => objectIn(body));
+}
+
+function objectIn(body: Buffer): JsonObject {
   let value: unknown;
   try {
     value = JSON.parse(body.toString());

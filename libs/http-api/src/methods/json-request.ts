@@ -17,7 +17,7 @@ import { isObject, parseObject } from './bounded-json.ts';
 
 /** Converts a request into the binary form, so that it passes the same checks as a request of gRPC. */
 export async function binaryOf(type: DescMessage, body: Buffer, step: Step): Promise<Uint8Array> {
-  const json = await step(() => parseObject(body));
+  const json = await parseObject(body, step);
   const message = await step(() => decoded(type, json));
   if (message === null)
     throw await step(() => problemIn(type, json, 'request') ?? invalid('request', `a valid ${type.typeName}`));

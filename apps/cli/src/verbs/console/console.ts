@@ -44,7 +44,7 @@ async function serve({ io, settings }: Invocation, { client, port, principal, si
     tls: null,
     publicUrl: null,
     trustedProxies: [],
-    onFault: (error) => void printMessage(io, `Internal error (${(error as Error).name}). Please report it.`).catch(ignore),
+    onFault: (fault) => void printMessage(io, `Internal error (${(fault as Error).name}). Please report it.`).catch(ignore),
   });
   await listener.listen({ host, port }).catch(({ code }: NodeJS.ErrnoException) => {
     throw refusedError(`cannot listen on ${host}:${port} (${code}). Set another --port, or omit it`);
