@@ -74,7 +74,7 @@ const patterns = {
     'libs/http/**',
     'libs/identity/src/https-document',
     'libs/providers/file/src/disk',
-    'test/{access,agent,audit,backup,bench,client,compat,connections,crash,faults,http,import,regions,secrets,tls}/**',
+    'test/{access,agent,audit,backup,bench,client,compat,connections,console,crash,faults,http,import,regions,secrets,tls}/**',
   ],
   quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository}/*'],
 } as const;

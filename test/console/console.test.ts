@@ -1,0 +1,14 @@
+import { describeWhere } from '../support/capability.ts';
+import { chromiumMissing } from './browser.ts';
+import { editingJourneys } from './editing-journeys.ts';
+import { failureJourneys } from './failure-journeys.ts';
+import { screenJourneys } from './screen-journeys.ts';
+import { Stage } from './stage.ts';
+
+describeWhere('the console in Chromium', chromiumMissing, () => {
+  const stage = new Stage();
+  screenJourneys(stage);
+  editingJourneys(stage);
+  // These end with a cluster that has no leader.
+  failureJourneys(stage);
+});

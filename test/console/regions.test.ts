@@ -1,0 +1,74 @@
+import { eventually } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { Browser } from 'playwright-core';
+
+import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { LocalFederation } from '../regions/federation.ts';
+import { describeWhere } from '../support/capability.ts';
+import { chromiumMissing, launchChromium } from './browser.ts';
+import { Visitor } from './visitor.ts';
+
+describeWhere('the console of a federation', chromiumMissing, () => {
+  let federation: LocalFederation;
+  let browser: Browser;
+  let visitor: Visitor;
+  const variablesAt = async (region: string, name: string) =>
+    (await federation.client(region).environments.get(name)).environment.variables;
+
+  beforeAll(async () => {
+    const [port] = await freePorts(1);
+    const env = { ENV_CLI_HTTP_LISTEN: `127.0.0.1:${port}` };
+    federation = await LocalFederation.start({
+      regions: ['eu', 'us', 'ap'],
+      cluster: (region) => (region === 'ap' ? { env } : {}),
+    });
+    await loadExample(federation.client('eu'), { otherRegions: ['us', 'ap'] });
+    browser = await launchChromium();
+    visitor = await Visitor.open(browser, `http://127.0.0.1:${port}/`);
+  });
+  afterAll(() => Promise.all([federation.close(), browser.close()]));
+
+  test.each([
+    ['a copy', 'payments/'],
+    ['no copy', 'identity/'],
+  ])('an edit in a region with %s reaches the home', async (_kind, folder) => {
+    await visitor.visit(`/environments/${folder}`);
+    await visitor.edit('LOG_LEVEL', 'trace');
+    await visitor.save();
+    await visitor.sees('trace');
+    expect(await variablesAt('eu', `${folder}dev`)).toContainEqual(expect.objectContaining({ value: 'trace' }));
+  });
+
+  test('the console shows placements and a lost region, and takes a value of a conflict', async () => {
+    await visitor.visit('/regions?tab=placements');
+    await visitor.page.getByRole('row', { name: 'identity/ At eu no limit none home copy' }).waitFor();
+    await visitor.inspect('placements');
+    federation.cut('us');
+    await federation
+      .client('ap')
+      .environments.set('web/prod', { BANNER: 'New Year sale', MAINTENANCE: 'true', LOG_LEVEL: 'info' });
+    await visitor.visit('/regions');
+    await visitor.page.getByRole('figure').getByText('Lost').waitFor();
+    await visitor.inspect('regions');
+    await visitor.visit('/cluster');
+    await visitor.page.getByRole('article', { name: 'us' }).waitFor();
+    await visitor.inspect('cluster-regions');
+    await federation.client('us').environments.set('web/prod', { BANNER: 'Winter sale', LOG_LEVEL: 'error' });
+    federation.heal();
+    await visitor.visit('/regions?tab=conflicts');
+    await visitor.sees('BANNER');
+    await visitor.inspect('conflicts');
+    await visitor.push('Review');
+    await visitor.reach(visitor.page.getByLabel('LOG_LEVEL'));
+    await visitor.press('Space');
+    await visitor.inspect('conflict');
+    await visitor.push('Take 1 value');
+    await visitor.sees('No conflicts in this region');
+    await eventually('us has the value', async () =>
+      (await variablesAt('us', 'web/prod')).some(({ value }) => value === 'New Year sale'),
+    );
+    expect(await variablesAt('us', 'web/prod')).toContainEqual(expect.objectContaining({ value: 'error' }));
+    expect([...(await visitor.faults()), ...(await visitor.revealingCalls())]).toEqual([]);
+  });
+});

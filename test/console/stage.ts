@@ -1,0 +1,69 @@
+import type { Client, Role } from '@env-cli/client';
+import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
+import type { Browser } from 'playwright-core';
+
+import { type LoginCluster, person, startLoginCluster } from '../http/login-cluster.ts';
+import { launchChromium } from './browser.ts';
+import { Visitor } from './visitor.ts';
+
+/** One cluster with TLS and access control, and one browser. After each test, no visitor may have met a fault. */
+export class Stage {
+  site!: LoginCluster;
+  #browser!: Browser;
+  readonly #visitors: Visitor[] = [];
+
+  constructor() {
+    beforeAll(async () => {
+      [this.site, this.#browser] = await Promise.all([startLoginCluster(3), launchChromium()]);
+      await this.admin.access.change([{ give: { subject: person, role: 'admin', namespace: '*', environments: '' } }]);
+    });
+    afterEach(() => this.#endVisits());
+    afterAll(() => Promise.all([this.#browser.close(), this.site.close()]));
+  }
+
+  get admin(): Client {
+    return this.site.admin;
+  }
+
+  async stranger(route: string): Promise<Visitor> {
+    const visitor = await Visitor.open(this.#browser, `${this.site.origins[0]}/ui${route}`);
+    this.#visitors.push(visitor);
+    return visitor;
+  }
+
+  /** An administrator who has logged in at the issuer. */
+  async person(route: string): Promise<Visitor> {
+    const visitor = await this.stranger(route);
+    await visitor.push('Log in with corp');
+    await visitor.sees(person);
+    return visitor;
+  }
+
+  /** A user with a pasted token and one role, on the page of its scope. */
+  async holder(role: Role, scope: string): Promise<Visitor> {
+    const service = `${scope.replace(/\/$/, '')}/${role}`;
+    await this.admin.access.change([
+      { give: { subject: `service:default/${service}`, role, namespace: 'default', environments: scope } },
+    ]);
+    const visitor = await this.stranger(`/environments/${scope}`);
+    await visitor.fill('Access token', (await this.admin.identities.createToken(service)).token);
+    await visitor.press('Enter');
+    await visitor.sees(service);
+    return visitor;
+  }
+
+  /** The stored values. That of a secret starts with `secret:`. */
+  async stored(name: string): Promise<Record<string, string>> {
+    const { environment } = await this.admin.environments.get(name, { view: 'full' });
+    return Object.fromEntries(environment.variables.map((each) => [each.name, `${each.secret ? 'secret:' : ''}${each.value}`]));
+  }
+
+  async #endVisits(): Promise<void> {
+    const visitors = this.#visitors.splice(0);
+    const faults = await Promise.all(visitors.map((visitor) => visitor.faults()));
+    const calls = await Promise.all(visitors.map((visitor) => visitor.revealingCalls()));
+    await Promise.all(visitors.map(({ page }) => page.context().close()));
+    expect(faults.flat()).toEqual([]);
+    expect(calls.flat().filter((method) => method !== 'Get')).toEqual([]);
+  }
+}
