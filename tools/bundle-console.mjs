@@ -5,26 +5,26 @@ import { gzipSync } from 'node:zlib';
 
 import { build } from 'esbuild';
 
+import { moduleOptions } from './bundling.mjs';
+
 export const consoleFolder = 'dist/console';
 const sources = 'apps/console/src';
 
 /** Resolves to the contents by their paths, and to the paths of the bundled files. Writes nothing. */
 export async function bundleConsole() {
   const { metafile, outputFiles } = await build({
+    ...moduleOptions,
     absWorkingDir: process.cwd(),
     entryPoints: [`${sources}/main.tsx`, `${sources}/styles/console.css`],
     outdir: consoleFolder,
     publicPath: '/ui/assets',
     entryNames: '[name]-[hash]',
-    bundle: true,
-    splitting: true,
-    format: 'esm',
+    platform: 'browser',
+    banner: {},
     minify: true,
     target: ['chrome123', 'firefox128', 'safari18'],
     conditions: ['@env-cli/source'],
     loader: { '.woff2': 'file', '.svg': 'file' },
-    legalComments: 'none',
-    logLevel: 'warning',
     metafile: true,
     write: false,
   });

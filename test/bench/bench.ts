@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type LineCost, measureAccessCost } from './access-cost.ts';
 import { formatAccessCosts } from './access-report.ts';
 import { alternatingOf, formatAlternating, type SlicePair } from './alternating-writes.ts';
+import { measureConsole } from './console.ts';
 import { measureCounters } from './counters.ts';
 import { measureCurves } from './curve.ts';
 import { curveChart } from './curve-chart.ts';
@@ -196,6 +197,7 @@ if (options.help) {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
     else if (options.http) printLine(await measureHttp(data));
+    else if (options.console) printLine(await measureConsole(data));
     else
       await (
         options.scale !== null ? scale : options.access ? accessCost : options.curve ? curve : options.profile ? profile : measure

@@ -25,6 +25,8 @@ export interface BenchOptions {
   readonly stretched: boolean;
   /** Measure the HTTP API instead of comparing with etcd. */
   readonly http: boolean;
+  /** Measure the console in Chromium instead of comparing with etcd. */
+  readonly console: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
   readonly counters: boolean;
   /** Measure this number of environments instead of comparing with etcd; null otherwise. */
@@ -54,6 +56,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
                  (three minutes; --only and --seconds apply)
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
+  --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
@@ -82,6 +85,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       access: { type: 'boolean', default: false },
       stretched: { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
+      console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
       pause: { type: 'string' },
@@ -117,6 +121,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     access,
     stretched: values.stretched,
     http: values.http,
+    console: values.console,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,

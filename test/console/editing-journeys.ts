@@ -11,7 +11,11 @@ const secret = { value: 'first-not-real', secret: true };
 export function editingJourneys(stage: Stage): void {
   test('dropped files become environments, and a change reaches the mirror', async () => {
     const directory = join(stage.site.cluster.directory, 'first');
-    await stage.admin.mirrors.create({ name: 'files', prefix: 'shop/', target: { provider: 'file', directory } });
+    await stage.admin.mirrors.create({
+      name: 'files',
+      prefix: 'shop/',
+      target: { provider: 'file', format: 'dotenv', directory },
+    });
     await firstVisit(await stage.holder('developer', 'shop/'), 'shop/');
     expect(readFileSync(join(directory, 'shop/prod.env'), 'utf8')).toContain('PORT=443');
     expect(await stage.stored('shop/staging')).toEqual({ PORT: 'secret:80', KEY: 'secret:not-real' });
@@ -96,6 +100,51 @@ export function editingJourneys(stage: Stage): void {
     await one.push('Keep theirs');
     await one.save();
     expect(await stage.stored('shared')).toEqual({ POOL: '96', LEVEL: 'debug', TTL: '5m' });
+  });
+
+  test('a running save locks its cells and leaves the focus alone, and a discarded change is not reported as saved', async () => {
+    await stage.admin.environments.create('slow', { variables: { A: '1' } });
+    const visitor = await stage.holder('developer', 'slow');
+    const release = Promise.withResolvers<void>();
+    await visitor.page.route('**/Write', (route) => release.promise.then(() => route.continue()));
+    await visitor.edit('A', '2');
+    await visitor.submit();
+    await visitor.select('A');
+    await visitor.press('u');
+    await visitor.sees('A is being saved.');
+    await visitor.press('/');
+    release.resolve();
+    await visitor.sees('Saved slow');
+    expect(await visitor.page.locator(':focus').getAttribute('aria-label')).toBe('Filter variables');
+    await visitor.edit('A', '3');
+    await visitor.paste('A=2');
+    await visitor.push('Review changes');
+    await visitor.sees('A in slow has a pending change');
+    await visitor.press('Escape');
+    await visitor.push('Discard the change of A');
+    await visitor.page.locator('[role=grid]:focus').waitFor();
+    expect(await visitor.page.getByText('Saved slow').count()).toBe(0);
+  });
+
+  test('a typed missing value is a secret, and a write elsewhere blocks neither its save nor new labels', async () => {
+    const { environments } = stage.admin;
+    await environments.create('pair/dev', { variables: { URL: 'localhost' } });
+    await environments.create('pair/prod');
+    const visitor = await stage.holder('developer', 'pair/');
+    await visitor.edit('URL', 'mine');
+    await visitor.press('ArrowRight');
+    await visitor.edit('URL', 'password-not-real');
+    await environments.set('pair/dev', { URL: 'theirs' });
+    await visitor.sees('Resolve 1 conflict');
+    await visitor.push('Save only pair/prod');
+    await visitor.sees('Saved pair/prod');
+    expect(await stage.stored('pair/prod')).toEqual({ URL: 'secret:password-not-real' });
+    await visitor.visit('/environments/pair/prod');
+    await visitor.push('More actions');
+    await visitor.press('Enter');
+    await environments.set('pair/prod', { LATE: '1' });
+    await visitor.page.keyboard.type('team=a\n');
+    await visitor.sees('team=a');
   });
 
   test('a rollback applies only the differences that it has shown', async () => {

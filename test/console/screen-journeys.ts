@@ -15,7 +15,11 @@ export function screenJourneys(stage: Stage): void {
     mkdirSync(join(foreignFile(), '..'), { recursive: true, mode: 0o700 });
     writeFileSync(foreignFile(), 'OWNER=another program\n');
     for (const [name, prefix] of Object.entries({ reports: 'ledger/', hosts: 'payments/' })) {
-      await stage.admin.mirrors.create({ name, prefix, target: { provider: 'file', directory: join(directory, name) } });
+      await stage.admin.mirrors.create({
+        name,
+        prefix,
+        target: { provider: 'file', format: 'dotenv', directory: join(directory, name) },
+      });
     }
   });
 

@@ -58,13 +58,13 @@ export class StartedCluster {
 
   /** Starts the cluster on free ports, and does not wait for it. */
   static async start(cwd: string, env: NodeJS.ProcessEnv): Promise<StartedCluster> {
-    const [firstPort = 0] = await freePorts(9);
+    const [firstPort = 0] = await freePorts(12);
     return new StartedCluster(cwd, firstPort, env);
   }
 
   private constructor(cwd: string, firstPort: number, env: NodeJS.ProcessEnv) {
     this.clientEnv = { ...env, ENV_CLI_ENDPOINT: [0, 1, 2].map((index) => `127.0.0.1:${firstPort + index}`).join(',') };
-    const ports = ['api', 'peer', 'metrics'].map((name, index) => `--${name}-port=${firstPort + index * 3}`);
+    const ports = ['api', 'peer', 'metrics', 'http'].map((name, index) => `--${name}-port=${firstPort + index * 3}`);
     this.#process = spawn('npx', ['env-cli', 'start', ...ports], { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#closed = once(this.#process, 'close');
     void this.#closed.then(() => (this.#isStopped = true));

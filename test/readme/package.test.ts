@@ -7,6 +7,10 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
+import { chromiumMissing, launchChromium } from '../console/browser.ts';
+import { firstVisit } from '../console/first-visit.ts';
+import { Visitor } from '../console/visitor.ts';
+import { describeWhere } from '../support/capability.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { git, install, repositoryOfWorkingTree, sh, StartedCluster, userEnv } from './installation.ts';
 import { describeOutsideCalls } from './outside-tests.ts';
@@ -128,8 +132,8 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
       const path = join(user, 'node_modules', 'env-cli', 'dist', 'sbom.cdx.json');
       const { components } = JSON.parse(readFileSync(path, 'utf8')) as { components: readonly Component[] };
       const names = components.map(({ group, name }) => (group === undefined ? name : `${group}/${name}`));
-      // One package is in the bundle, npm installs the other one.
-      expect(names).toEqual(expect.arrayContaining(['@grpc/grpc-js', 'lmdb']));
+      // The programs contain the first package, the console the second, and npm installs the third.
+      expect(names).toEqual(expect.arrayContaining(['@grpc/grpc-js', 'react', 'lmdb']));
       expect(components.filter(({ licenses = [] }) => licenses.length === 0)).toEqual([]);
     });
 
@@ -150,6 +154,24 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
       const imports = paths.map((name) => `await import(${JSON.stringify(join(programs, name))});`);
       writeFileSync(join(user, 'sdks.mjs'), imports.join('\n'));
       expect(sh('node sdks.mjs', user, env)).toBe('');
+    });
+
+    describeWhere('its console', chromiumMissing, () => {
+      test('a newcomer imports files at the printed address, and a change reaches the mirror', async () => {
+        const browser = await launchChromium();
+        try {
+          const visitor = await Visitor.open(browser, /http:\S+\/ui\//.exec(cluster!.output)![0]);
+          await firstVisit(visitor, 'app/');
+          expect(await visitor.faults()).toEqual([]);
+          expect(readFileSync(join(user, '.data/mirror/app/prod.env'), 'utf8')).toContain('PORT=443');
+        } finally {
+          await browser.close();
+        }
+      });
+    });
+
+    test('all files of the console together are smaller than 450 KB', () => {
+      expect(allocatedBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(450e3);
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {

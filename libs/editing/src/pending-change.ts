@@ -65,7 +65,9 @@ export function withEdits(pending: PendingChanges, edits: readonly PendingChange
     const key = keyOf(change);
     const earlier = next.get(key);
     const start = earlier ?? change;
-    const edit = change.edit && withoutUnchanged({ ...earlier?.edit, ...change.edit }, start.base);
+    // After another write, even the original value is a change.
+    const stored = change.base?.modifyRevision === start.base?.modifyRevision ? start.base : undefined;
+    const edit = change.edit && withoutUnchanged({ ...earlier?.edit, ...change.edit }, stored);
     const hasEffect = start.base === undefined ? edit?.value !== undefined : edit === null || Object.keys(edit).length > 0;
     if (hasEffect) next.set(key, { ...start, edit });
     else next.delete(key);

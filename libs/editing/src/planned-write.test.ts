@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { canRebase, isConflict, rebased } from './conflict.ts';
 import { type Edit, type PendingChanges, type SeenEnvironment, type SeenVariable, startOf, withEdits } from './pending-change.ts';
@@ -41,7 +41,8 @@ const edits = fc.option(
 );
 const steps = (maxLength: number) =>
   fc.uniqueArray(fc.tuple(fc.constantFrom('A', 'B', 'C', '__proto__'), edits), { maxLength, selector: ([name]) => name });
-const contentOf = (variable: Edit | SeenVariable | undefined) => variable && [variable.value, variable.secret, variable.comment];
+const contentOf = (variable: Partial<SeenVariable> | undefined) =>
+  variable && [variable.value, variable.secret, variable.comment];
 const staged = (model: Model, name: string, edit: Edit | null, pending: PendingChanges = new Map()): PendingChanges =>
   withEdits(pending, [{ ...startOf(model.read(), name), edit }]);
 
@@ -62,7 +63,7 @@ test('a save changes exactly the touched properties, or reports a conflict if an
       const [before, isSaved] = [new Map(model.variables), !hasConflict()];
       expect(model.write(plan[0]!)).toBe(isSaved);
       outcomes.add(isSaved);
-      for (const name of ['A', 'B', 'C', '__proto__']) {
+      for (const name of ['A', 'B', 'C', '__proto__'] as const) {
         const [earlier, edit] = [before.get(name), new Map(own).get(name)];
         const applies = isSaved && edit !== undefined && earlier === atStart.get(name) && (earlier ?? edit?.value) !== undefined;
         const edited = edit ? { ...blank, secret: true, ...earlier, ...edit } : undefined;
@@ -133,3 +134,11 @@ test.each([{ modifyRevision: 0n }, { home: 'us' }])(
     expect(isConflict({ ...startOf(seen, 'A'), edit: { value: '' } }, { ...seen, ...since })).toBe(true);
   },
 );
+
+test('the original value stays a pending change if another write has replaced it', () => {
+  const model = new Model();
+  model.change('A', { value: 'original' });
+  const first = staged(model, 'A', { value: 'mine' });
+  model.change('A', { value: 'theirs' });
+  expect([...staged(model, 'A', { value: 'original' }, first).values()]).toMatchObject([{ edit: { value: 'original' } }]);
+});

@@ -8,7 +8,8 @@ import { needsLogin } from './problem.ts';
 const callTimeoutMs = 15_000;
 
 const withLogin: Interceptor = (next) => async (request) => {
-  await refreshIfDue();
+  // The present token usually is still valid, so the call does not wait for a slow issuer.
+  const isRefreshed = refreshIfDue();
   const login = loginState.get();
   // Polls without a login would fill the audit log with refusals.
   if (login?.loggedIn !== true) throw new ConnectError('Your login has ended. Log in, and try again.', Code.Unauthenticated);
@@ -16,6 +17,7 @@ const withLogin: Interceptor = (next) => async (request) => {
   try {
     return await next(request);
   } catch (error) {
+    if (needsLogin(error) && !request.stream && (await isRefreshed)) return await next(request);
     if (needsLogin(error) && login === loginState.get()) reportRefusal(error);
     throw error;
   }

@@ -1,6 +1,6 @@
 import { compareStages, type SeenEnvironment } from '@env-cli/editing';
 import type { Change, ListRequest, ListResponse, Variable } from '@env-cli/wire/messages';
-import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { keepPreviousData, useQueries, useQuery, type UseQueryOptions, type UseQueryResult } from '@tanstack/react-query';
 
 import { namespace } from '../base/place.ts';
 import { api } from './clients.ts';
@@ -47,15 +47,22 @@ export async function readEnvironments(names: readonly string[]): Promise<Shown[
   }
 }
 
+const queryFor = (names: readonly string[]): UseQueryOptions<Shown[]> => ({
+  queryKey: ['live', 'environments', names],
+  queryFn: () => readEnvironments(names),
+  refetchInterval: ({ state }) => state.data?.some(({ isEventual, home }) => isEventual || home !== '') === true && pollMs,
+});
+
 /** Environments that follow the changes of the cluster. */
 export function useEnvironments(names: readonly string[]): UseQueryResult<Shown[]> {
   useLive(names);
-  return useQuery({
-    queryKey: ['live', 'environments', names],
-    queryFn: () => readEnvironments(names),
-    placeholderData: keepPreviousData,
-    refetchInterval: ({ state }) => state.data?.some(({ isEventual, home }) => isEventual || home !== '') === true && pollMs,
-  });
+  return useQuery({ ...queryFor(names), placeholderData: keepPreviousData });
+}
+
+/** Like {@link useEnvironments}, but the failure of one read does not affect the others. */
+export function useEachEnvironment(names: readonly string[]): UseQueryResult<Shown[]>[] {
+  useLive(names);
+  return useQueries({ queries: names.map((name) => queryFor([name])) });
 }
 
 /** The newest changes of an environment, for their authors. Empty while they load. */

@@ -66,10 +66,14 @@ export async function loadLoginState(): Promise<void> {
 
 const isDue = ({ refreshInMs = Infinity }: LoginState): boolean => refreshInMs <= 0;
 
-/** Runs before each call, because timers do not run while a computer sleeps. */
-export async function refreshIfDue(): Promise<void> {
-  if (Date.now() < refreshAtMs) return;
-  await (refreshing ??= loadLoginState().finally(() => (refreshing = null)));
+/** Runs with each call, because timers do not run while a computer sleeps. Resolves to whether there is a new token. */
+export async function refreshIfDue(): Promise<boolean> {
+  if (Date.now() < refreshAtMs) return false;
+  refreshing ??= loadLoginState().finally(() => (refreshing = null));
+  return await refreshing.then(
+    () => loginState.get()?.loggedIn === true,
+    () => false,
+  );
 }
 
 export function reportRefusal(error: unknown): void {

@@ -49,8 +49,14 @@ export async function write({ home, ...content }: Write): Promise<WriteResponse>
   } finally {
     // A session that stays open expires.
     api.sessions.close({ sessionId }).catch(() => undefined);
-    void queries.invalidateQueries({ predicate: ({ queryKey }) => ['folder', 'mirrors'].includes(queryKey[0] as string) });
-    await queries.invalidateQueries({ queryKey: ['live'] });
+    void queries.invalidateQueries({ queryKey: ['mirrors'] });
+    // The screen must have the result before the pending changes disappear.
+    const changesNames = content.operations.some(({ action }) =>
+      action?.case === 'set' ? action.value.createIfAbsent : action?.case !== 'unset',
+    );
+    await queries.invalidateQueries({
+      predicate: ({ queryKey: [kind] }) => kind === 'live' || (kind === 'folder' && changesNames),
+    });
   }
 }
 

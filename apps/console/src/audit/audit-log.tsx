@@ -124,7 +124,12 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
                 rows={records}
                 columns={{
                   Time: ({ time }) => <time className="muted">{times.format(timestampDate(time!))}</time>,
-                  Caller: ({ principal }) => <strong>{authorOf(principal)}</strong>,
+                  Caller: ({ principal, verb }) =>
+                    verb === 'deliver' && principal === '' ? (
+                      <span className="muted">the cluster</span>
+                    ) : (
+                      <strong>{authorOf(principal)}</strong>
+                    ),
                   Event: ({ verb, method, count }) => (
                     <>
                       {verb && <Tag tone={verb === 'reveal' ? 'accent' : 'neutral'}>{verb}</Tag>}

@@ -10,13 +10,21 @@ import { Failure } from './states.tsx';
 
 const shown = new Store<{ readonly id: number; readonly dialog: ReactNode }>({ id: 0, dialog: null });
 
+const failure = new Store<ReactNode>(null);
+const closeFailure = (): void => failure.set(null);
+
 /** The dialog keeps the properties that it has now. Live changes of the page do not reach it. */
 export const openDialog = (dialog: ReactNode): void => shown.set({ id: shown.get().id + 1, dialog });
 export const closeDialog = (): void => openDialog(null);
 
 export function OpenDialog(): ReactNode {
   const { id, dialog } = useStore(shown);
-  return <Fragment key={id}>{dialog}</Fragment>;
+  return (
+    <>
+      <Fragment key={id}>{dialog}</Fragment>
+      {useStore(failure)}
+    </>
+  );
 }
 
 interface ModalProps {
@@ -54,6 +62,7 @@ export function Modal({ label, look, onClose = closeDialog, closesOutside = fals
 interface DialogProps {
   readonly title: string;
   readonly isWide?: boolean;
+  readonly onClose?: () => void;
   /** The title of the button. Without it, the dialog only shows something. */
   readonly action?: string;
   readonly isDangerous?: boolean;
@@ -63,7 +72,16 @@ interface DialogProps {
   readonly children: ReactNode;
 }
 
-export function Dialog({ title, isWide, action, isDangerous, blocked, onSubmit, children }: DialogProps): ReactNode {
+export function Dialog({
+  title,
+  isWide,
+  action,
+  isDangerous,
+  blocked,
+  onSubmit,
+  onClose = closeDialog,
+  children,
+}: DialogProps): ReactNode {
   const submit = useMutation({
     mutationFn: async (fields: FormFields) => {
       const own = shown.get();
@@ -78,17 +96,22 @@ export function Dialog({ title, isWide, action, isDangerous, blocked, onSubmit, 
   });
   const obstacle = submit.isPending ? 'The call is running.' : blocked;
   return (
-    <Modal label={title} look={isWide ? 'dialog wide' : 'dialog'}>
+    <Modal label={title} onClose={onClose} look={isWide ? 'dialog wide' : 'dialog'}>
       <form
         onSubmit={(event) => {
           event.preventDefault();
           if (!obstacle) submit.mutate(fieldsOf(event.currentTarget));
         }}
-        onKeyDown={(event) => event.key === 'Enter' && hasCommandKey(event) && event.currentTarget.requestSubmit()}
+        onKeyDown={(event) => {
+          if (event.key !== 'Enter' || !hasCommandKey(event)) return;
+          // The same key press must not also save the pending changes.
+          event.preventDefault();
+          event.currentTarget.requestSubmit();
+        }}
       >
         <div className="dialog-head">
           <h2>{title}</h2>
-          <Button look="quiet" icon={X} label="Close" onClick={closeDialog} />
+          <Button look="quiet" icon={X} label="Close" onClick={onClose} />
         </div>
         <div className="stack">{children}</div>
         {action && (
@@ -106,10 +129,10 @@ export function Dialog({ title, isWide, action, isDangerous, blocked, onSubmit, 
   );
 }
 
-/** For an action that has no place of its own for an error. */
+/** For an action that has no place of its own for an error. An open dialog stays below it. */
 export function showFailure(title: string, error: unknown): void {
-  openDialog(
-    <Dialog title={title}>
+  failure.set(
+    <Dialog title={title} onClose={closeFailure}>
       <Failure error={error} />
     </Dialog>,
   );

@@ -18,27 +18,24 @@ export function Page({ title, heading = title, tags, description, actions, tabs 
   const [route] = useLocation();
   const [asked] = useParameter('tab');
   const names = Object.keys(tabs);
+  const [columns] = useParameter('columns');
+  const linkTo = (tab: string): string =>
+    `${route}?${new URLSearchParams({ tab: tab.toLowerCase(), ...(columns && { columns }) })}`;
   const selected = names.find((name) => name.toLowerCase() === asked) ?? names[0];
   return (
     <>
       <title>{`${title} · env-cli`}</title>
       <header className="page-head">
         <div className="line">
-          <div className="line grow">
-            <h1>{heading}</h1>
-            {tags}
-          </div>
-          <div className="line">{actions}</div>
+          <h1>{heading}</h1>
+          {tags}
         </div>
         {description && <p className="muted clipped">{description}</p>}
+        <div className="line page-actions">{actions}</div>
         {names.length > 0 && (
           <nav className="tabs" aria-label="Tabs">
-            {names.map((name, at) => (
-              <Link
-                key={name}
-                href={at === 0 ? route : `${route}?tab=${name.toLowerCase()}`}
-                aria-current={name === selected && 'page'}
-              >
+            {names.map((name) => (
+              <Link key={name} href={linkTo(name)} aria-current={name === selected && 'page'}>
                 {name}
               </Link>
             ))}

@@ -1,4 +1,3 @@
-import { keyOf } from '@env-cli/editing';
 import type { ImportFormat } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
 import { FileText, Upload } from 'lucide-react';
@@ -87,7 +86,9 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
     const changes = (
       await Promise.all(names.map((name, at) => changesOfImport(name, parsed[at]!, fields('secret') !== '')))
     ).flat();
-    const edited = changes.find((change) => pending.get().has(keyOf(change)));
+    const edited = [...pending.get().values()].find(({ environment, name }) =>
+      Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
+    );
     if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or discard it first.`);
     stage(changes);
     if (changes.length === 0) announce('All values are already equal.');

@@ -10,7 +10,11 @@ export const pending = new Store<PendingChanges>(new Map());
 /** The changes of the running write. */
 export const saving = new Store<ReadonlySet<PendingChange>>(new Set());
 
+/** The environments of the last save, until the next edit. */
+export const savedNames = new Store<readonly string[]>([]);
+
 export function stage(changes: readonly PendingChange[]): void {
+  savedNames.set([]);
   pending.set(withEdits(pending.get(), changes));
 }
 
@@ -53,6 +57,7 @@ export async function save(present: readonly Shown[], reason: string): Promise<v
   try {
     await write({ operations, conditions, reason, home });
     discard(changes);
+    savedNames.set(environmentsOf(changes));
   } finally {
     saving.set(new Set());
   }

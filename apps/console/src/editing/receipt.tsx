@@ -1,19 +1,22 @@
 import { CircleCheck, X } from 'lucide-react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
+import { useStore } from '../base/store.ts';
 import { Button } from '../controls/button.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
+import { savedNames } from './pending.ts';
+
+const onClose = (): void => savedNames.set([]);
 
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
-export function Receipt({ names, onClose }: { readonly names: readonly string[]; readonly onClose: () => void }): ReactNode {
+export function Receipt(): ReactNode {
+  const names = useStore(savedNames);
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
-  const [firstRoute] = useState(route);
-  useEffect(() => {
-    if (route !== firstRoute) onClose();
-  }, [route, firstRoute, onClose]);
+  useEffect(() => onClose(), [route]);
+  if (names.length === 0) return null;
   return (
     <aside className="receipt stack tight" aria-label="Last save" aria-live="polite">
       <div className="line">

@@ -4,7 +4,7 @@ import { CloudUpload, X } from 'lucide-react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 
-import { type Shown, useEnvironments } from '../api/environments.ts';
+import { type Shown, useEachEnvironment } from '../api/environments.ts';
 import { useIdentity } from '../api/identity.ts';
 import { loginState } from '../api/login.ts';
 import { problemOf } from '../api/problem.ts';
@@ -20,22 +20,21 @@ import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { ChangeList } from './change-list.tsx';
 import { stateOf } from './change-state.ts';
 import { discard, environmentsOf, pending, save, saving } from './pending.ts';
-import { Receipt } from './receipt.tsx';
 
 /** The pending changes of all environments, and the only way to save them. */
 export function ReviewPanel(): ReactNode {
-  const changes = [...useStore(pending).values()];
+  const byKey = useStore(pending);
+  const changes = [...byKey.values()];
   const [sent, isOverlay, identity] = [useStore(saving), useStore(isNarrow), useIdentity()];
   const names = environmentsOf(changes).toSorted(compareStages);
-  const query = useEnvironments(names);
-  const present = new Map(query.data?.filter(({ name }) => names.includes(name)).map((each) => [each.name, each]));
+  const reads = useEachEnvironment(names);
+  const present = new Map(reads.flatMap(({ data = [] }) => data).map((each) => [each.name, each]));
   const mirrors = useMirrorsOf([...present.values()]);
   const [reason, setReason] = useState('');
   const [isOpen, setOpen] = useState(false);
   const reasonField = useRef<HTMLInputElement>(null);
   const write = useMutation({
     mutationFn: (environments: readonly Shown[]) => save(environments, reason),
-    onSuccess: () => document.querySelector<HTMLElement>('[role=grid]:not(:focus-within)')?.focus(),
   });
   const [isEmpty, { isError, reset }] = [changes.length === 0, write];
   useEffect(() => {
@@ -45,15 +44,25 @@ export function ReviewPanel(): ReactNode {
     if (isError) reset();
   }, [isEmpty, isError, reset]);
 
-  const conflictCount = changes.filter((change) => stateOf(change, present.get(change.environment), sent) === 'Conflict').length;
-  const obstacles = [
-    write.isPending && 'Saving…',
-    identity.isError && 'No connection',
-    !identity.data!.hasLeader && 'The cluster has no leader',
-    conflictCount > 0 && `Resolve ${counted(conflictCount, 'conflict')} to save`,
-    present.size < names.length && 'Checking for conflicts…',
-  ];
-  const blocked = obstacles.find((each) => each !== false);
+  // The button that resolves, discards or saves a change disappears with it.
+  useEffect(() => {
+    if (document.activeElement !== document.body) return;
+    (document.querySelector<HTMLElement>('.panel') ?? document.querySelector<HTMLElement>('[role=grid]'))?.focus();
+  }, [byKey]);
+
+  const obstacleFor = (saved: readonly string[]): string | undefined => {
+    const conflicts = changes.filter(
+      (change) => saved.includes(change.environment) && stateOf(change, present.get(change.environment), sent) === 'Conflict',
+    );
+    return [
+      write.isPending && 'Saving…',
+      identity.isError && 'No connection',
+      !identity.data!.hasLeader && 'The cluster has no leader',
+      conflicts.length > 0 && `Resolve ${counted(conflicts.length, 'conflict')} to save`,
+      saved.some((name) => !present.has(name)) && 'Checking for conflicts…',
+    ].find((each) => each !== false);
+  };
+  const blocked = obstacleFor(names);
   const saveAll = (): void => (blocked ? announce(blocked) : write.mutate([...present.values()]));
 
   useWindowEvent('beforeunload', (event) => {
@@ -61,14 +70,14 @@ export function ReviewPanel(): ReactNode {
   });
   useWindowEvent('keydown', (event) => {
     if (!hasCommandKey(event) || document.querySelector('dialog:not(.review)') !== null) return;
-    if (event.key === 'Enter' && !isEmpty && !event.defaultPrevented) saveAll();
+    if (event.key === 'Enter' && !isEmpty && !event.defaultPrevented && !event.repeat) saveAll();
     else if (event.key !== 's') return;
     event.preventDefault();
-    flushSync(() => setOpen(pending.get().size > 0));
+    flushSync(() => setOpen(isOverlay && pending.get().size > 0));
     reasonField.current?.focus();
   });
 
-  if (isEmpty) return write.isSuccess && <Receipt names={write.variables.map(({ name }) => name)} onClose={reset} />;
+  if (isEmpty) return null;
   const title = counted(changes.length, 'pending change');
   const confirmDiscard = (): void =>
     openDialog(
@@ -78,7 +87,12 @@ export function ReviewPanel(): ReactNode {
     );
   const actionsFor = (name: string): ReactNode =>
     names.length > 1 && (
-      <Button look="small" aria-label={`Save only ${name}`} blocked={blocked} onClick={() => write.mutate([present.get(name)!])}>
+      <Button
+        look="small"
+        aria-label={`Save only ${name}`}
+        blocked={obstacleFor([name])}
+        onClick={() => write.mutate([present.get(name)!])}
+      >
         Save only this
       </Button>
     );
@@ -88,7 +102,7 @@ export function ReviewPanel(): ReactNode {
       ? new Error('Another write came first, and nothing was saved. Review the changes, and save again.')
       : write.error;
   const panel = (
-    <aside className="panel" aria-label="Pending changes">
+    <aside className="panel" tabIndex={-1} aria-label="Pending changes">
       <div className="line">
         <h2 className="grow" aria-live="polite">
           {title}
@@ -110,7 +124,7 @@ export function ReviewPanel(): ReactNode {
         ))}
       </div>
       <div className="stack tight">
-        <Failure error={error ?? (identity.isError ? null : query.error)} />
+        <Failure error={error ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))} />
         <Input
           ref={reasonField}
           label="Reason"

@@ -57,7 +57,11 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
     const remove = Object.keys(seen.labels).filter((key) => !Object.hasOwn(labels, key));
     const actions: NonNullable<OperationInit['action']>[] = [{ case: 'describe', value: { description } }];
     if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
-    await writeIfUnchanged(seen, actions, fields('reason'));
+    // A change of a variable in the meantime is no conflict.
+    const [present] = await readEnvironments([seen.name]);
+    const [before, now] = [seen, present!].map((each) => JSON.stringify([each.labels, each.description]));
+    if (before !== now) throw new Error('Another write has changed the labels or the description. Open this dialog again.');
+    await writeIfUnchanged(present!, actions, fields('reason'));
   };
   return (
     <Dialog title="Labels and description" action="Save" onSubmit={submit}>

@@ -1,4 +1,6 @@
+import { compareStages } from '@env-cli/editing';
 import type { Environment } from '@env-cli/wire/messages';
+import { useQuery } from '@tanstack/react-query';
 import { FileUp, Folder as FolderIcon, Search, SearchX } from 'lucide-react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { Link } from 'wouter';
@@ -16,6 +18,9 @@ import { ImportButton } from '../editing/import-dialog.tsx';
 
 /** A search pauses after this many further matches. */
 const matchesPerRun = 100;
+/** Each preview is a call, so only the first folders have one. */
+const previewsMax = 12;
+const previewNamesMax = 6;
 
 /** The entries of a folder, or the results of a search below it. */
 export function FolderList({
@@ -73,10 +78,13 @@ export function FolderList({
               {folders.length > 0 && (
                 <Section title="Folders">
                   <div className="cards">
-                    {folders.map((name) => (
+                    {folders.map((name, at) => (
                       <Link key={name} className="card folder" href={routeOf(name)}>
                         <FolderIcon />
-                        <span className="clipped">{lastSegmentOf(name)}</span>
+                        <span className="clipped">
+                          {lastSegmentOf(name)}
+                          {at < previewsMax && <Preview prefix={name} />}
+                        </span>
                       </Link>
                     ))}
                   </div>
@@ -89,6 +97,20 @@ export function FolderList({
         </Loaded>
       )}
     </div>
+  );
+}
+
+function Preview({ prefix }: { readonly prefix: string }): ReactNode {
+  const { data } = useQuery({
+    queryKey: ['preview', prefix],
+    queryFn: () => listNames({ prefix, delimiter: '/', pageSize: previewNamesMax }),
+  });
+  const names = data && [...data.folders, ...data.environments.map(({ name }) => name).toSorted(compareStages)];
+  return (
+    <small className="clipped">
+      {names?.map((name) => name.slice(prefix.length)).join(' · ')}
+      {data?.nextPageToken && ' …'}
+    </small>
   );
 }
 

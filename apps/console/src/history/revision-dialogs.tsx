@@ -62,7 +62,7 @@ export function RollbackDialog({
     queryFn: async () => {
       const [seen] = await readEnvironments([name]);
       if (seen!.home !== home) throw new Error('The home of the environment has moved. Open its history again.');
-      return { seen: seen!, differences: await compare({ name, home, from: 0n, to: revision }) };
+      return { seen: seen!, differences: await compare({ name, home, from: seen!.modifyRevision, to: revision }) };
     },
   });
   const submit = async (fields: FormFields): Promise<void> => {

@@ -57,6 +57,7 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
   const variables = delivery.variables.filter(
     ({ state, error }) => state !== DeliveryState.SYNCED && error !== '' && error !== delivery.error,
   );
+  if (delivery.error === '' && delivery.note === '' && variables.length === 0) return null;
   return (
     <div>
       <p>{delivery.error}</p>

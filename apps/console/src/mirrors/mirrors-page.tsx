@@ -93,7 +93,8 @@ export function MirrorCard({ mirror }: { readonly mirror: Mirror }): ReactNode {
       )}
       {problems.map(({ environment, state, error }) => (
         <Callout key={environment} tone={state === DeliveryState.UNSYNCED ? 'warn' : 'bad'}>
-          <code className="name">{environment}</code> {error}
+          <code className="name">{environment}</code>
+          <p>{error}</p>
         </Callout>
       ))}
     </article>

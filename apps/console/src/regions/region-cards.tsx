@@ -8,7 +8,7 @@ import { Callout } from '../controls/states.tsx';
 import { homesOf, regionHealth } from './region-status.tsx';
 
 /** From this suspicion on, a region counts as lost. */
-export const lostPhi = 8;
+const lostPhi = 8;
 const homesShownMax = 6;
 
 export function RegionCards({ status }: { readonly status: RegionsStatusResponse }): ReactNode {
@@ -49,7 +49,7 @@ export function RegionCards({ status }: { readonly status: RegionsStatusResponse
                     '–'
                   ) : (
                     <>
-                      {formatNumber(phi)} <small>lost from {lostPhi}</small>
+                      {formatNumber(phi)} <small>(lost from {lostPhi} on)</small>
                     </>
                   ),
                 }}
@@ -61,10 +61,7 @@ export function RegionCards({ status }: { readonly status: RegionsStatusResponse
       {status.alarms.map(({ kind, region, problem, next }, at) => (
         <Callout key={at} tone="warn">
           <p>
-            <strong>
-              {kind} in {region}.
-            </strong>{' '}
-            {capitalized(problem)}
+            <strong>{capitalized(kind.replaceAll('-', ' '))}:</strong> {problem} <Tag tone="warn">{region}</Tag>
           </p>
           <p>{capitalized(next)}</p>
         </Callout>

@@ -16,6 +16,7 @@ import { Notice } from '../controls/notice.tsx';
 import { Page } from '../controls/page.tsx';
 import { Empty, Failure } from '../controls/states.tsx';
 import { useDroppedFiles } from '../editing/import-dialog.tsx';
+import { Receipt } from '../editing/receipt.tsx';
 import { ReviewPanel } from '../editing/review-panel.tsx';
 import { EnvironmentPage } from '../environments/environment-page.tsx';
 import { FolderPage } from '../environments/folder-page.tsx';
@@ -100,6 +101,7 @@ export function Shell(): ReactNode {
         </main>
         <Boundary>
           <ReviewPanel />
+          <Receipt />
         </Boundary>
       </div>
       <Boundary>

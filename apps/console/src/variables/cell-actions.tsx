@@ -7,7 +7,7 @@ import { copyToClipboard } from '../controls/command.tsx';
 import { openDialog, showFailure } from '../controls/dialog.tsx';
 import type { Action } from '../controls/menu.tsx';
 import { announce } from '../controls/notice.tsx';
-import { discard, stage } from '../editing/pending.ts';
+import { discard, saving, stage } from '../editing/pending.ts';
 import { VariableDialog } from '../editing/variable-dialog.tsx';
 import type { Cell } from './cell.ts';
 import { type Reveal, valueOf } from './reveal.ts';
@@ -24,7 +24,8 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
   const { name, environment, variable, change } = cell;
   const start = startOf(environment, name);
   const isHidden = variable !== undefined && variable.value === undefined;
-  const noWrite = missing('write', environment.name);
+  const busy = change !== undefined && saving.get().has(change) ? `${name} is being saved.` : null;
+  const noWrite = busy ?? missing('write', environment.name);
   const noReveal = isHidden && change?.edit?.value === undefined ? missing('reveal', environment.name) : null;
   const copy = (): void => {
     copyToClipboard(() => valueOf(cell)).then(
@@ -54,6 +55,7 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       title: 'Details',
       icon: SlidersHorizontal,
       key: 'D',
+      blocked: busy,
       run: () => openDialog(<VariableDialog environments={[environment]} name={name} />),
     },
     {
@@ -63,7 +65,7 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       run: () => navigate(routeOf(environment.name, { tab: 'history', variable: name })),
     },
     ...row.map(takeFrom),
-    change && { title: 'Undo', icon: Undo2, key: 'U', run: () => discard([change]) },
+    change && { title: 'Undo', icon: Undo2, key: 'U', blocked: busy, run: () => discard([change]) },
     variable &&
       change?.edit !== null && {
         title: 'Delete',

@@ -11,7 +11,7 @@ const linesShownMax = 10;
 interface CellEditorProps {
   /** The cell at the start of the edit. A live change must not replace it, or the save would overwrite that change. */
   readonly cell: Cell;
-  /** The variable in the other environments. A missing one gets their mark and type. */
+  /** The variable in the other environments. A missing one gets their type. */
   readonly others: readonly SeenVariable[];
   readonly onEnd: (returnsFocus: boolean) => void;
 }
@@ -23,9 +23,7 @@ export function CellEditor({ cell: { environment, name, variable }, others, onEn
   const end = (keepsInput: boolean, returnsFocus: boolean): void => {
     if (hasEnded.current) return;
     hasEnded.current = true;
-    const edit = variable
-      ? { value }
-      : { value, secret: others.length === 0 || others.some(({ secret }) => secret), type: others[0]?.type ?? 0 };
+    const edit = variable ? { value } : { value, type: others[0]?.type ?? 0 };
     if (keepsInput && value !== initial) stage([{ ...startOf(environment, name), edit }]);
     onEnd(returnsFocus);
   };

@@ -7,7 +7,7 @@ import { type Shown, useRecentChanges } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { commandOf, lastSegmentOf, routeOf } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
-import { authorOf, counted, formatNumber } from '../base/wording.ts';
+import { counted, formatNumber } from '../base/wording.ts';
 import { Button, type ButtonProps, Segments } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
 import { Filter } from '../controls/fields.tsx';
@@ -109,16 +109,14 @@ export function VariablesView({
       {rows.length === 0 ? (
         <Empty icon={SearchX} title="No variable matches" />
       ) : (
-        <>
-          <VariableGrid
-            ref={grid}
-            headers={['Variable', ...headers]}
-            rows={rows}
-            lastChangeOf={isMatrix ? undefined : lastChangeOf}
-            edited={edited}
-            onEdit={setEdited}
-          />
-        </>
+        <VariableGrid
+          ref={grid}
+          headers={['Variable', ...headers]}
+          rows={rows}
+          lastChangeOf={isMatrix ? undefined : lastChangeOf}
+          edited={edited}
+          onEdit={setEdited}
+        />
       )}
       <footer className="page-foot">
         <span className="grow">
@@ -151,7 +149,7 @@ function ColumnHead({ environment }: { readonly environment: Shown }): ReactNode
           ? 'does not exist yet'
           : last && (
               <>
-                {last.principal && `${authorOf(last.principal)} · `}
+                {last.principal && `${last.principal} · `}
                 <Age time={last.time} />
               </>
             )}
