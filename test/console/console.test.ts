@@ -2,6 +2,7 @@ import { describeWhere } from '../support/capability.ts';
 import { chromiumMissing } from './browser.ts';
 import { editingJourneys } from './editing-journeys.ts';
 import { failureJourneys } from './failure-journeys.ts';
+import { pointerJourneys } from './pointer-journeys.ts';
 import { screenJourneys } from './screen-journeys.ts';
 import { Stage } from './stage.ts';
 
@@ -9,6 +10,7 @@ describeWhere('the console in Chromium', chromiumMissing, () => {
   const stage = new Stage();
   screenJourneys(stage);
   editingJourneys(stage);
+  pointerJourneys(stage);
   // These end with a cluster that has no leader.
   failureJourneys(stage);
 });

@@ -1,3 +1,6 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+
 import { expect, test } from '@jest/globals';
 
 import type { Stage } from './stage.ts';
@@ -28,6 +31,41 @@ export function failureJourneys(stage: Stage): void {
     await visitor.press('End', 'Enter');
     await Promise.all([tab.getByText('Log in to env-cli').waitFor(), visitor.sees('Log in to env-cli')]);
     expect((await tab.context().cookies()).filter(({ name }) => name.startsWith('__Host-'))).toEqual([]);
+  });
+
+  test("'env-cli console' has the rights of its token, and saves after its member is killed", async () => {
+    const {
+      admin,
+      site: { adminEnv, cluster },
+    } = stage;
+    await admin.environments.create('local', { variables: { A: '1' } });
+    await admin.access.change([
+      { give: { subject: 'service:default/local', role: 'developer', namespace: 'default', environments: 'local' } },
+    ]);
+    const { token } = await admin.identities.createToken('local');
+    await admin.cluster.transferLeader(1);
+    const command = spawn(process.execPath, ['dist/lib/env-cli.js', 'console'], {
+      env: { ...adminEnv, ENV_CLI_CERT: undefined, ENV_CLI_KEY: undefined, ENV_CLI_TOKEN: token },
+    });
+    const ended = once(command, 'close');
+    try {
+      const visitor = await stage.open(String(await Promise.race([once(command.stdout, 'data'), ended])).trim());
+      await visitor.visit('/audit');
+      await visitor.sees('You need the right audit.');
+      await visitor.visit('/environments/local');
+      await visitor.edit('A', '2');
+      await cluster.end(1);
+      await admin.environments.set('local', { AFTER_KILL: '1' });
+      await visitor.sees('AFTER_KILL');
+      await visitor.push('Save 1 change');
+      await visitor.sees('Saved local');
+      expect(await stage.stored('local')).toEqual({ A: '2', AFTER_KILL: '1' });
+    } finally {
+      command.kill();
+      await Promise.all([ended, cluster.end(1)]);
+      cluster.startMember(1);
+      await cluster.ready();
+    }
   });
 
   test('a save whose response is lost with the leader is applied once', async () => {

@@ -46,6 +46,7 @@ export function screenJourneys(stage: Stage): void {
     await visitor.fill('With labels', 'team in (');
     await visitor.press('Enter');
     await visitor.sees('INVALID_FIELD');
+    expect(await visitor.button('Retry').count()).toBe(0);
     await visitor.inspect('error');
     expect(await visitor.revealingCalls()).toEqual([]);
   });
@@ -146,7 +147,7 @@ export function screenJourneys(stage: Stage): void {
       history: ['/environments/payments/prod?tab=history', 'Rotate the database password'],
       deliveries: ['/environments/payments/prod?tab=mirrors', 'Delivered'],
       use: ['/environments/payments/prod?tab=use', 'env-cli run payments/prod -- npm start'],
-      definition: ['/mirrors/prod-json?tab=definition', 'tier=1'],
+      definition: ['/mirrors/prod-json?tab=definition', /tier=1.*Formatjson/],
       tokens: ['/access?tab=tokens', 'New token'],
       audit: ['/audit', 'Mirrors/Create'],
     } as const;

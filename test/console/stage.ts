@@ -25,8 +25,12 @@ export class Stage {
     return this.site.admin;
   }
 
-  async stranger(route: string): Promise<Visitor> {
-    const visitor = await Visitor.open(this.#browser, `${this.site.origins[0]}/ui${route}`);
+  stranger(route: string, options = { hasTouch: false }): Promise<Visitor> {
+    return this.open(`${this.site.origins[0]}/ui${route}`, options);
+  }
+
+  async open(url: string, options = { hasTouch: false }): Promise<Visitor> {
+    const visitor = await Visitor.open(this.#browser, url, options);
     this.#visitors.push(visitor);
     return visitor;
   }

@@ -12,16 +12,17 @@ const phone = { width: 390, height: 780 };
 /** With a folder in this variable, each inspected screen is checked and saved in both themes and at the width of a phone. */
 const pictureFolder = process.env['SCREENSHOTS'];
 
-/** A person with a browser profile and only a keyboard. */
+/** A person with a browser profile of their own. The methods use only the keyboard. */
 export class Visitor {
   readonly page: Page;
   readonly #origin: string;
   readonly #faults: string[] = [];
   readonly #responses: Promise<string[]>[] = [];
 
-  static async open(browser: Browser, url: string): Promise<Visitor> {
+  static async open(browser: Browser, url: string, { hasTouch = false } = {}): Promise<Visitor> {
     const context = await browser.newContext({
-      viewport: desktop,
+      viewport: hasTouch ? phone : desktop,
+      hasTouch,
       ignoreHTTPSErrors: true,
       reducedMotion: 'reduce',
       permissions: ['clipboard-read', 'clipboard-write'],

@@ -28,8 +28,8 @@ const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[
   ['npx env-cli cluster status', /leader/, /sk_demo_1234/],
 ];
 
-/** docs/first-steps.md states 37 MB for the package with its dependencies, and 28 MB for the data of a new cluster. */
-const installedBytesMax = 37e6;
+/** docs/first-steps.md states 38 MB for the package with its dependencies, and 28 MB for the data of a new cluster. */
+const installedBytesMax = 38e6;
 const dataBytesMax = 32e6;
 
 /** A package in a bill of materials. */

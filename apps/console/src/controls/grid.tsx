@@ -21,6 +21,7 @@ interface GridProps {
   readonly headers: readonly ReactNode[];
   /** The number of columns after the first that can have the focus. */
   readonly columnCount: number;
+  /** Also the names of the rows. */
   readonly rowKeys: readonly string[];
   readonly cellsOf: (row: number) => readonly GridCell[];
   readonly active: GridPosition;
@@ -78,7 +79,10 @@ export function Grid({
     <div
       ref={ref}
       className={`grid ${look}`}
-      style={{ ['--columns' as string]: columnCount }}
+      style={{
+        ['--columns' as string]: columnCount,
+        ['--name-length' as string]: rowKeys.reduce((most, { length }) => Math.max(most, length), 0),
+      }}
       role="grid"
       tabIndex={0}
       aria-label={label}
@@ -101,8 +105,10 @@ export function Grid({
                 key={at}
                 role={at === 0 ? 'rowheader' : 'gridcell'}
                 id={row === active.row && at === active.column + 1 ? activeCellId : undefined}
+                aria-label={at === 0 ? rowKeys[row] : undefined}
                 className={className}
-                onMouseDown={() => onMove({ row, column: within(at - 1, columnCount) })}
+                // The first click of two can end an edit, whose review then moves another cell below the pointer.
+                onMouseDown={({ detail }) => detail < 2 && onMove({ row, column: within(at - 1, columnCount) })}
                 onDoubleClick={({ target }) => (target as Element).closest('button, .cell-overlay') === null && onOpen()}
               >
                 {content}

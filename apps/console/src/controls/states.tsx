@@ -35,7 +35,8 @@ export function Failure({ error, retry }: { readonly error: unknown; readonly re
     <Callout
       tone="bad"
       action={
-        retry && (
+        retry &&
+        reason !== 'INVALID_FIELD' && (
           <Button look="small" onClick={() => retry()}>
             Retry
           </Button>

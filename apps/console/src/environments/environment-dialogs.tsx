@@ -3,7 +3,7 @@ import { useLocation } from 'wouter';
 
 import { readEnvironments, type Shown } from '../api/environments.ts';
 import { type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
-import { folderOf, routeOf } from '../base/place.ts';
+import { routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { Field, type FormFields, Input } from '../controls/fields.tsx';
@@ -82,11 +82,10 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
 
 export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [typed, setTyped] = useState('');
-  const [mirrors, [, navigate]] = [useMirrorsOf([seen]), useLocation()];
+  const mirrors = useMirrorsOf([seen]);
   const submit = async (fields: FormFields): Promise<void> => {
     await writeIfUnchanged(seen, [{ case: 'delete', value: {} }], fields('reason'));
     announce(`Deleted ${seen.name}.`);
-    navigate(routeOf(folderOf(seen.name)));
   };
   return (
     <Dialog

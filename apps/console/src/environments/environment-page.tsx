@@ -1,10 +1,11 @@
 import { Ellipsis, FileQuestionMark, Tags, Trash2 } from 'lucide-react';
 import type { ReactNode } from 'react';
+import { Link } from 'wouter';
 
 import { Grants } from '../access/grants.tsx';
 import { useEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { commandOf } from '../base/place.ts';
+import { commandOf, routeOf } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { Button } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
@@ -42,6 +43,9 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
       <Button blocked={missing('write', name)} onClick={() => openDialog(<CreateDialog name={name} />)}>
         Create it
       </Button>
+      <Link className="button" href={routeOf(name, { tab: 'history' })}>
+        Show the history
+      </Link>
     </Empty>
   );
   return (

@@ -3,7 +3,7 @@ import { Columns3, FolderPlus } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { Grants } from '../access/grants.tsx';
-import { useEnvironments, useFolder } from '../api/environments.ts';
+import { readEnvironments, useEnvironments, useFolder } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { AuditLog } from '../audit/audit-log.tsx';
 import { folderOf, useParameter } from '../base/place.ts';
@@ -88,9 +88,11 @@ function ColumnsDialog({
   readonly onChoose: (list: string) => void;
 }): ReactNode {
   const all = [...new Set([...offered, ...columns])];
-  const submit = (fields: FormFields): void => {
+  const submit = async (fields: FormFields): Promise<void> => {
     const names = [...all.filter((name) => fields(`show ${name}`) !== ''), fields('other').trim()].filter(Boolean);
     if (names.length === 0 || names.length > columnsMax) throw new Error(`Choose 1 to ${columnsMax} environments.`);
+    // A wrong name is refused here, where the user can correct it.
+    await readEnvironments([...new Set(names)]);
     onChoose(names.join(','));
   };
   return (

@@ -103,11 +103,18 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
   );
 }
 
+/** Turns a value such as `FILE_FORMAT_JSON` into the word of the command line. */
+const enumWords = new Map(
+  MirrorTargetSchema.file.enums
+    .flatMap(({ values }) => values)
+    .map(({ name, localName }) => [name, localName.toLowerCase().replaceAll('_', '-')]),
+);
+
 function settingsOf(json: JsonObject): [string, ReactNode][] {
   return Object.entries(json).flatMap(([key, value]) =>
     typeof value === 'object'
       ? settingsOf(value as JsonObject)
-      : [[capitalized(key.replaceAll('_', ' ')), <code key={key}>{String(value)}</code>]],
+      : [[capitalized(key.replaceAll('_', ' ')), <code key={key}>{enumWords.get(String(value)) ?? String(value)}</code>]],
   );
 }
 

@@ -61,7 +61,7 @@ export function Login({ state: { mode, issuers }, title }: { readonly state: Log
         <>
           <p className="muted">
             {mode === 'local'
-              ? 'Each link works once. Run this command for a new one.'
+              ? 'Each link works once. Open the newest link that this command has printed.'
               : 'This member has no login for browsers, because http.public_url is not set. This command opens the console with your identity.'}
           </p>
           <Command>env-cli console</Command>

@@ -70,6 +70,8 @@ export function Shell(): ReactNode {
     setOpen(false);
     main.current!.focus();
   }, [route]);
+  // A link to the present page changes no route.
+  useWindowEvent('click', ({ target }) => (target as Element).closest('a') !== null && setOpen(false));
   useWindowEvent('keydown', (event) => {
     if (event.key === 'k' && hasCommandKey(event) && document.querySelector('dialog') === null) openDialog(<Palette />);
     else if (event.key === '?' && !isInField(event)) openDialog(<KeysDialog />);

@@ -25,7 +25,7 @@ export function Tree({ prefix }: { readonly prefix: string }): ReactNode {
         ))}
         {environments.map((name) => (
           <li key={name}>
-            <Link className="entry" href={routeOf(name)} aria-current={name === current && 'page'}>
+            <Link className="entry" title={name} href={routeOf(name)} aria-current={name === current && 'page'}>
               <span className="clipped grow">{lastSegmentOf(name)}</span>
               {changes.has(name) && <Tag tone="accent">{changes.get(name)!.length} pending</Tag>}
             </Link>
@@ -51,7 +51,7 @@ function Branch({ name, current }: { readonly name: string; readonly current: st
         aria-expanded={isOpen}
         onClick={() => choose({ isOpen: !isOpen, at: current })}
       />
-      <Link className="entry" href={routeOf(name)} aria-current={name === current && 'page'}>
+      <Link className="entry" title={name} href={routeOf(name)} aria-current={name === current && 'page'}>
         <span className="clipped">{lastSegmentOf(name)}</span>
       </Link>
       {isOpen && <Tree prefix={name} />}

@@ -2,14 +2,14 @@ import { startOf } from '@env-cli/editing';
 import { ArrowRightToLine, Copy, Eye, EyeOff, History, Pencil, Plus, SlidersHorizontal, Trash2, Undo2 } from 'lucide-react';
 
 import type { RightCheck } from '../api/identity.ts';
-import { lastSegmentOf, routeOf } from '../base/place.ts';
+import { routeOf } from '../base/place.ts';
 import { copyToClipboard } from '../controls/command.tsx';
 import { openDialog, showFailure } from '../controls/dialog.tsx';
 import type { Action } from '../controls/menu.tsx';
 import { announce } from '../controls/notice.tsx';
 import { discard, saving, stage } from '../editing/pending.ts';
 import { VariableDialog } from '../editing/variable-dialog.tsx';
-import type { Cell } from './cell.ts';
+import { type Cell, columnTitle } from './cell.ts';
 import { type Reveal, valueOf } from './reveal.ts';
 
 export interface CellContext {
@@ -38,7 +38,7 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
     const { value, type, comment } = other.variable;
     const taken = variable === undefined ? { value, type, comment, secret: false } : { value };
     return {
-      title: `Use the value of ${lastSegmentOf(other.environment.name)}`,
+      title: `Use the value of ${columnTitle(other.environment, row)}`,
       icon: ArrowRightToLine,
       blocked: noWrite,
       run: () => stage([{ ...start, edit: taken }]),

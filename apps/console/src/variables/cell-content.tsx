@@ -1,6 +1,6 @@
 import type { CellRelation } from '@env-cli/editing';
 import { Ellipsis, Equal, Lock, Plus, TriangleAlert } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 
 import { useNow } from '../base/browser-state.ts';
 import { Button } from '../controls/button.tsx';
@@ -27,10 +27,17 @@ export function CellContent({
   onMenu,
 }: CellContentProps): ReactNode {
   const [firstRevision] = useState(stored?.modifyRevision);
+  const isPressed = useRef(false);
   const buttons = (
     // The focus stays on the grid, whose keys do the same.
     <span
       className="cell-buttons"
+      onPointerDown={() => (isPressed.current = true)}
+      onClickCapture={(event) => {
+        // A tap on the cell makes the buttons appear below the finger, and the browser then clicks one of them.
+        if (event.detail > 0 && !isPressed.current) event.stopPropagation();
+        isPressed.current = false;
+      }}
       onMouseDown={(event) => {
         event.preventDefault();
         event.currentTarget.closest<HTMLElement>('[role=grid]')!.focus();

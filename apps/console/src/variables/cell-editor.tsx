@@ -41,7 +41,7 @@ export function CellEditor({ cell: { environment, name, variable }, others, onEn
       <ValueField
         autoFocus
         aria-label={`Value of ${name} in ${environment.name}`}
-        placeholder={variable?.secret ? 'New value. Empty keeps the secret.' : ''}
+        placeholder={variable?.secret ? 'Empty keeps the secret' : ''}
         rows={value.split('\n', linesShownMax).length}
         value={value}
         onChange={setValue}

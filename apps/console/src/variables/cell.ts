@@ -1,6 +1,7 @@
 import { keyOf, type PendingChange, type PendingChanges, type SeenVariable } from '@env-cli/editing';
 
 import type { Shown } from '../api/environments.ts';
+import { folderOf, lastSegmentOf } from '../base/place.ts';
 import { type ChangeState, stateOf, variableAfter } from '../editing/change-state.ts';
 
 /** A variable in one environment. */
@@ -28,4 +29,9 @@ export function variableNames(environments: readonly Shown[], changes: PendingCh
   return [
     ...new Set([...environments.flatMap(({ variables }) => [...variables.keys()]), ...own.map(({ name }) => name)]),
   ].toSorted();
+}
+
+/** The title of a column. It has its folder if the columns are from several folders. */
+export function columnTitle({ name }: Shown, row: readonly Cell[]): string {
+  return row.every(({ environment }) => folderOf(environment.name) === folderOf(name)) ? lastSegmentOf(name) : name;
 }

@@ -4,7 +4,6 @@ import { type KeyboardEvent, type ReactNode, type RefObject, useState } from 're
 import { useLocation } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
-import { lastSegmentOf } from '../base/place.ts';
 import { activeCellId, Grid, type GridCell, type GridPosition } from '../controls/grid.tsx';
 import { Tag } from '../controls/labels.tsx';
 import { type Action, Menu, perform } from '../controls/menu.tsx';
@@ -13,8 +12,10 @@ import { typeName } from '../values/difference.tsx';
 import { actionsOf, type CellContext } from './cell-actions.tsx';
 import { CellContent } from './cell-content.tsx';
 import { CellEditor } from './cell-editor.tsx';
-import type { Cell } from './cell.ts';
+import { type Cell, columnTitle } from './cell.ts';
 import { useReveal } from './reveal.ts';
+
+const nameEndLength = 6;
 
 export interface VariableRow {
   readonly name: string;
@@ -92,11 +93,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
         );
       return { content, className: cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind };
     });
-    const heading = (
-      <code className="name clipped" translate="no" title={name}>
-        {name}
-      </code>
-    );
+    const heading = <Name name={name} />;
     if (lastChangeOf === undefined) return [{ content: heading }, ...values];
     const { className } = values[0]!;
     return [
@@ -128,6 +125,16 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
   );
 }
 
+/** Long names often differ only at their end, so a narrow column omits their middle. */
+function Name({ name }: { readonly name: string }): ReactNode {
+  return (
+    <code className="name" translate="no" title={name}>
+      <span className="clipped">{name.slice(0, -nameEndLength)}</span>
+      {name.slice(-nameEndLength)}
+    </code>
+  );
+}
+
 function PropertyTags({ cell: { variable } }: { readonly cell: Cell }): ReactNode {
   return (
     variable && (
@@ -155,6 +162,6 @@ function ComparisonTag({
 }): ReactNode {
   if (state !== undefined) return <Tag tone={toneOfState[state]}>{state}</Tag>;
   if (relation.kind === 'reused-secret')
-    return <Tag tone="warn">same as {lastSegmentOf(row[relation.column]!.environment.name)}</Tag>;
+    return <Tag tone="warn">same as {columnTitle(row[relation.column]!.environment, row)}</Tag>;
   return relation.kind === 'not-compared' && <Tag>not compared</Tag>;
 }

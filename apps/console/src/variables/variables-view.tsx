@@ -5,7 +5,7 @@ import { Link } from 'wouter';
 
 import { type Shown, useRecentChanges } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { commandOf, lastSegmentOf, routeOf } from '../base/place.ts';
+import { commandOf, routeOf } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Button, type ButtonProps, Segments } from '../controls/button.tsx';
@@ -18,7 +18,7 @@ import { ImportButton } from '../editing/import-dialog.tsx';
 import { pending, saving } from '../editing/pending.ts';
 import { VariableDialog } from '../editing/variable-dialog.tsx';
 import { MirrorLight } from '../mirrors/deliveries.tsx';
-import { type Cell, cellOf, variableNames } from './cell.ts';
+import { type Cell, cellOf, columnTitle, variableNames } from './cell.ts';
 import { VariableGrid } from './variable-grid.tsx';
 
 const selections: Readonly<Record<string, (row: ComparedRow) => boolean>> = {
@@ -90,7 +90,7 @@ export function VariablesView({
     ([title, selects]) => [title, `${title} ${formatNumber(all.filter(({ compared }) => selects(compared)).length)}`] as const,
   );
   const headers = isMatrix
-    ? environments.map((each) => <ColumnHead key={each.name} environment={each} />)
+    ? environments.map((each) => <ColumnHead key={each.name} environment={each} title={columnTitle(each, all[0]!.cells)} />)
     : ['Value', 'Last change'];
   return (
     <>
@@ -136,12 +136,12 @@ export function VariablesView({
   );
 }
 
-function ColumnHead({ environment }: { readonly environment: Shown }): ReactNode {
+function ColumnHead({ environment, title }: { readonly environment: Shown; readonly title: string }): ReactNode {
   const [last] = useRecentChanges(environment, 1);
   return (
     <>
-      <Link className="clipped" href={routeOf(environment.name)}>
-        {lastSegmentOf(environment.name)}
+      <Link className="clipped" title={environment.name} href={routeOf(environment.name)}>
+        {title}
       </Link>
       <MirrorLight environment={environment} isShort />
       <small className="clipped">
