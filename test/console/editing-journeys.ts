@@ -47,7 +47,7 @@ export function editingJourneys(stage: Stage): void {
     await visitor.press('ArrowDown', 'Enter');
     await visitor.sees('Type the name first.');
     await visitor.page.keyboard.type('new/dev\n');
-    await visitor.sees('Drop a .env file');
+    await visitor.sees('new/dev does not exist');
     await expect(stage.stored('new/dev')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
   });
 

@@ -16,6 +16,9 @@ export function pointerJourneys(stage: Stage): void {
     await page.getByLabel('Another environment').fill('right/prod');
     await visitor.button('Compare').click();
     await page.getByRole('columnheader').getByText('right/prod').waitFor();
+    await visitor.button('Add variable').click();
+    await page.getByRole('checkbox', { name: 'right/prod' }).waitFor();
+    await visitor.button('Cancel').click();
     expect(
       await visitor
         .row(long)

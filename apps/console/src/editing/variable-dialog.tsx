@@ -7,7 +7,6 @@ import { type ReactNode, useState } from 'react';
 
 import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { lastSegmentOf } from '../base/place.ts';
 import { formatBytes } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { Checkbox, Field, type FormFields, Input, Select } from '../controls/fields.tsx';
@@ -125,7 +124,7 @@ export function VariableDialog({
               <Checkbox
                 key={each.name}
                 name={`in ${each.name}`}
-                label={lastSegmentOf(each.name)}
+                label={each.name}
                 hint={lack ?? ''}
                 disabled={lack !== null}
                 defaultChecked={at === 0 && lack === null}
