@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict';
+
 import type { Client, Role } from '@env-cli/client';
-import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
+import { afterAll, afterEach, beforeAll } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
 import { type LoginCluster, person, startLoginCluster } from '../http/login-cluster.ts';
@@ -67,7 +69,10 @@ export class Stage {
     const faults = await Promise.all(visitors.map((visitor) => visitor.faults()));
     const calls = await Promise.all(visitors.map((visitor) => visitor.revealingCalls()));
     await Promise.all(visitors.map(({ page }) => page.context().close()));
-    expect(faults.flat()).toEqual([]);
-    expect(calls.flat().filter((method) => method !== 'Get')).toEqual([]);
+    assert.deepEqual(faults.flat(), []);
+    assert.deepEqual(
+      calls.flat().filter((method) => method !== 'Get'),
+      [],
+    );
   }
 }
