@@ -24,16 +24,17 @@ function lineOf(title: string, timesMs: readonly number[]): string {
   return `${title}: median ${at(0.5)} ms, p99 ${at(0.99)} ms (${timesMs.length} samples)`;
 }
 
-async function measureLoads(browser: Browser, url: string): Promise<string> {
+async function measureLoads(title: string, browser: Pick<Browser, 'newPage'>, url: string): Promise<string> {
   const timesMs: number[] = [];
   for (let count = 0; count < loadCount; count++) {
     const page = await browser.newPage();
+    await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache');
     await page.addInitScript(`window.shownMs = ${painted('DB_POOL_SIZE')}.then(() => performance.now())`);
     await page.goto(url);
     timesMs.push(await page.evaluate<number>('shownMs'));
     await page.close();
   }
-  return lineOf('first screen, empty cache', timesMs);
+  return lineOf(`first screen, empty cache, ${title}`, timesMs);
 }
 
 async function measureKeys(browser: Browser, url: string): Promise<string[]> {
@@ -73,7 +74,14 @@ export async function measureConsole(directory: string): Promise<string> {
     await client.environments.create('large', {
       variables: Object.fromEntries(Array.from({ length: 4096 }, (_, at) => [`NAME_${at}`, `value ${at}`])),
     });
-    const lines = [await measureLoads(browser, `${base}/payments/`), ...(await measureKeys(browser, `${base}/large`))];
+    const profile = await browser.newContext();
+    // An open tab keeps the window of the profile.
+    await profile.newPage();
+    const lines = [
+      await measureLoads('while a new profile starts', browser, `${base}/payments/`),
+      await measureLoads('in a new tab', profile, `${base}/payments/`),
+      ...(await measureKeys(browser, `${base}/large`)),
+    ];
     const page = await browser.newPage();
     await page.goto(`${base}/payments/`);
     await page.getByRole('grid').waitFor();

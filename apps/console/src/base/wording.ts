@@ -42,5 +42,5 @@ export function enumName(values: Readonly<Record<string, number>>, value: number
   return (Object.keys(values).find((name) => values[name] === value) ?? 'unknown').toLowerCase().replaceAll('_', ' ');
 }
 
-/** Without TLS, a change has no principal. */
-export const authorOf = (principal: string): string => principal || 'anonymous';
+/** The history has the same word for a caller without TLS. */
+export const authorOf = (principal: string): string => principal || 'unauthenticated';

@@ -1,5 +1,5 @@
 import { defaultRangeExtractor, useVirtualizer } from '@tanstack/react-virtual';
-import { type KeyboardEvent, type ReactNode, type RefObject, useRef } from 'react';
+import { type KeyboardEvent, type ReactNode, type RefObject, useRef, useState } from 'react';
 
 import { hasCommandKey } from '../base/browser-state.ts';
 
@@ -23,7 +23,8 @@ interface GridProps {
   readonly columnCount: number;
   /** Also the names of the rows. */
   readonly rowKeys: readonly string[];
-  readonly cellsOf: (row: number) => readonly GridCell[];
+  /** `isNear`: the row is active or below the pointer. */
+  readonly cellsOf: (row: number, isNear: boolean) => readonly GridCell[];
   readonly active: GridPosition;
   readonly onMove: (position: GridPosition) => void;
   readonly onKey: (event: KeyboardEvent) => void;
@@ -52,6 +53,7 @@ export function Grid({
   onOpen,
 }: GridProps): ReactNode {
   const head = useRef<HTMLDivElement>(null);
+  const [pointed, point] = useState(-1);
   const rows = useVirtualizer({
     count: rowKeys.length,
     getScrollElement: () => ref.current,
@@ -99,8 +101,8 @@ export function Grid({
       </div>
       <div role="rowgroup" style={{ height: rows.getTotalSize() }}>
         {rows.getVirtualItems().map(({ index: row, start }) => (
-          <div key={rowKeys[row]} role="row" aria-rowindex={row + 2} style={{ top: start }}>
-            {cellsOf(row).map(({ content, className }, at) => (
+          <div key={rowKeys[row]} role="row" aria-rowindex={row + 2} style={{ top: start }} onPointerEnter={() => point(row)}>
+            {cellsOf(row, row === active.row || row === pointed).map(({ content, className }, at) => (
               <div
                 key={at}
                 role={at === 0 ? 'rowheader' : 'gridcell'}

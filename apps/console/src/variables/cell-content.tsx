@@ -15,6 +15,8 @@ interface CellContentProps {
   readonly tags: ReactNode;
   readonly revealed: Revealed | null;
   readonly actions: readonly Action[];
+  /** Hidden buttons in all rows would be most of the work for a screen. */
+  readonly hasButtons: boolean;
   readonly onMenu: () => void;
 }
 
@@ -24,11 +26,12 @@ export function CellContent({
   tags,
   revealed,
   actions,
+  hasButtons,
   onMenu,
 }: CellContentProps): ReactNode {
   const [firstRevision] = useState(stored?.modifyRevision);
   const isPressed = useRef(false);
-  const buttons = (
+  const buttons = hasButtons && (
     // The focus stays on the grid, whose keys do the same.
     <span
       className="cell-buttons"

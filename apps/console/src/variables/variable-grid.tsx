@@ -72,7 +72,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
     onEdit(null);
     if (returnsFocus) ref.current!.focus();
   };
-  const cellsOf = (at: number): GridCell[] => {
+  const cellsOf = (at: number, isNear: boolean): GridCell[] => {
     const { name, cells, compared } = rows[at]!;
     const values = cells.map((cell, index) => {
       const relation = compared.cells[index]!;
@@ -89,6 +89,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
             revealed={reveal.of(cell)}
             actions={actionsOf(cell, cells, context)}
             onMenu={openMenu}
+            hasButtons={isNear}
           />
         );
       return { content, className: cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind };
