@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -14,8 +16,8 @@ import {
   VariableType,
 } from '@env-cli/wire';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
-import type { status } from '@grpc/grpc-js';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { Client, type status } from '@grpc/grpc-js';
+import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { parse } from 'yaml';
 
@@ -1202,10 +1204,24 @@ describe('errors', () => {
   });
 
   test('an unreachable cluster causes exit code 5', async () => {
-    const { exitCode, stderr } = await run(['get', 'x', '-e', '127.0.0.1:1', '--timeout', '200ms']);
+    // Nothing listens at the port of an outgoing connection.
+    const holder = connect(Number(fakeMember.address.split(':').at(-1)), '127.0.0.1');
+    await once(holder, 'connect');
+    const address = `127.0.0.1:${holder.localPort}`;
+    // The time stands still until the client closes its refused connection. An earlier timeout would not know the cause.
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'clearImmediate', 'queueMicrotask'] });
+    const close = jest.spyOn(Client.prototype, 'close').mockImplementation(function (this: Client) {
+      close.mockRestore();
+      this.close();
+      setImmediate(() => jest.advanceTimersByTime(200));
+    });
+    const { exitCode, stderr } = await run(['get', 'x', '-e', address, '--timeout', '200ms']).finally(() => {
+      jest.useRealTimers();
+      holder.destroy();
+    });
     expect(exitCode).toBe(5);
     expect(stderr).toBe(
-      "env-cli: cannot connect to any member: 127.0.0.1:1: connection refused. Check that the cluster is running and that --endpoint or ENV_CLI_ENDPOINT is correct. To start a trial cluster, run 'env-cli start'.\n",
+      `env-cli: cannot connect to any member: ${address}: connection refused. Check that the cluster is running and that --endpoint or ENV_CLI_ENDPOINT is correct. To start a trial cluster, run 'env-cli start'.\n`,
     );
   });
 
