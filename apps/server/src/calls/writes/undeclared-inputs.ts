@@ -7,6 +7,7 @@ import type { VariableUpdate } from '@env-cli/wire';
 
 import { keyedHash } from '../requests/secret-marks.ts';
 import { commonInputOf, type VariableInputs } from '../requests/variable-inputs.ts';
+import { pendingHash } from './write-body.ts';
 
 /** The properties of a variable that the preparation of a write needs. */
 export type KnownVariable = Pick<VariableCursor, 'secret' | 'type' | 'hash' | 'valueBytes' | 'changedRevision'>;
@@ -40,7 +41,7 @@ export class UndeclaredInputs implements VariableInputs {
     const { secret, type } = common;
     if (secret === false) return common;
     const text = common.value.bytes;
-    const hash = keyedHash(this.#hashKey, text);
+    const hash = pendingHash;
     if (secret === true && type !== null) return { ...common, hash };
     const types = type === null ? typesOfValue(text) : 0;
     return { ...common, hash, facts: { types, unchangedSince: this.#unchangedSince(environment, update.name, text) } };

@@ -1,4 +1,13 @@
-import type { Condition, Operation, SessionUse, VariableInput, WriteBody } from '@env-cli/environments';
+import type { KeyObject } from 'node:crypto';
+
+import {
+  type Condition,
+  keyedHashBytes,
+  type Operation,
+  type SessionUse,
+  type VariableInput,
+  type WriteBody,
+} from '@env-cli/environments';
 import { type Label, toRevision } from '@env-cli/keyspace';
 import { encodeUtf8, unreachable } from '@env-cli/support';
 import type {
@@ -11,6 +20,7 @@ import type {
 
 import { invalid } from '../errors/refusal.ts';
 import { natural } from '../requests/integers.ts';
+import { keyedHash } from '../requests/secret-marks.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 
@@ -46,22 +56,26 @@ export function sealedValuesMax(requests: readonly WriteRequest[]): number {
   return count;
 }
 
+/** Takes the space of a hash until {@link sealedBody} computes it, so that a refused write costs no hashes. */
+export const pendingHash: Uint8Array = new Uint8Array(keyedHashBytes);
+
 /** Encrypts all values with a hash. Validate the write before, because apply cannot read the encrypted values. */
-export function sealedBody(body: WriteBody, namespace: string, secrets: Secrets): WriteBody {
+export function sealedBody(body: WriteBody, namespace: string, secrets: Secrets, hashKey: KeyObject): WriteBody {
   if (!body.operations.some(holdsHashed)) return body;
-  return { ...body, operations: body.operations.map((operation) => sealedOperation(operation, namespace, secrets)) };
+  return { ...body, operations: body.operations.map((operation) => sealedOperation(operation, namespace, secrets, hashKey)) };
 }
 
 function holdsHashed(operation: Operation): boolean {
   return 'variables' in operation && operation.kind !== 'unset' && operation.variables.some(({ hash }) => hash !== null);
 }
 
-function sealedOperation(operation: Operation, namespace: string, secrets: Secrets): Operation {
+function sealedOperation(operation: Operation, namespace: string, secrets: Secrets, hashKey: KeyObject): Operation {
   if (!('variables' in operation) || operation.kind === 'unset') return operation;
   const { environment } = operation;
   const variables = operation.variables.map((input) => {
     if (input.hash === null || input.value?.kind !== 'plain') return input;
-    return { ...input, value: secrets.seal({ namespace, environment, variable: input.name }, input.value.bytes) };
+    const hash = input.hash === pendingHash ? keyedHash(hashKey, input.value.bytes) : input.hash;
+    return { ...input, hash, value: secrets.seal({ namespace, environment, variable: input.name }, input.value.bytes) };
   });
   return { ...operation, variables };
 }

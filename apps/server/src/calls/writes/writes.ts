@@ -210,9 +210,9 @@ export class Writes {
       const metadata = { namespace, session: sessionUseOf(request.session), reason: request.reason };
       const version = isPipelined ? rights.version : this.#checkedVersion(context, demands);
       const proposal = proposalOf(context, body, metadata, version);
-      // Check the values before they are encrypted.
+      // Check the values before they are hashed and encrypted.
       checkProposal(proposal, settings.limits);
-      const sealed = sealedBody(body, namespace, this.#secrets);
+      const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
       this.#attempt(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands, 1).then(
         (done) => callbacks.done(at, done),
         (error: unknown) => callbacks.failed(at, error),

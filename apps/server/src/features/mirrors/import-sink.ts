@@ -75,7 +75,7 @@ export class MemberImportSink implements ImportSink {
     // Values can only be checked before they are encrypted.
     checkProposal(proposal, made.limits);
     await this.#secrets.ensureSeals(made.inputs.filter(({ hash }) => hash !== null).length);
-    const sealed = sealedBody(body, made.namespace, this.#secrets);
+    const sealed = sealedBody(body, made.namespace, this.#secrets, made.hashKey);
     const { result } = await this.#member.propose({ ...proposal, body: sealed }, deadline);
     if (result.kind !== 'refused') return { kind: 'written' };
     if (conflicts.has(result.refusal.code)) return { kind: 'conflict' };
@@ -100,6 +100,7 @@ function writeOf(
   readonly namespace: string;
   readonly mirror: string;
   readonly limits: Limits;
+  readonly hashKey: KeyObject;
   readonly inputs: readonly VariableInput[];
 } | null {
   const row = readMirrors(tables, null).find(({ id }) => id === mirror);
@@ -112,7 +113,7 @@ function writeOf(
   const inputs = variables.flatMap((variable) => inputOf(found.environment, variable, rules) ?? []);
   const { namespace, definition } = row;
   const owner = readMirrorOwner(tables, { namespace, mirror: definition.name });
-  return { owner, accessVersion, namespace, mirror: definition.name, limits: limitsOf(tables), inputs };
+  return { owner, accessVersion, namespace, mirror: definition.name, limits: limitsOf(tables), hashKey: rules.hashKey, inputs };
 }
 
 /** The rules for encrypting a value. */

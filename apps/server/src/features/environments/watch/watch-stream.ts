@@ -17,6 +17,7 @@ import type { Member } from '../../../member/member.ts';
 import { Backlog } from './backlog.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { scopeOf } from './scope.ts';
+import { abortListenersOf } from './shared-signal.ts';
 import type { SlotLogs } from './spanning/slot-logs.ts';
 import { SpanningWatches } from './spanning/spanning-watches.ts';
 import { WatchIds } from './watch-ids.ts';
@@ -93,7 +94,7 @@ export class WatchStream {
     const reading = this.#read();
     const tick = setInterval(() => this.#tick(), progressIntervalMs);
     const wake = (): void => this.#wakeWriter?.();
-    draining.addEventListener('abort', wake);
+    abortListenersOf(draining).add(wake);
     this.#inbox.onCancelled(wake);
     try {
       for (;;) {
@@ -114,7 +115,7 @@ export class WatchStream {
     } finally {
       this.#closed = true;
       clearInterval(tick);
-      draining.removeEventListener('abort', wake);
+      abortListenersOf(draining).delete(wake);
       for (const watch of this.#watches) dispatcher.remove(watch);
       this.#watches.clear();
       this.#spanning?.close();
