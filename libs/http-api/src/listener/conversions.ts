@@ -7,8 +7,8 @@ export type Step = <T>(work: () => T | Promise<T>) => T | Promise<T>;
 
 /** Leaves half of the thread to other work: large conversions take turns, and pause after each step for as long as it took. */
 export class Conversions {
-  /** The limit of buffered bodies also limits this chain. */
-  #last: Promise<unknown> = Promise.resolve();
+  /** The first one runs. The limit of buffered bodies also limits this queue, so a request leaves it when it ends. */
+  readonly #queue = new Set<() => void>();
 
   run<T>(bytes: number, signal: AbortSignal, convert: (step: Step) => T | Promise<T>): T | Promise<T> {
     if (bytes <= limits.promptBytesMax) return convert((work) => work());
@@ -18,15 +18,29 @@ export class Conversions {
       try {
         return await work();
       } finally {
-        // The rest of this turn counts too: it contains the handler of a call that the step has started.
+        // The next turn counts too: the handler of a call that the step has started reads the state in it.
+        await setImmediate();
         await setImmediate();
         await setTimeout(performance.now() - startMs);
       }
     };
-    const result = this.#last.then(() => convert(step));
-    this.#last = result.then(ignore, ignore);
-    return result;
+    return this.#inTurn(signal, () => convert(step));
+  }
+
+  async #inTurn<T>(signal: AbortSignal, work: () => T | Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wake = (): void => resolve();
+    signal.addEventListener('abort', wake);
+    try {
+      if (this.#queue.add(wake).size > 1) await promise;
+      signal.throwIfAborted();
+      return await work();
+    } finally {
+      signal.removeEventListener('abort', wake);
+      this.#queue.delete(wake);
+      const [first] = this.#queue;
+      first?.();
+    }
   }
 }
-
-function ignore(): void {}

@@ -4,19 +4,31 @@ import { ErrorInfoSchema } from '@env-cli/wire';
 
 import { limits } from '../limits.ts';
 import type { Step } from '../listener/conversions.ts';
-import { isObject } from './bounded-json.ts';
 
 /** A response can contain a status with details. */
 const options = { registry: createRegistry(ErrorInfoSchema.file) };
 
-/** Converts a binary response. A long list takes several steps. */
-export async function jsonOf(type: DescMessage, message: Uint8Array, step: Step): Promise<Uint8Array> {
-  const json: JsonObject = {};
+const comma = Buffer.from(',');
+
+/** Converts a binary response. A long list takes several steps. Each one keeps only text, because live objects slow the collector. */
+export function jsonOf(type: DescMessage, message: Uint8Array, step: Step): Uint8Array | Promise<Uint8Array> {
+  if (message.length > limits.promptBytesMax) return jsonInSteps(type, message, step);
+  return Buffer.from(`${JSON.stringify(fieldsOf(type, message))}\n`);
+}
+
+async function jsonInSteps(type: DescMessage, message: Uint8Array, step: Step): Promise<Uint8Array> {
+  const texts = new Map<string, Buffer[]>();
   for (const part of partsOf(message)) {
-    const fields = await step(() => toJson(type, fromBinary(type, part), options) as JsonObject);
-    for (const [name, value] of Object.entries(fields)) json[name] = merged(json[name], value);
+    await step(() => {
+      for (const [name, value] of Object.entries(fieldsOf(type, part))) texts.set(name, merged(texts.get(name), value));
+    });
   }
-  return step(() => Buffer.from(`${JSON.stringify(json)}\n`));
+  const fields = [...texts].flatMap(([name, text]) => [comma, Buffer.from(`"${name}":`), ...text]);
+  return step(() => Buffer.concat([Buffer.from('{'), ...fields.slice(1), Buffer.from('}\n')]));
+}
+
+function fieldsOf(type: DescMessage, message: Uint8Array): JsonObject {
+  return toJson(type, fromBinary(type, message), options) as JsonObject;
 }
 
 /** Cuts a message between its fields. Each part is a valid message. */
@@ -31,7 +43,10 @@ function* partsOf(message: Uint8Array): Iterable<Uint8Array> {
   yield message.subarray(start);
 }
 
-function merged(earlier: JsonValue | undefined, later: JsonValue): JsonValue {
-  if (Array.isArray(earlier)) return earlier.concat(later);
-  return isObject(earlier) && isObject(later) ? { ...earlier, ...later } : later;
+/** The text of a field in pieces. A list or a map continues in later parts, and its last piece is the closing bracket. */
+function merged(earlier: readonly Buffer[] | undefined, later: JsonValue): Buffer[] {
+  const text = Buffer.from(JSON.stringify(later));
+  if (typeof later !== 'object') return [text];
+  const start = earlier === undefined ? [text.subarray(0, 1)] : [...earlier.slice(0, -1), comma];
+  return [...start, text.subarray(1, -1), text.subarray(-1)];
 }

@@ -44,6 +44,8 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
       const headers = { etag, 'x-env-cli-revision': String(revision) };
       if (environment === undefined) return exchange.respond(304, headers);
       const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
+      // Escapes can make the text six times as long.
+      exchange.hold(Buffer.byteLength(body) - bytes);
       const isJson = query.variable === null && query.format === 'json';
       return exchange.respond(
         200,

@@ -1,0 +1,95 @@
+import { getEventListeners, once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+
+import { HmacSha256 } from '@env-cli/support';
+import { until } from '@env-cli/support/testing';
+import { afterEach, expect, jest, test } from '@jest/globals';
+
+import { STOPPING } from '../../apps/server/src/base/providers.ts';
+import { limits } from '../../libs/http-api/src/limits.ts';
+import { HttpUser, writeOf } from './requests.ts';
+import { ServedApi } from './served-api.ts';
+
+let api: ServedApi;
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await api.close();
+});
+
+const lower = (name: keyof typeof limits, value: number): unknown => jest.replaceProperty(limits, name, value as never);
+const figure = (name: string): number => api.listener.figures()[`http_${name}`]!;
+const silentClient = (): Socket => connect(api.listener.port, '127.0.0.1').resume();
+
+test('a connection above the limit is closed, and a free place is used again', async () => {
+  lower('connectionsMax', 2);
+  api = await ServedApi.start();
+  const [first] = [silentClient(), silentClient()];
+  await until(() => figure('connections') === 2);
+  await once(silentClient(), 'close');
+  expect(figure('connections_refused_total')).toBe(1);
+  first.destroy();
+  await until(() => figure('connections') === 1);
+  expect((await new HttpUser(api.origin).call('Access/WhoAmI')).outcome).toBe('200');
+});
+
+test('a connection is closed when it has been idle, but not during a request', async () => {
+  lower('idleMsMax', 0);
+  api = await ServedApi.start('required');
+  const watching = await api.user('ann', 2);
+  await watching.watch(['web']).next();
+  await watching.call('Access/WhoAmI');
+  const idle = await api.user('ann', 2);
+  await Promise.all([idle.call('Access/WhoAmI'), once(idle.session!, 'close')]);
+  expect((await watching.call('Access/WhoAmI')).outcome).toBe('200');
+  expect(watching.session!.remoteSettings.maxConcurrentStreams).toBe(100);
+});
+
+test.each([1, 2] as const)('HTTP/%i: a request above the limit is refused until another one ends', async (version) => {
+  lower('requestsMax', 2);
+  api = await ServedApi.start('required');
+  const user = await api.user('ann', version);
+  const watches = [user.watch(['web']), user.watch(['web'])] as const;
+  for (const watch of watches) await watch.next();
+  expect((await user.call('Access/WhoAmI')).outcome).toBe('503 TOO_BUSY');
+  await watches[0].return();
+  await until(() => figure('requests_open') === 1);
+  expect((await user.call('Access/WhoAmI')).outcome).toBe('200');
+});
+
+test('an unread response counts with its full size, and only for 60 s', async () => {
+  api = await ServedApi.start('required');
+  const user = await api.user('ann', 2);
+  const values = Object.fromEntries(Array.from({ length: 50 }, (_, n) => [`V${n}`, '"'.repeat(10_000)]));
+  await user.call('Environments/Write', writeOf('create', 'web', values));
+  await until(() => figure('requests_open') === 0);
+  const timers = jest.spyOn(globalThis, 'setTimeout');
+  const { headers } = await user.open('/v1/environments/web');
+  expect(figure('buffered_bytes')).toBe(Number(headers['content-length']));
+  const [expire] = timers.mock.calls.findLast(([, delayMs]) => delayMs === 60_000)!;
+  expire();
+  await until(() => figure('requests_open') === 0);
+  expect(figure('buffered_bytes')).toBe(0);
+});
+
+test('a write that is too large is refused before its values are hashed', async () => {
+  api = await ServedApi.start();
+  const variables = Array.from({ length: 2_000 }, (_, n) => ({ name: `V${n}`, value: 'x'.repeat(400), secret: true, type: 0 }));
+  const write = (...names: string[]) =>
+    new HttpUser(api.origin).call('Environments/Write', {
+      operations: names.map((environment) => ({ environment, create: { variables } })),
+    });
+  const hashes = jest.spyOn(HmacSha256.prototype, 'hash');
+  expect((await write('a')).outcome).toBe('200');
+  expect(hashes.mock.calls.length).toBe(variables.length);
+  expect((await write('b', 'c', 'd', 'e')).text).toContain('writeBytesMax');
+  expect(hashes.mock.calls.length).toBe(variables.length);
+});
+
+test('further streams do not lengthen the list that each new stream must search', async () => {
+  api = await ServedApi.start();
+  const listenersWithStream = async (): Promise<number> => {
+    await new HttpUser(api.origin).watch(['web']).next();
+    return getEventListeners(api.server.modules.get(STOPPING), 'abort').length;
+  };
+  expect(await listenersWithStream()).toBe(await listenersWithStream());
+});
