@@ -110,9 +110,14 @@ test('no token and no malformed request reaches the log of a member', async () =
 test("'env-cli console' lends its identity for a one-time code, and continues after its member stops", async () => {
   const interrupted = new AbortController();
   const printed = Promise.withResolvers<string>();
-  const result = run(['console'], { env: world.adminEnv, interrupted: interrupted.signal, onOutput: printed.resolve });
+  const result = run(['console', '-n', 'team'], {
+    env: world.adminEnv,
+    interrupted: interrupted.signal,
+    onOutput: printed.resolve,
+  });
   try {
     const link = new URL(await Promise.race([printed.promise, result.then(({ stderr }) => stderr)]));
+    expect(link.pathname).toBe('/ui/n/team/');
     const [user, code] = [new HttpUser(link.origin), link.hash.replace('#code=', '')];
     expect((await user.call('Access/WhoAmI', {}, { 'x-env-cli': code })).outcome).toBe('401 UNIDENTIFIED');
     expect((await user.watch(['a']).next()).value).toMatchObject({ error: { reason: 'UNIDENTIFIED' } });

@@ -30,9 +30,10 @@ interface Served {
 }
 
 async function serve({ io, settings }: Invocation, { client, port, principal, signal }: Served): Promise<void> {
+  const path = settings.namespace === 'default' ? '/ui/' : `/ui/n/${settings.namespace}/`;
   const printLink = async (introduction: string): Promise<void> => {
     await printMessage(io, introduction);
-    await printData(io, `http://${host}:${listener.port}/ui/#code=${login.code}\n`);
+    await printData(io, `http://${host}:${listener.port}${path}#code=${login.code}\n`);
   };
   const login = new CodeLogin(() => void printLink('A browser has used the link. The link for another one:').catch(ignore));
   const listener = new ApiListener({

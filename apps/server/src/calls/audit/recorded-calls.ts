@@ -131,7 +131,10 @@ const access: Recordings<typeof Access> = {
   denials: null,
   audit: null,
   auditAnchors: null,
-  change: { verb: 'grant', about: ({ edits }) => edits.slice(0, accessEditsMax).map(subjectOfEdit) },
+  change: {
+    verb: 'grant',
+    about: ({ edits, dryRun }) => edits.slice(0, accessEditsMax).map(dryRun ? subjectOfDryRun : subjectOfEdit),
+  },
   createToken: {
     verb: 'grant',
     about: ({ namespace, service }) => ({ namespace, object: `create token of ${service}` }),
@@ -169,6 +172,11 @@ function subjectOfEdit({ edit }: AccessEdit): Subject {
     default:
       return unreachable(edit);
   }
+}
+
+function subjectOfDryRun(edit: AccessEdit): Subject {
+  const subject = subjectOfEdit(edit);
+  return { ...subject, object: `dry run: ${subject.object ?? ''}` };
 }
 
 function subjectOfGrant(change: 'give' | 'revoke', grant: AccessGrant): Subject {
