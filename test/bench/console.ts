@@ -1,5 +1,5 @@
 import { connect } from '@env-cli/client';
-import type { Browser } from 'playwright-core';
+import type { Browser, BrowserContext } from 'playwright-core';
 
 import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
@@ -24,7 +24,7 @@ function lineOf(title: string, timesMs: readonly number[]): string {
   return `${title}: median ${at(0.5)} ms, p99 ${at(0.99)} ms (${timesMs.length} samples)`;
 }
 
-async function measureLoads(title: string, browser: Pick<Browser, 'newPage'>, url: string): Promise<string> {
+async function measureLoads(title: string, browser: Browser | BrowserContext, url: string): Promise<string> {
   const timesMs: number[] = [];
   for (let count = 0; count < loadCount; count++) {
     const page = await browser.newPage();
