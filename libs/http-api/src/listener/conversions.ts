@@ -29,8 +29,9 @@ export class Conversions {
 
   async #inTurn<T>(signal: AbortSignal, work: () => T | Promise<T>): Promise<T> {
     signal.throwIfAborted();
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = (): void => resolve();
+    // `env-cli console` runs on Node.js 20, which lacks `Promise.withResolvers`.
+    let wake!: () => void;
+    const promise = new Promise<void>((resolve) => (wake = () => resolve()));
     signal.addEventListener('abort', wake);
     try {
       if (this.#queue.add(wake).size > 1) await promise;
