@@ -1,7 +1,7 @@
+import { FormatError } from '@env-cli/formats';
 import { expect } from '@jest/globals';
 import * as fc from 'fast-check';
 
-import { CliError } from '../../apps/cli/src/errors/cli-error.ts';
 import { parseDotenv, quotedDotenvAssignment } from '../../libs/formats/src/dotenv.ts';
 import { parseEnvironmentLine } from '../../apps/cli/src/formats/environment-line.ts';
 import { LineError } from '../../libs/formats/src/line-error.ts';
@@ -65,10 +65,10 @@ for (const format of ['dotenv', 'properties', 'systemd', 'env-file'] satisfies I
     fc.tuple(bytesOf(lines.map((text) => `A=${text}`)), fc.boolean()),
     async ([bytes, resolved]) => {
       const result = await parseVariables('a', bytes, { format, resolveReferences: resolved }).catch((error: unknown) => {
-        if (error instanceof CliError) return error;
+        if (error instanceof FormatError) return error;
         throw error;
       });
-      if (result instanceof CliError) {
+      if (result instanceof FormatError) {
         const lineCount = Buffer.from(bytes)
           .toString('latin1')
           .split(/\r\n|\r|\n/).length;

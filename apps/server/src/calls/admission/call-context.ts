@@ -55,6 +55,8 @@ export interface CallContext {
   readonly demands: Demands | null;
   /** The version of the access rules by which the gate checked `demands`. */
   readonly checkedVersion: number;
+  /** The version of the access rules that accepted the proof of the caller. Null if the call needs no proof. */
+  readonly provenVersion: number | null;
   /** `/envcli.v1.Environments/Get`. */
   readonly path: string;
   /** End of the client's certificate in milliseconds since 1970. Null without TLS, for access tokens and for forwarded calls. */
@@ -91,5 +93,11 @@ export interface CallContext {
  * has lost one meanwhile must still learn that the command was applied.
  */
 export function afterCommit(context: CallContext): CallContext {
-  return { ...context, demands: null };
+  return { ...context, demands: null, provenVersion: null };
+}
+
+/** Throws if rules that are newer than the admission have ended the token or the certificate of the caller. */
+export function requireProof(context: CallContext, rulesVersion: number): void {
+  const refused = rulesVersion > (context.provenVersion ?? Infinity) ? context.refusalOfProof() : null;
+  if (refused !== null) throw refused;
 }

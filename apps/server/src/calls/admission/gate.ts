@@ -75,7 +75,10 @@ export class Gate {
     const rights = access.rightsOf(caller.identity);
     const demands: Demands = (mirrors) => (rule === 'identity' ? [] : rule(request, mirrors));
     if (rights.accepts(demands)) return this.#contextOf(call, caller, demands, rights.version);
-    return access.require(caller.identity, demands).then(({ version }) => this.#contextOf(call, caller, demands, version));
+    // The newest rules can also end the proof.
+    return access
+      .require(caller.identity, demands)
+      .then(({ version }) => this.#contextOf(call, this.callerOf(call), demands, version));
   }
 
   /** Verifies the access token of a call. Returns null if this is not necessary. Rejects with {@link Refused}. */
@@ -120,6 +123,7 @@ export class Gate {
       ...caller,
       demands,
       checkedVersion,
+      provenVersion: caller === anonymous ? null : this.#options.access.rules.version,
       path: call.getPath(),
       hasDeadline,
       deadline: performance.now() + timeoutMs,

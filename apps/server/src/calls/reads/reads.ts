@@ -1,7 +1,7 @@
 import type { ReadOptions } from '@env-cli/wire';
 
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
-import type { CallContext } from '../admission/call-context.ts';
+import { type CallContext, requireProof } from '../admission/call-context.ts';
 import type { Audit } from '../audit/audit.ts';
 import { ClientReveals, type Reveals } from '../audit/reveals.ts';
 import { Refused } from '../errors/refusal.ts';
@@ -114,6 +114,7 @@ export class Reads {
         secretHistory: this.#secretHistory,
         marks: this.regions?.seen.of(context),
       });
+      requireProof(context, this.#access.rules.version);
       if (context.demands !== null && snapshot.rights.version !== context.checkedVersion)
         snapshot.rights.require(context.demands);
       return work(snapshot);

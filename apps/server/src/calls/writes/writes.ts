@@ -15,7 +15,7 @@ import { assert, encodeUtf8 } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
 import type { Applied, Member, Proposal, ReadNeed } from '../../member/member.ts';
-import type { CallContext } from '../admission/call-context.ts';
+import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import { homeWithoutPlacement } from '../requests/selection.ts';
@@ -156,6 +156,7 @@ export class Writes {
       require();
       return ofMethod(mirrors);
     };
+    requireProof(context, this.#access.rules.version);
     const proposal = proposalOf(context, body, metadata, this.#checkedVersion(context, demands));
     checkProposal(proposal, settings.limits);
     return this.#attempt(context, proposal, demands, 1);
@@ -208,6 +209,7 @@ export class Writes {
         return;
       }
       const metadata = { namespace, session: sessionUseOf(request.session), reason: request.reason };
+      requireProof(context, rights.version);
       const version = isPipelined ? rights.version : this.#checkedVersion(context, demands);
       const proposal = proposalOf(context, body, metadata, version);
       // Check the values before they are hashed and encrypted.
