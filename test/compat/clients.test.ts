@@ -140,3 +140,17 @@ describe.each(pairs)('$title', ({ build, released }) => {
     ]);
   }, 120_000);
 });
+
+test.each(releasedBuilds())('a member of %s refuses a dry run, and does not execute it', async (build) => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+  const cluster = await LocalCluster.start({ memberCount: 1, program: () => unpackBuild(build, folder) });
+  const client = await presentSdk.connect(cluster.addresses, { timeoutMs: 60_000 });
+  try {
+    await expect(client.environments.create('dry', { dryRun: true })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+    expect(await all(client.environments.list())).toEqual([]);
+  } finally {
+    await client.close();
+    await cluster.close();
+    rmSync(folder, { recursive: true, force: true });
+  }
+});

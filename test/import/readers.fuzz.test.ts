@@ -1,4 +1,4 @@
-import { FormatError } from '@env-cli/formats';
+import { FormatError, type ImportFormat, parseVariables } from '@env-cli/formats';
 import { expect } from '@jest/globals';
 import * as fc from 'fast-check';
 
@@ -7,7 +7,6 @@ import { parseEnvironmentLine } from '../../apps/cli/src/formats/environment-lin
 import { LineError } from '../../libs/formats/src/line-error.ts';
 import { findUnresolved, resolveReferences } from '../../libs/formats/src/references.ts';
 import { linesOf } from '../../apps/cli/src/formats/text-lines.ts';
-import { parseVariables, type ImportFormat } from '../../libs/formats/src/variables-file.ts';
 import { fuzz, mutated } from '../support/fuzz.ts';
 
 /** Stands for a secret. It starts with a digit, so it is never a valid name. */

@@ -48,6 +48,7 @@ export type {
   WriteAnswer,
   WriteOneOptions,
 } from './environments/environment-calls.ts';
+export { type GenerateOptions, generateSecret } from './environments/generated-secret.ts';
 export type {
   DeliveryState,
   DriftPolicy,

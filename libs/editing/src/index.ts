@@ -13,4 +13,5 @@ export {
   withEdits,
 } from './pending-change.ts';
 export { planWrite } from './planned-write.ts';
+export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';

@@ -75,6 +75,7 @@ export { RestoredState, restoreRevisionStep } from './cluster/restored-state.ts'
 export { decodeResult, encodeResult, replayOf } from './results/result-codec.ts';
 export { clientSessionsMaxOf, isIdentified, unauthenticatedPrincipal } from './sessions/session-commands.ts';
 export { type AppliedState, MachineTransaction, StateMachine } from './apply/state-machine.ts';
+export { previewCommand } from './apply/preview.ts';
 export { refusalOfCommand } from './validation/command-rules.ts';
 export { typesOfValue } from './validation/variable-type-rules.ts';
 export { commandRows, rowsOfBytes } from './limits/work-meter.ts';

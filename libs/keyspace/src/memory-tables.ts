@@ -13,7 +13,7 @@ interface MemoryTable {
   readonly keys: string[];
 }
 
-/** A fake store in memory for tests and the simulator. Copies all rows on reads and writes, like the real store. */
+/** A store in memory for previews, tests and the simulator. Copies all rows on reads and writes, like the real store. */
 export class MemoryTables implements Tables {
   readonly #tables: Record<TableName, MemoryTable>;
 

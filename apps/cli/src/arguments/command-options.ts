@@ -39,6 +39,10 @@ export function addWriteOptions(command: Command): Command {
     .option('--reason <text>', 'reason for the change, shown in the history');
 }
 
+export function addDryRunOption(command: Command): Command {
+  return command.option('--dry-run', 'show the changes, and write nothing');
+}
+
 /** Adds the option of a verb that changes environments. */
 export function addWaitOption(command: Command): Command {
   const text = 'wait until all mirrors have delivered the change; stop after 30 s, or when a mirror needs an operator';

@@ -70,6 +70,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['set', Environments.method.write, write(set)],
   ['if a value is equal', Environments.method.write, write(set, hasValue)],
   ['delete', Environments.method.write, write({ case: 'delete', value: {} })],
+  ['set', Environments.method.preview, (place) => ({ write: write(set)(place) })],
   ['masked', Environments.method.history, read(View.MASKED)],
   ['masked', Environments.method.diff, ({ namespace, name }) => ({ namespace, name, otherName: name })],
   ['', Environments.method.sealingKey, nothing],

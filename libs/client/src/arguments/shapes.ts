@@ -543,6 +543,7 @@ const writeOptionsShape: Shape = {
   properties: {
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
+    'dryRun?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -555,6 +556,7 @@ const setOptionsShape: Shape = {
     'ifRevision?': 'count',
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
+    'dryRun?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -566,6 +568,7 @@ const writeOneOptionsShape: Shape = {
     'ifRevision?': 'count',
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
+    'dryRun?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -579,6 +582,7 @@ const createOptionsShape: Shape = {
     'description?': 'string',
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
+    'dryRun?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -756,6 +760,9 @@ const routerOptionsShape: Shape = {
     'backoff?': { properties: { 'initialMs?': 'number', 'maxMs?': 'limit' } },
   },
 };
+const generateOptionsShape: Shape = {
+  properties: { 'format?': { values: ['alphanumeric', 'base64', 'base64url', 'hex'] }, 'bytes?': 'count' },
+};
 const sealRequestShape: Shape = {
   properties: { publicKey: 'string', 'namespace?': 'string', environment: 'string', variable: 'string', value: 'string' },
 };
@@ -766,6 +773,7 @@ export const functionSignatures = {
     parameters: { addresses: { either: ['string', { items: 'string' }] }, 'options?': clientOptionsShape },
   },
   connectRegions: { rejects: true, parameters: { regions: { items: regionEndpointShape }, 'options?': routerOptionsShape } },
+  generateSecret: { rejects: false, parameters: { 'options?': generateOptionsShape } },
   seal: { rejects: false, parameters: { request: sealRequestShape } },
 } satisfies Record<string, Signature>;
 
@@ -1183,6 +1191,7 @@ export const methodSignatures = {
           properties: {
             'reason?': 'string',
             'awaitMirrors?': awaitMirrorsShape,
+            'dryRun?': 'boolean',
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',
@@ -1203,6 +1212,7 @@ export const methodSignatures = {
             'ifRevision?': 'count',
             'reason?': 'string',
             'awaitMirrors?': awaitMirrorsShape,
+            'dryRun?': 'boolean',
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',

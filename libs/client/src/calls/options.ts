@@ -59,6 +59,8 @@ export interface WriteOptions extends CallOptions, HomeOptions {
    * `timeoutMs` of the call.
    */
   readonly awaitMirrors?: AwaitMirrors;
+  /** Writes nothing. The result has the changes in `preview`, and the call rejects as the write would. Defaults to false. */
+  readonly dryRun?: boolean;
 }
 
 /** The mirrors that a write waits for. */

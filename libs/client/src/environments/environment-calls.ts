@@ -88,6 +88,8 @@ export interface WriteAnswer {
   readonly mirrorsBehind: readonly string[];
   /** The mirrors of `mirrorsBehind` that need an operator. They ended the wait at once. */
   readonly mirrorsStuck: readonly StuckMirror[];
+  /** Only with `dryRun`: the masked changes. If they are `truncated`, variables or earlier values are missing. */
+  readonly preview?: { readonly changes: readonly Change[]; readonly truncated: boolean };
 }
 
 /** Options of a write to one environment. */

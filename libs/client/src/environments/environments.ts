@@ -1,4 +1,4 @@
-import { create } from '@bufbuild/protobuf';
+import { create, fromBinary } from '@bufbuild/protobuf';
 import {
   anyHome,
   BatchGetRequestSchema,
@@ -8,8 +8,10 @@ import {
   HistoryRequestSchema,
   ListRequestSchema,
   NamespacesRequestSchema,
+  PreviewRequestSchema,
   SealingKeyRequestSchema,
   WatchStartSchema,
+  WriteRequestSchema,
 } from '@env-cli/wire';
 
 import { wireReadOptions, type Calls } from '../calls/calls.ts';
@@ -263,6 +265,7 @@ export class Environments {
 
   /** Other methods call this one, so that their arguments are checked only once. */
   async #write(request: Parameters<Environments['write']>[0], options: WriteOptions): Promise<WriteAnswer> {
+    if (options.dryRun) return await this.#preview(request, options);
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
@@ -275,6 +278,29 @@ export class Environments {
     const { revision, changed, replayed, mirrorsBehind } = response;
     const mirrorsStuck = response.mirrorsStuck.map(stuckMirrorOf);
     return { header: headerOf(header, home), revision: numberOf(revision), changed, replayed, mirrorsBehind, mirrorsStuck };
+  }
+
+  async #preview(request: Parameters<Environments['write']>[0], options: WriteOptions): Promise<WriteAnswer> {
+    const write = fromBinary(WriteRequestSchema, encodeWrite(this.#calls.namespace(options), request, options.reason ?? ''));
+    const bounds = this.#calls.bounds(options);
+    return await this.#calls.read(
+      hasRevision(request) ? { ...options, home: options.home ?? false } : options,
+      async ({ options: { home }, began }) => {
+        const message = create(PreviewRequestSchema, { write: { ...write, home } });
+        const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
+        const header = headerOf(response.header, home);
+        const preview = { changes: response.changes.map(changeOf), truncated: response.truncated };
+        return {
+          header,
+          revision: header.revision,
+          changed: preview.changes.length > 0,
+          replayed: false,
+          mirrorsBehind: [],
+          mirrorsStuck: [],
+          preview,
+        };
+      },
+    );
   }
 
   /** Sets variables and keeps the others. */

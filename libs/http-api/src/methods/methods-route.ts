@@ -18,7 +18,17 @@ const methodsByPath: ReadonlyMap<string, DescMethod> = new Map(
 );
 
 /** The unary methods with large responses. They change nothing, so TOO_BUSY is still true after their execution. */
-const largeReads: ReadonlySet<string> = new Set(['Get', 'BatchGet', 'List', 'History', 'Diff', 'GetConflict', 'Plan', 'Show']);
+const largeReads: ReadonlySet<string> = new Set([
+  'Get',
+  'BatchGet',
+  'List',
+  'History',
+  'Diff',
+  'Preview',
+  'GetConflict',
+  'Plan',
+  'Show',
+]);
 
 /** Maximum delay of a Node.js timer. */
 const timerMsMax = 2 ** 31 - 1;

@@ -1,6 +1,12 @@
 import { Option, type Command } from 'commander';
 
-import { addExamples, addOutputOption, addRevealOption, addWaitOption } from '../../arguments/command-options.ts';
+import {
+  addDryRunOption,
+  addExamples,
+  addOutputOption,
+  addRevealOption,
+  addWaitOption,
+} from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { EditFlags } from './edit.ts';
 
@@ -15,7 +21,7 @@ export function addEditVerb(program: Command, state: ProgramState): void {
     .option('--create', 'create the environment if it does not exist')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
-    edit,
+    addDryRunOption(edit),
     [
       'env-cli edit payments/prod',
       'env-cli edit payments/prod --reveal --format yaml',

@@ -2,6 +2,7 @@ import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer }
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { printDryRun } from '../environments/dry-run.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
 import {
   EditError,
@@ -14,7 +15,7 @@ import {
   withoutErrors,
   type EditFormat,
 } from './edit-document.ts';
-import { assertMirrored, waitOptions, type WaitFlags } from '../environments/mirror-wait.ts';
+import { assertMirrored, writeModeOf, type WaitFlags } from '../environments/mirror-wait.ts';
 import { editInEditor } from './editor.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -60,6 +61,7 @@ export async function edit(invocation: Invocation, environment: string, flags: E
   if (written === null) return await printMessage(invocation.io, 'Nothing was changed.');
   const { response, merged } = written;
   const others = merged ? ' Concurrent changes of other clients were kept.' : '';
+  if (response.preview !== undefined) return await printDryRun(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(invocation.io, `${environment} is at revision ${writtenRevision(response)}.${others}`);
   assertMirrored(response);
@@ -129,7 +131,7 @@ async function write({ invocation, environment, flags, before: first }: EditSess
   let before = first;
   let operations: readonly Operation[] = editOperations(environment, before, parseEditDocument(text, flags.format));
   if (operations.length === 0) return null;
-  const options = { ...(flags.reason === undefined ? {} : { reason: flags.reason }), ...waitOptions(flags) };
+  const options = { ...(flags.reason === undefined ? {} : { reason: flags.reason }), ...writeModeOf(flags) };
   return await withClient(invocation, async (client) => {
     for (let merges = 0; ; merges++) {
       const revision = before?.modifyRevision ?? 0;

@@ -6,7 +6,7 @@ import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { copiedLabels } from '../manifests/owner-labels.ts';
 import { oneLine } from '../../output/text.ts';
-import { waitOptions } from './mirror-wait.ts';
+import { writeModeOf } from './mirror-wait.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
 export interface CopyFlags extends WriteFlags {
@@ -26,14 +26,14 @@ export async function copy(invocation: Invocation, source: string, target: strin
   const response = await withClient(invocation, async (client) => {
     const { environment: sourceEnvironment } = await client.environments.get(source, readOptions(invocation, 'full'));
     invocation.attempt = { environment: target, mayReplace: true, mayCreate: true };
-    const before = replace ? await readTarget(invocation, () => client.environments.get(target), flags) : null;
+    const before = replace ? await readTarget(() => client.environments.get(target), flags) : null;
     const revision = ifRevision ?? before?.modifyRevision;
     invocation.attempt = { ...invocation.attempt, ifRevision: revision };
     const conditions: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment: target, revision }];
     const reason = flags.reason ?? `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
     return await client.environments.write(
       { operations: copyOperations(target, sourceEnvironment, before), conditions },
-      { reason, ...waitOptions(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
+      { reason, ...writeModeOf(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
     );
   });
   await confirm(
@@ -44,8 +44,7 @@ export async function copy(invocation: Invocation, source: string, target: strin
 }
 
 /** Returns the environment that will be replaced. Null: it does not exist, and `--create` is set. */
-async function readTarget(
-  invocation: Invocation,
+export async function readTarget(
   get: () => Promise<{ readonly environment: Environment }>,
   { create = false }: CopyFlags,
 ): Promise<Environment | null> {
@@ -91,7 +90,7 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
  * `wasSecret`: whether the target has a secret with this name. Only then does the update remove the secret mark explicitly. The cluster stores
  * such a value unencrypted.
  */
-function updateOf(
+export function updateOf(
   environment: Environment,
   { name, value, secret, type, comment }: Environment['variables'][number],
   wasSecret: boolean,

@@ -4,6 +4,7 @@ import type { ProgramState } from '../../verb-action.ts';
 import { addEditVerb } from '../edit/edit-command.ts';
 import { addImportVerb } from '../import/import-command.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
+import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
 import { addRunVerb } from '../run/run-command.ts';
 import { addDiffVerb, addExportVerb, addGetVerb, addHistoryVerb, addListVerb, addWatchVerb } from './read-commands.ts';
 import {
@@ -23,12 +24,14 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addListVerb,
     addHistoryVerb,
     addDiffVerb,
+    addCompareVerb,
     addWatchVerb,
     addSetVerb,
     addMarkVerb,
     addUnsetVerb,
     addCreateVerb,
     addCopyVerb,
+    addPromoteVerb,
     addEditVerb,
     addRollbackVerb,
     addDeleteVerb,

@@ -6,10 +6,12 @@ import { formatStuckMirrors } from '../mirrors/stuck-mirrors.ts';
 
 export interface WaitFlags {
   readonly wait?: 'mirrored';
+  readonly dryRun?: boolean;
 }
 
-/** The options of a write for `--wait`. */
-export function waitOptions({ wait }: WaitFlags): Pick<WriteOptions, 'awaitMirrors'> {
+/** The options of a write for `--wait` and `--dry-run`. */
+export function writeModeOf({ wait, dryRun }: WaitFlags): Pick<WriteOptions, 'awaitMirrors' | 'dryRun'> {
+  if (dryRun === true) return { dryRun };
   return wait === undefined ? {} : { awaitMirrors: {} };
 }
 
@@ -31,8 +33,8 @@ export class MirrorWait {
     this.#flags = flags;
   }
 
-  async write(send: (options: Pick<WriteOptions, 'awaitMirrors'>) => Promise<WriteAnswer>): Promise<WriteAnswer> {
-    const response = await send(this.#undelivered === null ? waitOptions(this.#flags) : {});
+  async write(send: (options: WriteOptions) => Promise<WriteAnswer>): Promise<WriteAnswer> {
+    const response = await send(this.#undelivered === null ? writeModeOf(this.#flags) : {});
     if (this.#flags.wait !== undefined && response.mirrorsBehind.length > 0) this.#undelivered ??= response;
     return response;
   }

@@ -5,11 +5,10 @@ import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDiff } from './diff.ts';
-import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
+import { assertMirrored, writeModeOf, type WaitFlags } from './mirror-wait.ts';
 import { markAdvice } from './secret-marks-hint.ts';
 
 export interface RollbackFlags extends WaitFlags {
-  readonly dryRun?: boolean;
   readonly ifRevision?: number;
   readonly reason?: string;
 }
@@ -39,7 +38,7 @@ export async function rollback(
         operations: [{ kind: 'restore', environment, revision }],
         conditions: ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }],
       },
-      { reason, ...waitOptions(flags) },
+      { reason, ...writeModeOf(flags) },
     );
     // The rollback is done, so an error in the hint does not matter.
     return {

@@ -2,6 +2,7 @@ import { Option, type Command } from 'commander';
 
 import { labelArgument, requiredRevisionArgument } from '../../arguments/argument-parsers.ts';
 import {
+  addDryRunOption,
   addExamples,
   addOutputOption,
   addReadOptions,
@@ -22,18 +23,19 @@ const valuesHelp = `NAME=@file reads the value from a file, and NAME=- from stan
 See 'env-cli help values'.`;
 
 export function addSetVerb(program: Command, state: ProgramState): void {
-  const set = program.command('set <environment> <assignments...>').description('Set variables; other variables do not change');
+  const set = program.command('set <environment> [assignments...]').description('Set variables; other variables do not change');
   addOutputOption(addWaitOption(addWriteOptions(addValueOptions(set)))).option(
     '--create',
     'create the environment if it does not exist',
   );
   addExamples(
-    set,
+    addDryRunOption(set),
     [
       'env-cli set payments/prod DB_URL=postgres://db/payments --create',
       'env-cli set payments/prod --secret API_KEY=@key.txt',
       'env-cli set payments/prod --secret API_KEY      # asks for the value',
       'pass show token | env-cli set payments/prod --secret TOKEN=-',
+      'env-cli set payments/prod --generate COOKIE_KEY',
       'env-cli set payments/prod RETRIES=3 --if-revision 12',
       'env-cli set payments/prod RETRIES=3 --wait mirrored',
     ],
@@ -50,7 +52,7 @@ export function addMarkVerb(program: Command, state: ProgramState): void {
     .description('Change the secret mark, comment or type of variables; their values do not change');
   addOutputOption(addWaitOption(addWriteOptions(addPropertyOptions(mark))));
   addExamples(
-    mark,
+    addDryRunOption(mark),
     [
       'env-cli mark payments/prod API_KEY DB_PASSWORD --secret',
       "env-cli mark payments/prod RETRIES --type number --comment 'attempts for each payment'",
@@ -68,7 +70,10 @@ knows it, and mirrors may have copied it. --no-secret and --type need the right 
 export function addUnsetVerb(program: Command, state: ProgramState): void {
   const unset = program.command('unset <environment> <names...>').description('Remove variables');
   addOutputOption(addWaitOption(addWriteOptions(unset)));
-  addExamples(unset, ['env-cli unset payments/prod OLD_URL OLD_KEY', 'env-cli unset payments/prod OLD_KEY --wait mirrored']);
+  addExamples(addDryRunOption(unset), [
+    'env-cli unset payments/prod OLD_URL OLD_KEY',
+    'env-cli unset payments/prod OLD_KEY --wait mirrored',
+  ]);
   setAction<WriteFlags>(unset, state, async (invocation, { one, many }, flags) => {
     await (await import('./write.ts')).unset(invocation, one(0), many(1), flags);
   });
@@ -81,7 +86,7 @@ export function addCreateVerb(program: Command, state: ProgramState): void {
     .option('--description <text>', 'description of the environment')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
-    create,
+    addDryRunOption(create),
     ['env-cli create payments/prod --label team=payments --label tier=prod', 'env-cli create payments/dev DEBUG=1'],
     valuesHelp,
   );
@@ -104,7 +109,7 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
     .option('--replace', 'replace the target if it exists')
     .option('--create', 'with --replace: create the target if it does not exist');
   addExamples(
-    copy,
+    addDryRunOption(copy),
     [
       'env-cli copy payments/staging payments/prod',
       'env-cli copy payments/staging payments/prod --replace',
@@ -124,10 +129,7 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
     .argument('<environment>')
     .argument('<revision>', 'revision to restore', requiredRevisionArgument)
     .description('Restore an environment to its state at an earlier revision; this creates a new revision');
-  addOutputOption(addRevealOption(addWaitOption(addWriteOptions(rollback)))).option(
-    '--dry-run',
-    'show the changes, and write nothing',
-  );
+  addDryRunOption(addOutputOption(addRevealOption(addWaitOption(addWriteOptions(rollback)))));
   addExamples(rollback, [
     'env-cli rollback payments/prod 12 --dry-run',
     "env-cli rollback payments/prod 12 --if-revision 14 --reason 'the new URL is wrong'",
@@ -145,14 +147,20 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
 export function addDeleteVerb(program: Command, state: ProgramState): void {
   const remove = program.command('delete <environment>').description('Delete an environment; its history remains');
   addOutputOption(addWaitOption(addWriteOptions(remove)));
-  addExamples(remove, ['env-cli delete payments/old', 'env-cli delete payments/old --if-revision 12']);
+  addExamples(addDryRunOption(remove), ['env-cli delete payments/old', 'env-cli delete payments/old --if-revision 12']);
   setAction<WriteFlags>(remove, state, async (invocation, { one }, flags) => {
     await (await import('./write.ts')).remove(invocation, one(0), flags);
   });
 }
 
 function addValueOptions(command: Command): Command {
-  return addPropertyOptions(command).option('--literal', 'give @ and - no special meaning in values');
+  return addPropertyOptions(command)
+    .option('--literal', 'give @ and - no special meaning in values')
+    .option(
+      '--generate <name>',
+      'set a random secret: NAME or NAME:FORMAT:BYTES, such as KEY:hex:16; can be repeated',
+      (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
+    );
 }
 
 function addPropertyOptions(command: Command): Command {

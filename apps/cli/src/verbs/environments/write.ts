@@ -7,7 +7,9 @@ import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { assertMirrored, waitOptions, type WaitFlags } from './mirror-wait.ts';
+import { printDryRun } from './dry-run.ts';
+import { generatedValues } from './generated-values.ts';
+import { assertMirrored, writeModeOf, type WaitFlags } from './mirror-wait.ts';
 import { SecretMarksHint } from './secret-marks-hint.ts';
 
 export interface WriteFlags extends WaitFlags {
@@ -24,6 +26,7 @@ export interface PropertyFlags {
 export interface SetFlags extends WriteFlags, PropertyFlags {
   readonly create?: boolean;
   readonly literal?: boolean;
+  readonly generate?: readonly string[];
 }
 
 /** `env-cli set ENVIRONMENT NAME=value…`. */
@@ -33,6 +36,7 @@ export async function set(
   assignments: readonly string[],
   flags: SetFlags,
 ): Promise<void> {
+  if (assignments.length === 0 && flags.generate === undefined) throw usageError('set needs NAME=value, or --generate NAME');
   const variables = await readUpdates(invocation, assignments, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(variables) };
   const hint = new SecretMarksHint(invocation);
@@ -82,7 +86,7 @@ export async function create(
       labels,
       description,
       reason,
-      ...waitOptions(flags),
+      ...writeModeOf(flags),
     });
     await confirm(invocation, response, `${environment} was created at revision ${writtenRevision(response)}`, () =>
       hint.print(client),
@@ -103,7 +107,14 @@ export async function remove(invocation: Invocation, environment: string, flags:
 
 async function readUpdates({ io }: Invocation, assignments: readonly string[], flags: SetFlags): Promise<Updates> {
   const values = await readAssignments(assignments, io, { literal: flags.literal === true, secret: flags.secret === true });
-  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, ...propertiesOf(flags) }]));
+  const generated = generatedValues(flags.generate ?? [], Object.keys(values));
+  if (generated.size > 0 && flags.secret === false) throw usageError('a generated value is a secret. Remove --no-secret');
+  return Object.fromEntries(
+    [...Object.entries(values), ...generated].map(([name, value]) => [
+      name,
+      { value, ...propertiesOf(flags), ...(generated.has(name) && { secret: true }) },
+    ]),
+  );
 }
 
 export function propertiesOf({ secret, type, comment }: PropertyFlags): Omit<VariableUpdate, 'value'> {
@@ -120,7 +131,7 @@ export function setOptions(flags: WriteFlags & { readonly create?: boolean }): S
     ...(ifRevision === undefined ? {} : { ifRevision }),
     ...(reason === undefined ? {} : { reason }),
     ...(createIfAbsent === undefined ? {} : { createIfAbsent }),
-    ...waitOptions(flags),
+    ...writeModeOf(flags),
   };
 }
 
@@ -131,6 +142,7 @@ export async function confirm(
   sentence: string,
   printNotes?: () => Promise<void>,
 ): Promise<void> {
+  if (response.preview !== undefined) return await printDryRun(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,

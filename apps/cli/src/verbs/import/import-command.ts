@@ -2,6 +2,7 @@ import { Option, type Command } from 'commander';
 
 import { namesArgument } from '../../arguments/argument-parsers.ts';
 import {
+  addDryRunOption,
   addExamples,
   addOutputOption,
   addWaitOption,
@@ -40,7 +41,7 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     )
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines');
   addExamples(
-    importVerb,
+    addDryRunOption(importVerb),
     [
       'env-cli import .env payments/dev --create',
       'env-cli import prod.json payments/prod --secret-names API_KEY,DB_PASSWORD',

@@ -16,6 +16,7 @@ import { formatDuration, inputBytesOf, RateProgress } from '../../output/progres
 import { formatCount } from '../../output/text.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../backup/interruption.ts';
+import { endDryRuns, printPreview } from '../environments/dry-run.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import type { ImportFlags } from './import-flags.ts';
@@ -35,6 +36,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   checkFlags(flags);
   const { io } = invocation;
   const from = inputName(file);
+  const isDry = flags.dryRun === true;
   const progress = new RateProgress(io, 'environment', file === '-' ? null : await sizeOf(file));
   const wait = new MirrorWait(flags);
   const hint = new SecretMarksHint(invocation);
@@ -73,7 +75,8 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
         ...(flags.reason === undefined ? {} : { reason: flags.reason }),
       },
       wait,
-      onWritten: () => progress.reached(writer.written, readBytes),
+      onResponse: (response) => printPreview(invocation, response),
+      onWritten: () => isDry || progress.reached(writer.written, readBytes),
       onFailed: () => failure.abort(),
     });
     try {
@@ -84,7 +87,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
     }
     await writer.end();
     progress.end();
-    if (!isInterrupted) await hint.print(client);
+    if (!isInterrupted && !isDry) await hint.print(client);
     return writer;
   };
 
@@ -101,18 +104,20 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
   if (failed !== null) {
     const { message, exitCode } = refusalOf(failed, io.now());
     if (fileError instanceof CliError) await printMessage(io, `${fileError.message}.`);
-    await printMessage(
-      io,
-      `Written: ${count}. They include all lines before line ${failed.line}, and possibly some later lines. ${canRepeat}`,
-    );
+    if (!isDry)
+      await printMessage(
+        io,
+        `Written: ${count}. They include all lines before line ${failed.line}, and possibly some later lines. ${canRepeat}`,
+      );
     throw new CliError(exitCode, `${from}, line ${failed.line}: ${message}`);
   }
   if (fileError !== null) {
-    await printMessage(io, `Written before the error: ${count}. ${canRepeat}`);
+    if (!isDry) await printMessage(io, `Written before the error: ${count}. ${canRepeat}`);
     throw fileError instanceof LineError ? refusedError(`${from}, line ${fileError.line}: ${fileError.message}.`) : fileError;
   }
-  if (isInterrupted) throw interruptedError(lastLine);
+  if (isInterrupted) throw interruptedError(isDry ? 0 : lastLine);
   if (lastLine === 0) throw refusedError(`${from} contains no environments. Nothing was written.`);
+  if (isDry) return await endDryRuns(invocation, changed);
   const took = `in ${formatDuration(progress.seconds)}`;
   if (!(await printAsData(invocation, { written, changed })))
     await printMessage(

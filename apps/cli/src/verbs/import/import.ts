@@ -19,7 +19,8 @@ import { printMessage } from '../../output/io.ts';
 import { Progress } from '../../output/progress.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { MirrorWait, waitOptions } from '../environments/mirror-wait.ts';
+import { endDryRuns, printPreview } from '../environments/dry-run.ts';
+import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
 import type { ImportFlags } from './import-flags.ts';
@@ -87,7 +88,7 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const response = await write(client, read, flags, waitOptions(flags));
+    const response = await write(client, read, flags, writeModeOf(flags));
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
@@ -135,10 +136,11 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     await withClient(invocation, async (client) => {
       await writeAll(invocation, client, { imports, flags, written, progress, wait });
       progress.end();
-      await hint.print(client);
+      if (flags.dryRun !== true) await hint.print(client);
     });
   } catch (error) {
     progress.end();
+    if (flags.dryRun === true) throw error;
     await printMessage(
       invocation.io,
       `${written.length} of ${formatCount(imports.length, 'environment')} were written before the error.`,
@@ -149,6 +151,10 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   }
   await printWarnings(invocation, imports);
   const changed = written.filter((response) => response.changed).length;
+  if (flags.dryRun === true) {
+    for (const response of written) await printPreview(invocation, response);
+    return await endDryRuns(invocation, changed > 0);
+  }
   if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })))
     await printMessage(
       invocation.io,

@@ -21,6 +21,7 @@ export interface LineWriterOptions {
   readonly wait?: MirrorWait;
   /** Called when environments are written. */
   readonly onWritten: (count: number) => void;
+  readonly onResponse?: (response: WriteAnswer) => Promise<void>;
   /** Called when a line was not written. */
   readonly onFailed?: () => void;
 }
@@ -119,8 +120,9 @@ export class LineWriter {
       const operations = entries.flatMap(({ environment }) => this.#operationsOf(environment));
       const send = (wait: WriteOptions): Promise<WriteAnswer> =>
         this.#client.environments.write({ operations }, { ...this.#options.write, ...wait });
-      const { changed } = await (this.#options.wait?.write(send) ?? send({}));
-      this.changed ||= changed;
+      const response = await (this.#options.wait?.write(send) ?? send({}));
+      if (this.#options.onResponse) await this.#options.onResponse(response);
+      this.changed ||= response.changed;
       this.written += entries.length;
       this.#options.onWritten(entries.length);
     } catch (error) {

@@ -123,7 +123,7 @@ function sessionAgeMsOf({ tables, federation, namespace }: PlacedState, { sessio
   return Math.max(clusterTimeMs - opened.clusterTimeMs, peopleTimeMs - opened.peopleTimeMs);
 }
 
-function requireOneHome({ federation, namespace }: PlacedState, names: readonly string[]): void {
+export function requireOneHome({ federation, namespace }: PlacedState, names: readonly string[]): void {
   const homes = names.map((environment) => ({
     environment,
     home: homeNameOf(federation, placedAt(federation, namespace, environment)),

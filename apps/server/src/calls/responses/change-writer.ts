@@ -55,6 +55,10 @@ export interface ChangeOptions {
   readonly namesOnly?: boolean;
 }
 
+export function isShownWhole(change: ChangeReader): boolean {
+  return change.lengthBytes - (change.keyframeContent?.length ?? 0) <= wholeRowBytesMax;
+}
+
 /** Writes the fields of an `envcli.v1.Change`. */
 export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
   const { view, secrets, reveals, isLaterSecret, left, namesOnly = false } = options;
@@ -62,7 +66,7 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
   writer.uint(field.kind, left ? ChangeKind.LEFT : kinds[change.kind]);
-  const isWhole = change.lengthBytes - (change.keyframeContent?.length ?? 0) <= wholeRowBytesMax;
+  const isWhole = isShownWhole(change);
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);

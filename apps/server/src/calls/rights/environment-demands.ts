@@ -1,6 +1,14 @@
 import type { Verb } from '@env-cli/access';
 import { defaultLimits } from '@env-cli/environments';
-import { type BatchGetRequest, type ListRequest, type Operation, type ReadOptions, View, type WriteRequest } from '@env-cli/wire';
+import {
+  type BatchGetRequest,
+  type ListRequest,
+  type Operation,
+  type PreviewRequest,
+  type ReadOptions,
+  View,
+  type WriteRequest,
+} from '@env-cli/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
 import { batchNamesMax } from '../requests/list-limits.ts';
@@ -59,6 +67,25 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     demands.push(forOne(verb, namespace, writtenName(environment, `conditions[${at}].environment`)));
   }
   return demands;
+}
+
+/** Throws `Refused` if the write is missing, or has too many parts. */
+export function previewedWrite({ write }: PreviewRequest): WriteRequest {
+  if (write === undefined) throw invalid('write', 'is required');
+  requireAtMost('operationsMax', 'operations', write.operations.length);
+  requireAtMost('conditionsMax', 'conditions', write.conditions.length);
+  return write;
+}
+
+/** A preview also shows the present values. That of a restore shows whether two secrets are equal. */
+export function demandsOfPreview(request: PreviewRequest, mirrors: MirrorSelections): readonly Demand[] {
+  const write = previewedWrite(request);
+  return [
+    ...demandsOfWrite(write, mirrors),
+    ...write.operations.map(({ environment, action }) =>
+      forOne(action.case === 'restore' ? 'reveal' : 'read', namespaceOf(write), environment),
+    ),
+  ];
 }
 
 /** Whether an operation shows something about a value that it keeps: it removes the mark as a secret, or it tests a type. */

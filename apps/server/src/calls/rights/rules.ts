@@ -15,7 +15,7 @@ import {
 
 import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forAll, forCluster, forOne, forSome } from './demand.ts';
-import { demandsOfWrite, listVerbOf, readsMany, readsOne } from './environment-demands.ts';
+import { demandsOfPreview, demandsOfWrite, listVerbOf, readsMany, readsOne } from './environment-demands.ts';
 import { comparesStored, controlsMirrors, definesMirror, importsStored, readsMirrors } from './mirror-demands.ts';
 import type { MirrorSelections } from './mirror-selections.ts';
 
@@ -76,6 +76,7 @@ const environments = {
       home: 'harmless',
     },
   },
+  preview: { requires: demandsOfPreview, fields: { write: 'checked' } },
   history: { requires: readsOne, fields: { ...named, pageSize: 'harmless', pageToken: 'harmless', options: 'checked' } },
   diff: {
     requires: (request) => [

@@ -3,29 +3,34 @@ import type { KeyObject } from 'node:crypto';
 import {
   type CommandBody,
   commandLevel,
-  getEnvironment,
+  encodeCommand,
   type Limits,
   limitsOf,
   positionOf,
+  previewCommand,
   type SessionUse,
   undeclaredLevel,
 } from '@env-cli/environments';
-import { readProgress, type ReadTables, type VariableCursor, VariableFinder } from '@env-cli/keyspace';
+import { type ChangeReader, readProgress, type ReadTables } from '@env-cli/keyspace';
 import { assert, encodeUtf8 } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
 import type { Applied, Member, Proposal, ReadNeed } from '../../member/member.ts';
 import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
-import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
+import { Refused } from '../errors/refusal.ts';
+import { namespaceOf } from '../requests/requested-names.ts';
 import { homeWithoutPlacement } from '../requests/selection.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
 import type { AccessControl } from '../rights/access-control.ts';
+import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Demands } from '../rights/demand.ts';
 import { demandsOfWrite } from '../rights/environment-demands.ts';
 import { shownRefusal } from '../rights/shown-refusal.ts';
 import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
+import { withBlindInputs } from './blind-inputs.ts';
+import { CurrentVariables } from './current-variables.ts';
 import { keepsValues, KeptInputs } from './kept-inputs.ts';
 import { MarkedInputs } from './marked-inputs.ts';
 import { type ProposalResult, proposalResultOf } from './proposal-result.ts';
@@ -160,6 +165,31 @@ export class Writes {
     const proposal = proposalOf(context, body, metadata, this.#checkedVersion(context, demands));
     checkProposal(proposal, settings.limits);
     return this.#attempt(context, proposal, demands, 1);
+  }
+
+  /** Returns the changes that a write would make to a state, or throws its refusal. The caller must have reserved the encryptions. */
+  preview(
+    context: CallContext,
+    request: WriteRequest,
+    { tables, rights }: { readonly tables: ReadTables; readonly rights: CallerRights },
+    isAtCopy: boolean,
+  ): readonly ChangeReader[] {
+    const [settings, namespace] = [this.#settingsOf(tables), namespaceOf(request)];
+    const present = new CurrentVariables(tables, request);
+    const body = withBlindInputs(
+      writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings)),
+      (name, variable) => present.of(name, variable)?.secret === true && !rights.allows('reveal', { namespace, name }),
+    );
+    const proposal = proposalOf(context, body, { namespace, session: null, reason: request.reason }, rights.version);
+    checkProposal(proposal, settings.limits);
+    const command = encodeCommand({
+      ...proposal,
+      body: sealedBody(body, namespace, this.#secrets, settings.hashKey),
+      requestId: { member: 0, startNonce: 0, counter: 0 },
+    });
+    const { result, changes } = previewCommand(tables, command, { stampMs: Date.now(), isAtCopy });
+    if (result.kind === 'refused') throw new Refused(shownRefusal(result.refusal, proposal, rights, this.#access.mirrors));
+    return changes;
   }
 
   /** Starts a write whose rights also depend on the restored states. Never throws. */
@@ -301,30 +331,3 @@ function wasCheckedTooEarly({ result }: Applied): boolean {
 }
 
 const noVariables: KnownVariables = { of: () => null };
-
-/** The variables of one state. Each environment is read only once. */
-class CurrentVariables implements KnownVariables {
-  readonly #tables: ReadTables;
-  readonly #namespace: string;
-  readonly #read = new Map<string, VariableFinder | null>();
-
-  constructor(tables: ReadTables, request: WriteRequest) {
-    this.#tables = tables;
-    this.#namespace = namespaceOf(request);
-  }
-
-  of(environment: string, variable: string): VariableCursor | null {
-    return this.#environment(environment)?.find(variable) ?? null;
-  }
-
-  #environment(environment: string): VariableFinder | null {
-    // An invalid name is rejected later, with its position in the request.
-    if (!isEnvironmentName(environment)) return null;
-    const known = this.#read.get(environment);
-    if (known !== undefined) return known;
-    const result = getEnvironment(this.#tables, { namespace: this.#namespace, name: environment, revision: null });
-    const found = result.kind === 'found' ? new VariableFinder(result.environment) : null;
-    this.#read.set(environment, found);
-    return found;
-  }
-}

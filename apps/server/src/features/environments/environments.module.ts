@@ -25,6 +25,7 @@ import { EnvironmentsController } from './environments.controller.ts';
 import { acceptForwardedCalls } from './forwarded-calls.ts';
 import { HistoryRetention } from './history/history-retention.ts';
 import { PipelineController } from './pipeline/pipeline.controller.ts';
+import { PreviewController } from './preview.controller.ts';
 import { RoutesController } from './routes/routes.controller.ts';
 import { SessionsController } from './sessions/sessions.controller.ts';
 import { SPANNING_READS, SpanningReads } from './spanning/spanning-reads.ts';
@@ -35,7 +36,14 @@ import { WatchController } from './watch/watch.controller.ts';
 /** Reads, writes, watches and sessions, and the time for which the history is kept. */
 @Module({
   imports: [GrpcModule, MirrorsModule],
-  controllers: [EnvironmentsController, WatchController, PipelineController, SessionsController, RoutesController],
+  controllers: [
+    EnvironmentsController,
+    PreviewController,
+    WatchController,
+    PipelineController,
+    SessionsController,
+    RoutesController,
+  ],
   providers: [
     factory(SealingKeys, [MEMBER, KEYRING], (member, keyring) => new SealingKeys(member, keyring)),
     factory(SealedValues, [SealingKeys], (keys) => new SealedValues(keys)),
@@ -81,6 +89,7 @@ export class EnvironmentsModule implements OnModuleInit {
       reads: reads.regions,
       writes,
       environments: controller,
+      previews: this.moduleRef.get(PreviewController),
       sessions,
       spanning: this.spanning!,
     });

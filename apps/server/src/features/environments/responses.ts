@@ -1,6 +1,6 @@
 import type { NameRange } from '@env-cli/access';
 import { batchGet, diff, getEnvironment, history, list } from '@env-cli/environments';
-import { type Revision, toRevision } from '@env-cli/keyspace';
+import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
   type BatchGetRequest,
@@ -22,10 +22,11 @@ import { batchNamesMax } from '../../calls/requests/list-limits.ts';
 import { environmentName, namePrefix, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
-import { writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
+import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
 import { type ValueView, writeEnvironment, writeLabels } from '../../calls/responses/environment-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
+import { noLaterSecrets } from '../../calls/secrets/later-secrets.ts';
 import { plainSecrets, type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 
 /**
@@ -59,6 +60,7 @@ const getField = { environment: 2, notModified: 3 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
 const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6, folders: 7 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
+const previewField = { changes: 2, truncated: 3 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
 /** Creates the response to `Get`. A response inside a pipeline has no header. */
@@ -264,6 +266,31 @@ export function respondToHistory(
   }
   if (next !== null) writer.string(historyField.nextPageToken, encodePageToken(issuer, scope, { revision: next, after: '' }));
   writer.bool(historyField.compacted, result.compacted && next === null);
+  return writer.take();
+}
+
+/** Creates the response to `Preview`. */
+export function respondToPreview(snapshot: Snapshot, requirements: ReadRequirements, changes: readonly ChangeReader[]): Encoded {
+  const { secrets, reveals } = snapshot;
+  const write = (change: ChangeReader, namesOnly: boolean): void => {
+    const start = writer.begin(previewField.changes);
+    writeChange(writer, change, {
+      view: viewFor(snapshot, requirements, change),
+      secrets,
+      reveals,
+      isLaterSecret: noLaterSecrets,
+      left: false,
+      namesOnly,
+    });
+    writer.end(start);
+  };
+  begin(snapshot, true);
+  let isTruncated = false;
+  for (const [at, change] of changes.entries()) {
+    isTruncated ||= !writePart(at === 0, () => write(change, false));
+    if (isTruncated) write(change, true);
+  }
+  writer.bool(previewField.truncated, isTruncated || !changes.every(isShownWhole));
   return writer.take();
 }
 

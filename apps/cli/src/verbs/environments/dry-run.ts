@@ -1,0 +1,36 @@
+import type { WriteAnswer } from '@env-cli/client';
+
+import type { Invocation } from '../../invocation.ts';
+import { formatDataLine, printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { changeLines } from './change-lines.ts';
+
+/** Prints the result of `--dry-run` for a single write. */
+export async function printDryRun(invocation: Invocation, response: WriteAnswer): Promise<void> {
+  if (await printAsData(invocation, response)) return;
+  await printPreview(invocation, response);
+  await endDryRun(invocation, response.changed);
+}
+
+/** Prints the changes of one write among several. As data, each change is a line or a document. */
+export async function printPreview({ io, output, style }: Invocation, { preview }: WriteAnswer): Promise<void> {
+  for (const change of preview?.changes ?? []) {
+    await printData(
+      io,
+      (await formatDataLine(output, change)) ??
+        `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style)}`,
+    );
+  }
+  if (preview?.truncated)
+    await printMessage(io, 'The changes are too large to show in full: variables or their earlier values are missing.');
+}
+
+export function endDryRun({ io }: Invocation, changed: boolean): Promise<void> {
+  return printMessage(io, changed ? 'Nothing was written. To make these changes, omit --dry-run.' : 'Nothing would change.');
+}
+
+/** Ends a dry run of several writes. As data, the last line or document has the result. */
+export async function endDryRuns(invocation: Invocation, changed: boolean): Promise<void> {
+  const data = await formatDataLine(invocation.output, { changed });
+  await (data === null ? endDryRun(invocation, changed) : printData(invocation.io, data));
+}

@@ -1,0 +1,152 @@
+import type { Client, Environment, Operation, Variable } from '@env-cli/client';
+import { planPromotion, planSelection, type PromotionStep } from '@env-cli/editing';
+import { shellWord } from '@env-cli/support';
+
+import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { oneLine } from '../../output/text.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
+import { variableLine } from '../environments/change-lines.ts';
+import { readTarget, updateOf } from '../environments/copy.ts';
+import { endDryRun, printPreview } from '../environments/dry-run.ts';
+import { assertMirrored, writeModeOf } from '../environments/mirror-wait.ts';
+import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
+import { type LastPromotion, lastPromotion } from './last-promotion.ts';
+
+export interface PromoteFlags extends WriteFlags {
+  readonly create?: boolean;
+}
+
+interface Promotion {
+  readonly source: string;
+  readonly target: string;
+  /** Empty for all variables. */
+  readonly names: readonly string[];
+}
+
+interface Plan {
+  readonly from: Environment;
+  readonly to: Environment | null;
+  /** Null for selected variables, whose promotion is not recorded. */
+  readonly last: LastPromotion | null;
+  readonly steps: readonly PromotionStep<Variable>[];
+}
+
+const byName = (environment: Environment | null): Map<string, Variable> =>
+  new Map(environment?.variables.map((each) => [each.name, each]));
+
+/** `env-cli promote SOURCE TARGET [NAME…]`. One write, on the condition that the target is as it was read. */
+export async function promote(invocation: Invocation, promotion: Promotion, flags: PromoteFlags): Promise<void> {
+  const { source, target, names } = promotion;
+  assertOnlyNames('promote', names);
+  if (source === target) throw usageError(`cannot promote ${oneLine(source)} to itself`);
+  await withClient(invocation, async (client) => {
+    const plan = await planOf(invocation, client, promotion, flags);
+    const { from, to, steps } = plan;
+    const revisions = new Set([flags.ifRevision, to?.modifyRevision ?? 0].filter((revision) => revision !== undefined));
+    invocation.attempt = { environment: target, ifRevision: flags.ifRevision ?? to?.modifyRevision };
+    const response = await client.environments.write(
+      {
+        operations: operationsOf(target, plan),
+        conditions: [...revisions].map((revision) => ({ kind: 'at-revision', environment: target, revision })),
+      },
+      {
+        reason: flags.reason ?? `promotion of ${source} at revision ${from.modifyRevision}`,
+        ...writeModeOf(flags),
+        ...(to?.home !== undefined && { home: to.home }),
+      },
+    );
+    if (
+      !(await printAsData(invocation, {
+        ...response,
+        sourceRevision: from.modifyRevision,
+        targetRevision: to?.modifyRevision ?? 0,
+        steps: steps.map(({ name, kind }) => ({ name, kind })),
+      }))
+    ) {
+      await printPreview(invocation, response);
+      await printPlan(invocation, target, plan, response.changed && flags.dryRun !== true);
+      if (flags.dryRun === true && response.changed && (from.home ?? to?.home) === undefined) {
+        const pinned = `--revision ${from.modifyRevision} --if-revision ${to?.modifyRevision ?? 0}`;
+        await printMessage(invocation.io, `To promote exactly these changes, add ${pinned}.`);
+      }
+      if (flags.dryRun === true) await endDryRun(invocation, response.changed);
+      else
+        await printMessage(
+          invocation.io,
+          response.changed ? `${target} is at revision ${writtenRevision(response)}.` : 'Nothing was changed.',
+        );
+    }
+    assertMirrored(response);
+  });
+}
+
+async function planOf(
+  invocation: Invocation,
+  client: Client,
+  { source, target, names }: Promotion,
+  flags: PromoteFlags,
+): Promise<Plan> {
+  const readSource = async (view: 'masked' | 'full'): Promise<Environment> =>
+    (await client.environments.get(source, { ...readOptions(invocation, view), variables: names, consistency: 'strong' }))
+      .environment;
+  invocation.attempt = { environment: source, atRevision: invocation.settings.revision, variables: names };
+  const masked = await readSource('masked');
+  const from = names.length > 0 && masked.variables.some(({ secret }) => secret) ? await readSource('full') : masked;
+  invocation.attempt = { environment: target, mayCreate: true };
+  const to = await readTarget(() => client.environments.get(target, { consistency: 'strong' }), flags);
+  const states = { source: byName(from), target: byName(to) };
+  const unknown = names.filter((name) => !states.source.has(name) && !states.target.has(name));
+  if (unknown.length > 0)
+    throw new CliError(exitCodes.notFound, `neither ${source} nor ${target} has ${unknown.join(', ')}. Nothing was written.`);
+  if (names.length > 0) return { from, to, last: null, steps: planSelection(states, names) };
+  const last = await lastPromotion(client, from, to);
+  return { from, to, last, steps: planPromotion({ ...states, earlier: byName(last.earlier) }) };
+}
+
+function operationsOf(environment: string, { from, to, last, steps }: Plan): Operation[] {
+  const present = byName(to);
+  // An update cannot remove the type of a variable, so the variable is removed and set again.
+  const removed = steps.filter(
+    (step) => step.kind === 'delete' || (step.kind === 'set' && step.variable.type === null && present.get(step.name)?.type),
+  );
+  const variables = Object.fromEntries(
+    steps.flatMap((step) => (step.kind === 'set' ? [[step.name, updateOf(from, step.variable, false)]] : [])),
+  );
+  return [
+    to === null ? { kind: 'create', environment } : { kind: 'unset', environment, names: removed.map(({ name }) => name) },
+    { kind: 'set', environment, variables },
+    { kind: 'label', environment, set: last?.labels ?? {} },
+  ];
+}
+
+async function printPlan(
+  { io, style, settings }: Invocation,
+  target: string,
+  { from, to, last, steps }: Plan,
+  showsChanges: boolean,
+): Promise<void> {
+  const present = byName(to);
+  const lines = steps.map((step) => {
+    const { name, kind } = step;
+    const before = present.get(name) ?? null;
+    if (kind === 'secret')
+      return `${style.dim(`  ${name}: a secret, which stays ${before === null ? 'missing' : 'as it is'}`)}\n`;
+    if (kind === 'own')
+      return `${style.dim(`  ${name}: ${before === null ? `stays deleted in ${target}` : `keeps the own value of ${target}`}`)}\n`;
+    const after = step.kind === 'set' ? step.variable : null;
+    // A value that becomes a secret can be equal on both sides.
+    const shown = (side: Variable | null): Variable | null =>
+      side !== null && after?.secret === true ? { ...side, value: null } : side;
+    return showsChanges ? variableLine({ name, before: shown(before), after: shown(after) }, style) : '';
+  });
+  await printData(io, lines.join(''));
+  if (to !== null && last?.earlier === null)
+    await printMessage(io, `No earlier promotion from ${from.name} is known, so only missing variables are added.`);
+  if (steps.some(({ kind }) => kind === 'own' || kind === 'secret')) {
+    const words = [from.name, target, 'NAME', ...(settings.namespace === 'default' ? [] : ['--namespace', settings.namespace])];
+    await printMessage(io, `To promote a variable that stays, run 'env-cli promote ${words.map(shellWord).join(' ')}'.`);
+  }
+}

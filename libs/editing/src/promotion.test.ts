@@ -1,0 +1,43 @@
+import { expect, test } from '@jest/globals';
+
+import { planPromotion, planSelection, type PromotedVariable, type PromotionStep } from './promotion.ts';
+
+/** `-` is a missing variable, `*` a secret, and `a#c` a value with a comment. */
+function stateOf(form: string): Map<string, PromotedVariable> {
+  const [value, comment = ''] = form.split('#');
+  return new Map(
+    form === '-' ? [] : [['A', { value: value === '*' ? null : value, secret: value === '*', type: null, comment }]],
+  );
+}
+
+function formOf([step]: readonly PromotionStep<PromotedVariable>[]): string {
+  if (step?.kind !== 'set') return step?.kind ?? 'nothing';
+  return [step.variable.secret ? '*' : step.variable.value, step.variable.comment].filter(Boolean).join('#');
+}
+
+test.each([
+  // earlier, source, target, result, result if the command names the variable
+  ['-', 'a', '-', 'a', 'a'],
+  ['-', 'a', 'x', 'own', 'a'],
+  ['-', '-', 'x', 'nothing', 'delete'],
+  ['a', 'b', 'a', 'b', 'b'],
+  ['a', 'b', 'b', 'nothing', 'nothing'],
+  ['a', 'b', 'x', 'own', 'b'],
+  ['a', 'a', '-', 'own', 'a'],
+  ['a', '-', 'a', 'delete', 'delete'],
+  ['a', '-', 'x', 'own', 'delete'],
+  ['a', '-', '-', 'nothing', 'nothing'],
+  ['a', 'a#c', 'a', 'a#c', 'a#c'],
+  ['a', 'b', 'a#own', 'b#own', 'b'],
+  ['-', '*', '-', 'secret', '*'],
+  ['*', '*', '*', 'nothing', '*'],
+  ['*', '-', '*', 'secret', 'delete'],
+  ['a', 'b', '*', 'secret', '*'],
+  ['*', 'a', '-', 'own', 'a'],
+])(
+  'if the source went from %s to %s and the target has %s, a promotion gives %s, and %s by name',
+  (earlier, source, target, whole, named) => {
+    const states = { earlier: stateOf(earlier), source: stateOf(source), target: stateOf(target) };
+    expect([formOf(planPromotion(states)), formOf(planSelection(states, ['A']))]).toEqual([whole, named]);
+  },
+);

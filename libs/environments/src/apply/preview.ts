@@ -1,0 +1,45 @@
+import {
+  type ChangeReader,
+  DraftBuffers,
+  OverlayTables,
+  readChangesAfter,
+  readProgress,
+  type ReadTables,
+  StateTransaction,
+} from '@env-cli/keyspace';
+
+import { encodeEntryData } from '../commands/entry-data.ts';
+import type { CommandResult } from '../results/command-result.ts';
+import { EntryApplier } from './entry-applier.ts';
+import { readCaches } from './state-caches.ts';
+
+export interface Preview {
+  readonly result: CommandResult;
+  readonly changes: readonly ChangeReader[];
+  /** The state after the command. It is valid for as long as the state before it. */
+  readonly tables: ReadTables;
+}
+
+export interface PreviewOptions {
+  /** The wall clock, in milliseconds since 1970. */
+  readonly stampMs: number;
+  /** The command concerns copies from another region, which count as local environments. */
+  readonly isAtCopy: boolean;
+}
+
+/** Applies an encoded command as the next entry, with the code of the apply thread. The rows stay in memory. */
+export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs, isAtCopy }: PreviewOptions): Preview {
+  const tables = new OverlayTables(state);
+  const [progress, caches] = [readProgress(state), readCaches(state)];
+  const { appliedIndex, appliedTerm: term, revision } = progress;
+  if (isAtCopy) caches.federation = null;
+  const transaction = new StateTransaction(tables, progress, caches.sessions, new DraftBuffers());
+  const applier = new EntryApplier(transaction, caches, false);
+  const data = encodeEntryData({ stampMs, deltaMs: 0, commands: [command] });
+  const { outcomes } = applier.apply({ index: appliedIndex + 1, term, kind: 'command', data });
+  applier.flush();
+  transaction.finish();
+  // A batch never splits a revision, so the smallest one has all changes of the command.
+  const { changes } = readChangesAfter(tables, revision, progress.revision, { rowsMax: 1, bytesMax: 1 });
+  return { result: outcomes[0]!.result, changes, tables };
+}
