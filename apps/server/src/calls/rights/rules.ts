@@ -73,10 +73,26 @@ const environments = {
       session: 'harmless',
       reason: 'harmless',
       awaitMirrors: 'checked',
+      atomic: 'harmless',
+      freezeDependents: 'harmless',
       home: 'harmless',
     },
   },
   preview: { requires: demandsOfPreview, fields: { write: 'checked' } },
+  explain: { requires: readsOne, fields: { ...named, variable: 'harmless', options: 'checked' } },
+  uses: {
+    requires: (request) => [
+      forOne(request.copies ? 'reveal' : 'read', namespaceOf(request), environmentName(request.name, 'name')),
+    ],
+    fields: {
+      ...named,
+      variable: 'harmless',
+      copies: 'checked',
+      pageSize: 'harmless',
+      pageToken: 'harmless',
+      options: 'harmless',
+    },
+  },
   history: { requires: readsOne, fields: { ...named, pageSize: 'harmless', pageToken: 'harmless', options: 'checked' } },
   diff: {
     requires: (request) => [

@@ -142,6 +142,8 @@ function operationOf({ environment, action }: WireOperation, field: string, inpu
     case 'restore':
       inputs.restored(environment);
       return { kind: 'restore', environment, revision: toRevision(natural(action.value.revision, `${field}.revision`)) };
+    case 'setParents':
+    case 'linkGrants':
     case undefined:
       throw invalid(field, 'must contain an action: create, set, unset, replace, label, describe, delete or restore');
     default:
