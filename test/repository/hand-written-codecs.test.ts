@@ -49,16 +49,19 @@ test('the SDK can send every field of the calls in a pipeline', () => {
     A: { value: '1', secret: true, type: 'number', comment: 'c' },
     B: { sealed: 's' },
     C: { keepValue: true },
+    D: { template: 't', expireTime: new Date(1) },
   } as const;
   const operations = [
     { kind: 'create', environment, variables, labels: { a: 'b' }, description: 'd' },
     { kind: 'set', environment, variables, createIfAbsent: true },
-    { kind: 'replace', environment, variables, createIfAbsent: true },
+    { kind: 'replace', environment, variables, createIfAbsent: true, definition: true },
     { kind: 'unset', environment, names: ['A'] },
     { kind: 'label', environment, set: { a: 'b' }, remove: ['c'] },
     { kind: 'describe', environment, description: 'd' },
     { kind: 'delete', environment },
     { kind: 'restore', environment, revision: 1 },
+    { kind: 'set-parents', environment, parents: ['p'] },
+    { kind: 'link-grants', environment, give: [{ scope: 's', variables: ['A'] }], revoke: ['r'], replace: true },
   ] as const;
   const conditions = [
     { kind: 'exists', environment },
@@ -66,7 +69,13 @@ test('the SDK can send every field of the calls in a pipeline', () => {
     { kind: 'variable-at-revision', environment, variable: 'A', revision: 1 },
     { kind: 'variable-equals', environment, variable: 'A', value: '1' },
   ] as const;
-  const write = encodeWrite('n', { operations, conditions }, 'why', { names: ['m'], timeoutMs: 1 });
+  const write = encodeWrite(
+    'n',
+    { operations, conditions },
+    'why',
+    { names: ['m'], timeoutMs: 1 },
+    { atomic: true, freezeDependents: true },
+  );
   const bytes = encodePipelineRequest([
     { id: 1, kind: 'get', request: encodeGet('n', environment, options, ['A']), session: null, traceparent: 't' },
     { id: 2, kind: 'batchGet', request: encodeBatchGet('n', [environment], options), session: null },

@@ -13,6 +13,8 @@ import { Access } from './access/access.ts';
 import { Identities } from './access/identities.ts';
 import { Cluster } from './cluster/cluster.ts';
 import { Environments } from './environments/environments.ts';
+import { Writes } from './environments/writes.ts';
+import { Links } from './links/links.ts';
 import type { LiveOptions, TypedLiveOptions } from './live/live-options.ts';
 import { LiveFollower } from './live/live-follower.ts';
 import { Live, type LiveServices } from './live/live.ts';
@@ -32,6 +34,7 @@ import { UnaryCalls } from './calls/unary.ts';
 import type { Parsed, StandardSchema, Values, VariableParsers } from './live/schema.ts';
 import { Conflicts } from './regions/conflicts.ts';
 import { Regions } from './regions/regions.ts';
+import { Schemas } from './schemas/schemas.ts';
 import { WatchStreams } from './watch/watch-streams.ts';
 
 export interface ClientOptions {
@@ -110,6 +113,10 @@ export async function connect(addresses: string | readonly string[], options: Cl
 export class Client {
   /** Reads, writes and watches environments. */
   readonly environments: Environments;
+  /** Manages parents and link grants, and shows the origins and uses of values. */
+  readonly links: Links;
+  /** Manages schemas, and checks environments. */
+  readonly schemas: Schemas;
   /** Manages mirrors and reports their deliveries. */
   readonly mirrors: Mirrors;
   /** Reads environments in cloud stores, imports them and compares them with the cluster. */
@@ -179,7 +186,10 @@ export class Client {
     });
     this.#calls = calls;
     this.#watches = new WatchStreams(this.#members, { backoff, random, connectTimeoutMs, tokens });
-    this.environments = new Environments(calls, this.#watches);
+    const writes = new Writes(calls);
+    this.environments = new Environments(calls, this.#watches, writes);
+    this.links = new Links(calls, writes, this.environments);
+    this.schemas = new Schemas(calls);
     this.mirrors = new Mirrors(calls);
     this.clouds = new Clouds(calls);
     this.regions = new Regions(calls);
@@ -287,8 +297,10 @@ checkMethods({
   Cluster: Cluster.prototype,
   Environments: Environments.prototype,
   Identities: Identities.prototype,
+  Links: Links.prototype,
   Live: Live.prototype,
   Mirrors: Mirrors.prototype,
+  Schemas: Schemas.prototype,
   parse,
 });
 

@@ -4,11 +4,27 @@ export type { RegionOption, Routed, SelectedRegion, TrafficRouter } from './rout
 export type { LivePrefix, LivePrefixOptions, LivePrefixStatus } from './router/live-prefix.ts';
 export { EnvCliError, type ErrorDetails } from './errors/error.ts';
 export { reasonTable, type Reason, type StatusName } from '@env-cli/wire';
-export type { AwaitMirrors, CallOptions, Consistency, ReadOptions, View, WriteOptions } from './calls/options.ts';
+export type {
+  AwaitMirrors,
+  CallOptions,
+  Consistency,
+  NewestReadOptions,
+  ReadOptions,
+  View,
+  WriteOptions,
+} from './calls/options.ts';
 export type { Header } from './calls/header.ts';
 export type { Environment, Variable, VariableType } from './environments/environment.ts';
 export type { Change, ChangeKind, VariableChange } from './environments/change.ts';
-export type { Condition, Operation, KeptUpdate, SealedUpdate, Updates, VariableUpdate } from './environments/operation.ts';
+export type {
+  Condition,
+  Operation,
+  KeptUpdate,
+  SealedUpdate,
+  TemplateUpdate,
+  Updates,
+  VariableUpdate,
+} from './environments/operation.ts';
 export { seal } from './environments/sealing.ts';
 export type {
   CompareSecretsAnswer,
@@ -43,12 +59,18 @@ export type {
   HistoryPage,
   ListOptions,
   ListPage,
+  ReplaceOptions,
   SetOptions,
   WatchRequest,
   WriteAnswer,
   WriteOneOptions,
 } from './environments/environment-calls.ts';
 export { type GenerateOptions, generateSecret } from './environments/generated-secret.ts';
+export type { Dependents, EnvironmentLinks, LinkGrant, Template } from './environments/environment-links.ts';
+export type { Use, UsesOptions, UsesPage } from './environments/uses.ts';
+export type { ExplainAnswer, ExplainedPart, Links } from './links/links.ts';
+export type { Finding, Schema, VariableRule } from './schemas/schema.ts';
+export type { CheckOptions, CheckPage, SchemaAnswer, SchemaListOptions, Schemas } from './schemas/schemas.ts';
 export type {
   DeliveryState,
   DriftPolicy,

@@ -477,7 +477,13 @@ const diffOptionsShape: Shape = {
 };
 const variableTypeShape: Shape = { values: ['boolean', 'bytes', 'duration', 'json', 'number', 'string', 'url'] };
 const variableUpdateShape: Shape = {
-  properties: { value: 'string', 'secret?': 'boolean', 'type?': variableTypeShape, 'comment?': 'string' },
+  properties: {
+    value: 'string',
+    'secret?': 'boolean',
+    'type?': variableTypeShape,
+    'comment?': 'string',
+    'expireTime?': { either: ['null', 'date'] },
+  },
 };
 const sealedUpdateShape: Shape = {
   properties: {
@@ -486,6 +492,7 @@ const sealedUpdateShape: Shape = {
     'value?': 'absent',
     'type?': variableTypeShape,
     'comment?': 'string',
+    'expireTime?': { either: ['null', 'date'] },
   },
 };
 const keptUpdateShape: Shape = {
@@ -495,15 +502,29 @@ const keptUpdateShape: Shape = {
     'secret?': 'boolean',
     'type?': variableTypeShape,
     'comment?': 'string',
+    'expireTime?': { either: ['null', 'date'] },
   },
 };
+const templateUpdateShape: Shape = {
+  properties: {
+    template: 'string',
+    'value?': 'absent',
+    'type?': 'absent',
+    'secret?': 'boolean',
+    'comment?': 'string',
+    'expireTime?': { either: ['null', 'date'] },
+  },
+};
+const linkGrantShape: Shape = { properties: { scope: 'string', 'variables?': { items: 'string' } } };
 const operationShape: Shape = {
   either: [
     {
       properties: {
         kind: { values: ['create'] },
         environment: 'string',
-        'variables?': { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
+        'variables?': {
+          entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+        },
         'labels?': { entries: 'string' },
         'description?': 'string',
       },
@@ -512,8 +533,11 @@ const operationShape: Shape = {
       properties: {
         kind: { values: ['replace', 'set'] },
         environment: 'string',
-        variables: { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
+        variables: {
+          entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+        },
         'createIfAbsent?': 'boolean',
+        'definition?': 'boolean',
       },
     },
     { properties: { kind: { values: ['unset'] }, environment: 'string', names: { items: 'string' } } },
@@ -528,6 +552,16 @@ const operationShape: Shape = {
     { properties: { kind: { values: ['describe'] }, environment: 'string', description: 'string' } },
     { properties: { kind: { values: ['delete'] }, environment: 'string' } },
     { properties: { kind: { values: ['restore'] }, environment: 'string', revision: 'count' } },
+    { properties: { kind: { values: ['set-parents'] }, environment: 'string', parents: { items: 'string' } } },
+    {
+      properties: {
+        kind: { values: ['link-grants'] },
+        environment: 'string',
+        'give?': { items: linkGrantShape },
+        'revoke?': { items: 'string' },
+        'replace?': 'boolean',
+      },
+    },
   ],
 };
 const conditionShape: Shape = {
@@ -544,6 +578,9 @@ const writeOptionsShape: Shape = {
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
     'dryRun?': 'boolean',
+    'atomic?': 'boolean',
+    'freezeDependents?': 'boolean',
+    'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -557,6 +594,9 @@ const setOptionsShape: Shape = {
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
     'dryRun?': 'boolean',
+    'atomic?': 'boolean',
+    'freezeDependents?': 'boolean',
+    'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -569,6 +609,26 @@ const writeOneOptionsShape: Shape = {
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
     'dryRun?': 'boolean',
+    'atomic?': 'boolean',
+    'freezeDependents?': 'boolean',
+    'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
+  },
+};
+const replaceOptionsShape: Shape = {
+  properties: {
+    'definition?': 'boolean',
+    'createIfAbsent?': 'boolean',
+    'ifRevision?': 'count',
+    'reason?': 'string',
+    'awaitMirrors?': awaitMirrorsShape,
+    'dryRun?': 'boolean',
+    'atomic?': 'boolean',
+    'freezeDependents?': 'boolean',
+    'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -577,12 +637,18 @@ const writeOneOptionsShape: Shape = {
 };
 const createOptionsShape: Shape = {
   properties: {
-    'variables?': { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
+    'parents?': { items: 'string' },
+    'variables?': {
+      entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+    },
     'labels?': { entries: 'string' },
     'description?': 'string',
     'reason?': 'string',
     'awaitMirrors?': awaitMirrorsShape,
     'dryRun?': 'boolean',
+    'atomic?': 'boolean',
+    'freezeDependents?': 'boolean',
+    'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -635,6 +701,19 @@ const issuerDefinitionShape: Shape = {
 };
 const identityLimitShape: Shape = {
   properties: { subject: 'string', blocked: 'boolean', issuedAfter: { either: ['null', 'date'] } },
+};
+const usesOptionsShape: Shape = {
+  properties: {
+    'variable?': 'string',
+    'copies?': 'boolean',
+    'pageSize?': 'count',
+    'consistency?': consistencyShape,
+    'token?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
+    'namespace?': 'string',
+  },
 };
 const withdrawalPolicyShape: Shape = { values: ['delete', 'leave'] };
 const driftPolicyShape: Shape = { values: ['import', 'overwrite', 'report'] };
@@ -698,6 +777,53 @@ const moveOptionsShape: Shape = {
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
+  },
+};
+const variableRuleShape: Shape = {
+  properties: {
+    'required?': 'boolean',
+    'secret?': 'boolean',
+    'local?': 'boolean',
+    'type?': variableTypeShape,
+    'min?': 'string',
+    'max?': 'string',
+    'enum?': { items: 'string' },
+    'pattern?': 'string',
+    'maxAgeMs?': 'number',
+    'description?': 'string',
+  },
+};
+const schemaShape: Shape = {
+  properties: {
+    name: 'string',
+    scope: 'string',
+    'partial?': { items: 'string' },
+    'closed?': 'boolean',
+    variables: { entries: variableRuleShape },
+  },
+};
+const schemaListOptionsShape: Shape = {
+  properties: {
+    'name?': 'string',
+    'environment?': 'string',
+    'consistency?': consistencyShape,
+    'token?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
+    'namespace?': 'string',
+  },
+};
+const checkOptionsShape: Shape = {
+  properties: {
+    'scope?': 'string',
+    'candidate?': schemaShape,
+    'consistency?': consistencyShape,
+    'token?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
+    'namespace?': 'string',
   },
 };
 const livePrefixOptionsShape: Shape = {
@@ -1033,7 +1159,9 @@ export const methodSignatures = {
       rejects: true,
       parameters: {
         name: 'string',
-        variables: { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
+        variables: {
+          entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+        },
         'options?': setOptionsShape,
       },
     },
@@ -1042,8 +1170,10 @@ export const methodSignatures = {
       rejects: true,
       parameters: {
         name: 'string',
-        variables: { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
-        'options?': setOptionsShape,
+        variables: {
+          entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+        },
+        'options?': replaceOptionsShape,
       },
     },
     create: { rejects: true, parameters: { name: 'string', 'options?': createOptionsShape } },
@@ -1070,6 +1200,32 @@ export const methodSignatures = {
     testToken: { rejects: true, parameters: { token: 'string', 'options?': callOptionsShape } },
     loginOptions: { rejects: true, parameters: { 'options?': callOptionsShape } },
     isCertificateRequired: { rejects: true, parameters: { 'options?': callOptionsShape } },
+  },
+  Links: {
+    setParents: { rejects: true, parameters: { name: 'string', parents: { items: 'string' }, 'options?': writeOneOptionsShape } },
+    grant: { rejects: true, parameters: { source: 'string', grant: linkGrantShape, 'options?': writeOneOptionsShape } },
+    revoke: { rejects: true, parameters: { source: 'string', scope: 'string', 'options?': writeOneOptionsShape } },
+    detach: { rejects: true, parameters: { name: 'string', 'options?': writeOneOptionsShape } },
+    explain: {
+      rejects: true,
+      parameters: {
+        name: 'string',
+        variable: 'string',
+        'options?': {
+          properties: {
+            'consistency?': consistencyShape,
+            'token?': 'string',
+            'timeoutMs?': 'limit',
+            'signal?': 'signal',
+            'revision?': 'count',
+            'home?': { either: [{ values: [false] }, 'string'] },
+            'namespace?': 'string',
+          },
+        },
+      },
+    },
+    uses: { rejects: false, parameters: { source: 'string', 'options?': usesOptionsShape } },
+    wait: { rejects: true, parameters: { source: 'string', 'options?': callOptionsShape } },
   },
   Live: { onChange: { rejects: false, parameters: { listener: 'function' } } },
   Mirrors: {
@@ -1137,6 +1293,12 @@ export const methodSignatures = {
     catchUp: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
     adopt: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
   },
+  Schemas: {
+    put: { rejects: true, parameters: { schema: schemaShape, 'options?': callOptionsShape } },
+    delete: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
+    list: { rejects: false, parameters: { 'options?': schemaListOptionsShape } },
+    check: { rejects: false, parameters: { 'options?': checkOptionsShape } },
+  },
   TrafficRouter: {
     client: { rejects: false, parameters: { region: 'string' } },
     get: {
@@ -1192,6 +1354,9 @@ export const methodSignatures = {
             'reason?': 'string',
             'awaitMirrors?': awaitMirrorsShape,
             'dryRun?': 'boolean',
+            'atomic?': 'boolean',
+            'freezeDependents?': 'boolean',
+            'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',
@@ -1205,7 +1370,9 @@ export const methodSignatures = {
       rejects: true,
       parameters: {
         name: 'string',
-        variables: { entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape] } },
+        variables: {
+          entries: { either: ['string', variableUpdateShape, sealedUpdateShape, keptUpdateShape, templateUpdateShape] },
+        },
         'options?': {
           properties: {
             'createIfAbsent?': 'boolean',
@@ -1213,6 +1380,9 @@ export const methodSignatures = {
             'reason?': 'string',
             'awaitMirrors?': awaitMirrorsShape,
             'dryRun?': 'boolean',
+            'atomic?': 'boolean',
+            'freezeDependents?': 'boolean',
+            'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',

@@ -86,6 +86,26 @@ export class Calls {
     return this.#readWith(options, this.#clientTokenFor(options));
   }
 
+  /** All pages use the same options and the same token, as the cluster requires. */
+  pages<P>(
+    options: ReadOptions,
+    page: (pageToken: string, read: ReadAttempt) => Promise<P>,
+    mayForward?: (refusal: EnvCliError) => boolean,
+  ): (pageToken: string) => Promise<P> {
+    let fixed: ReadAttempt | null = null;
+    return async (pageToken) => {
+      if (fixed !== null) return await page(pageToken, fixed);
+      return await this.read(
+        options,
+        (read) => {
+          fixed = read;
+          return page(pageToken, read);
+        },
+        mayForward,
+      );
+    };
+  }
+
   /** Sends a unary call. `began`: the token generation when a read started; null for a change. */
   async unary<M extends DescMethodUnary>(
     method: M,

@@ -49,6 +49,9 @@ export interface ReadOptions extends CallOptions, HomeOptions {
   readonly view?: View;
 }
 
+/** Options of a read that shows the newest state, and no values. */
+export type NewestReadOptions = Omit<ReadOptions, 'revision' | 'view'>;
+
 /** Options of every write. */
 export interface WriteOptions extends CallOptions, HomeOptions {
   /** Reason of the write, stored in the history. At most 1,024 bytes. */
@@ -61,6 +64,12 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly awaitMirrors?: AwaitMirrors;
   /** Writes nothing. The result has the changes in `preview`, and the call rejects as the write would. Defaults to false. */
   readonly dryRun?: boolean;
+  /** Rejects with TOO_MANY_DEPENDENTS unless all dependents change in the revision of the write. Defaults to false. */
+  readonly atomic?: boolean;
+  /** Freezes the dependents that cannot be resolved. By default, they refuse the write. */
+  readonly freezeDependents?: boolean;
+  /** Waits after the write until the leader has resolved all dependents, by default for 60,000 ms. If the wait fails, `dependents.pending` is true. */
+  readonly awaitResolved?: { readonly timeoutMs?: number };
 }
 
 /** The mirrors that a write waits for. */

@@ -3,8 +3,15 @@ import { Consistency as WireConsistency, MalformedStringError, ProtoWriter } fro
 
 import { wireTypes } from '../environments/environment.ts';
 import { EnvCliError } from '../errors/error.ts';
-import type { Condition, Operation, KeptUpdate, SealedUpdate, Updates, VariableUpdate } from '../environments/operation.ts';
-import { type AwaitMirrors, wireViews, type Consistency, type View } from '../calls/options.ts';
+import {
+  type Condition,
+  isTemplateUpdate,
+  type KeptUpdate,
+  type Operation,
+  type SealedUpdate,
+  type Updates,
+} from '../environments/operation.ts';
+import { type AwaitMirrors, type Consistency, type View, wireViews, type WriteOptions } from '../calls/options.ts';
 import { naturalNumber } from './numbers.ts';
 
 /** The options of a read as they are sent. */
@@ -75,6 +82,7 @@ export function encodeWrite(
   write: { readonly operations: readonly Operation[]; readonly conditions?: readonly Condition[] },
   reason: string,
   awaited?: AwaitMirrors,
+  dependents?: Pick<WriteOptions, 'atomic' | 'freezeDependents'>,
 ): Uint8Array {
   return message(() => {
     writer.string(1, namespace);
@@ -90,6 +98,8 @@ export function encodeWrite(
     }
     writer.string(5, reason);
     if (awaited !== undefined) awaitMirrors(awaited);
+    if (dependents?.atomic) writer.uint(8, 1);
+    if (dependents?.freezeDependents) writer.uint(9, 1);
   });
 }
 
@@ -153,6 +163,7 @@ function operation(of: Operation): void {
       const start = writer.begin(of.kind === 'set' ? 3 : 5);
       updates(of.variables);
       writer.bool(2, of.createIfAbsent ?? false);
+      if (of.kind === 'replace' && of.definition) writer.uint(3, 1);
       writer.end(start);
       break;
     }
@@ -184,6 +195,25 @@ function operation(of: Operation): void {
       writer.end(start);
       break;
     }
+    case 'set-parents': {
+      const start = writer.begin(10);
+      for (const parent of of.parents) writer.presentString(1, parent);
+      writer.end(start);
+      break;
+    }
+    case 'link-grants': {
+      const start = writer.begin(11);
+      for (const { scope, variables = [] } of of.give ?? []) {
+        const grant = writer.begin(1);
+        writer.string(1, scope);
+        for (const name of variables) writer.presentString(2, name);
+        writer.end(grant);
+      }
+      for (const scope of of.revoke ?? []) writer.presentString(2, scope);
+      writer.bool(3, of.replace ?? false);
+      writer.end(start);
+      break;
+    }
     default:
       unreachable(of);
   }
@@ -200,7 +230,7 @@ function updates(variables: Updates): void {
   }
 }
 
-function update(name: string, given: VariableUpdate | SealedUpdate | KeptUpdate): void {
+function update(name: string, given: Exclude<Updates[string], string>): void {
   const { sealed } = given as Partial<SealedUpdate>;
   const isSealed = typeof sealed === 'string';
   const isKept = (given as Partial<KeptUpdate>).keepValue === true;
@@ -211,6 +241,12 @@ function update(name: string, given: VariableUpdate | SealedUpdate | KeptUpdate)
   if (comment !== undefined) writer.presentString(5, comment);
   if (isSealed) writer.presentString(6, sealed);
   if (isKept) writer.uint(7, 1);
+  if (isTemplateUpdate(given)) writer.presentString(8, given.template);
+  if (given.expireTime === undefined) return;
+  // A timestamp has the fields of a duration since 1970.
+  const start = writer.begin(9);
+  duration(given.expireTime?.getTime() ?? 0, `the expireTime of ${name}`);
+  writer.end(start);
 }
 
 /** A `map<string, string>` field. */

@@ -1,6 +1,7 @@
 import { timestampDate } from '@bufbuild/protobuf/wkt';
 import { ChangeKind as WireKind, type Change as WireChange, type VariableChange as WireVariableChange } from '@env-cli/wire';
 
+import { type EnvironmentLinks, linksOf } from './environment-links.ts';
 import { variableOf, type Variable } from './environment.ts';
 import { numberOf } from '../encoding/numbers.ts';
 
@@ -49,6 +50,11 @@ export interface Change {
   readonly region?: string;
   /** Where and when the change was written. Present only if this region has copied it. */
   readonly origin?: { readonly region: string; readonly revision: number; readonly time: Date | null };
+  /** `links` of the environment before and after the change. */
+  readonly linksBefore?: EnvironmentLinks;
+  readonly linksAfter?: EnvironmentLinks;
+  /** The changed sources. Present if the write did not name this environment. */
+  readonly causes?: readonly { readonly environment: string; readonly revision: number }[];
 }
 
 export function variableChangeOf({ name, before, after }: WireVariableChange): VariableChange {
@@ -60,7 +66,7 @@ export function variableChangeOf({ name, before, after }: WireVariableChange): V
 }
 
 export function changeOf(change: WireChange): Change {
-  const { origin } = change;
+  const { origin, linksBefore, linksAfter, causes } = change;
   return {
     revision: numberOf(change.revision),
     namespace: change.namespace,
@@ -76,6 +82,11 @@ export function changeOf(change: WireChange): Change {
     time: change.time === undefined ? null : timestampDate(change.time),
     previousRevision: numberOf(change.previousRevision),
     ...(change.region !== '' && { region: change.region }),
+    ...(linksBefore && { linksBefore: linksOf(linksBefore) }),
+    ...(linksAfter && { linksAfter: linksOf(linksAfter) }),
+    ...(causes.length > 0 && {
+      causes: causes.map(({ environment, revision }) => ({ environment, revision: numberOf(revision) })),
+    }),
     ...(origin && {
       origin: {
         region: origin.region,

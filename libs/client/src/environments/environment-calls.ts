@@ -1,4 +1,5 @@
 import type { Change, VariableChange } from './change.ts';
+import type { Dependents } from './environment-links.ts';
 import type { Environment } from './environment.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { Header } from '../calls/header.ts';
@@ -89,7 +90,14 @@ export interface WriteAnswer {
   /** The mirrors of `mirrorsBehind` that need an operator. They ended the wait at once. */
   readonly mirrorsStuck: readonly StuckMirror[];
   /** Only with `dryRun`: the masked changes. If they are `truncated`, variables or earlier values are missing. */
-  readonly preview?: { readonly changes: readonly Change[]; readonly truncated: boolean };
+  readonly preview?: {
+    readonly changes: readonly Change[];
+    readonly truncated: boolean;
+    /** The dependents that would be frozen, if there are any. */
+    readonly frozen?: readonly string[];
+  };
+  /** Absent if the write affects no dependent, or if it is `replayed`. */
+  readonly dependents?: Dependents;
 }
 
 /** Options of a write to one environment. */
@@ -103,7 +111,14 @@ export interface SetOptions extends WriteOneOptions {
   readonly createIfAbsent?: boolean;
 }
 
+export interface ReplaceOptions extends SetOptions {
+  /** Declares that the variables are the own ones, and not the result of a read. The parents stay. Needs feature level 4. */
+  readonly definition?: boolean;
+}
+
 export interface CreateOptions extends WriteOptions {
+  /** The environments to inherit from. A later one wins. */
+  readonly parents?: readonly string[];
   readonly variables?: Updates;
   readonly labels?: Readonly<Record<string, string>>;
   readonly description?: string;

@@ -1,11 +1,13 @@
+import { timestampDate } from '@bufbuild/protobuf/wkt';
 import { VariableType as WireType, type Environment as WireEnvironment, type Variable as WireVariable } from '@env-cli/wire';
 
 import { numberOf } from '../encoding/numbers.ts';
+import { type EnvironmentLinks, linksOf, type Template } from './environment-links.ts';
 
 /** The required format of a value. Null: any string. */
 export type VariableType = 'string' | 'number' | 'boolean' | 'json' | 'url' | 'duration' | 'bytes';
 
-const typeNames: Readonly<Record<number, VariableType>> = {
+export const typeNames: Readonly<Record<number, VariableType>> = {
   [WireType.STRING]: 'string',
   [WireType.NUMBER]: 'number',
   [WireType.BOOLEAN]: 'boolean',
@@ -39,6 +41,12 @@ export interface Variable {
   readonly comment: string;
   /** The revision that last changed the variable. */
   readonly modifyRevision: number;
+  /** The ancestor that defines an inherited variable. Absent for an own variable. */
+  readonly origin?: string;
+  /** Present if the value is the result of a template. */
+  readonly template?: Template;
+  /** When the value expires. Reads still return it afterwards. */
+  readonly expireTime?: Date;
 }
 
 /** A named set of variables. */
@@ -55,10 +63,13 @@ export interface Environment {
   readonly version: number;
   /** Present if the revisions are those of this other region. Pass it as `home` together with them. */
   readonly home?: string;
+  /** Absent if the environment has no parents, templates or link grants. */
+  readonly links?: EnvironmentLinks;
 }
 
 export function variableOf(variable: WireVariable): Variable {
-  return {
+  const { origin, template, expireTime } = variable;
+  const plain = {
     name: variable.name,
     value: variable.value ?? null,
     secret: variable.secret,
@@ -67,6 +78,13 @@ export function variableOf(variable: WireVariable): Variable {
     type: typeNames[variable.type] ?? null,
     comment: variable.comment,
     modifyRevision: numberOf(variable.modifyRevision),
+  };
+  if ((origin ?? template ?? expireTime) === undefined) return plain;
+  return {
+    ...plain,
+    ...(origin !== undefined && { origin }),
+    ...(template && { template: { text: template.text ?? null, secret: template.secret, sources: template.sources } }),
+    ...(expireTime && { expireTime: timestampDate(expireTime) }),
   };
 }
 
@@ -80,6 +98,15 @@ export function environmentOf(environment: WireEnvironment): Environment {
     createRevision: numberOf(environment.createRevision),
     modifyRevision: numberOf(environment.modifyRevision),
     version: numberOf(environment.version),
+    ...(environment.links && { links: linksOf(environment.links) }),
   };
   return environment.home ? { ...converted, home: environment.home } : converted;
+}
+
+/** Restores the dates of an environment that was parsed from JSON. */
+export function withDates(environment: Environment): Environment {
+  const variables = environment.variables.map((each) =>
+    each.expireTime ? { ...each, expireTime: new Date(each.expireTime) } : each,
+  );
+  return { ...environment, variables };
 }

@@ -1,4 +1,4 @@
-import { create, fromBinary } from '@bufbuild/protobuf';
+import { create } from '@bufbuild/protobuf';
 import {
   anyHome,
   BatchGetRequestSchema,
@@ -8,10 +8,8 @@ import {
   HistoryRequestSchema,
   ListRequestSchema,
   NamespacesRequestSchema,
-  PreviewRequestSchema,
   SealingKeyRequestSchema,
   WatchStartSchema,
-  WriteRequestSchema,
 } from '@env-cli/wire';
 
 import { wireReadOptions, type Calls } from '../calls/calls.ts';
@@ -20,9 +18,8 @@ import { offeredHome } from '../calls/home.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
-import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
+import { encodeBatchGet, encodeGet } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import { Watch, watchLimitsDefault, type WatchTransport } from '../watch/watch.ts';
 import { changeOf, variableChangeOf, type Change } from './change.ts';
 import type {
@@ -35,6 +32,7 @@ import type {
   HistoryPage,
   ListOptions,
   ListPage,
+  ReplaceOptions,
   SetOptions,
   WatchRequest,
   WriteAnswer,
@@ -43,20 +41,20 @@ import type {
 import { environmentOf, type Environment } from './environment.ts';
 import type { Condition, Operation, Updates } from './operation.ts';
 import { type CompareSecretsAnswer, type SealingKeyOptions, type SecretCandidates, secretComparisonOf } from './sealing.ts';
+import type { Writes } from './writes.ts';
 
 /** Maximum number of names in a `BatchGetRequest`. */
 const batchNamesMax = 1000;
-
-/** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
-const mirrorsWaitMsDefault = 30_000;
 
 /** Reads, writes and watches environments. Every method rejects only with {@link EnvCliError}. */
 export class Environments {
   readonly #calls: Calls;
   readonly #watches: WatchTransport;
+  readonly #writes: Writes;
 
   /** @internal */
-  constructor(calls: Calls, watches: WatchTransport) {
+  constructor(calls: Calls, watches: WatchTransport, writes: Writes) {
+    this.#writes = writes;
     this.#calls = calls;
     this.#watches = watches;
   }
@@ -153,7 +151,7 @@ export class Environments {
   list(options: ListOptions = {}): Listing<Environment, ListPage> {
     const { prefix = '', selector = '', pageSize = 0, namesOnly = false, variable = '', delimiter = '' } = options;
     return new Listing(() =>
-      this.#pages(
+      this.#calls.pages(
         options,
         async (pageToken, read) => {
           const namespace = this.#calls.namespace(options);
@@ -188,7 +186,7 @@ export class Environments {
   /** Lists the namespaces that contain an environment which the caller may list. */
   namespaces(options: Omit<ReadOptions, 'revision' | 'view' | 'home'> = {}): Listing<string> {
     return new Listing(() =>
-      this.#pages(options, async (pageToken, read) => {
+      this.#calls.pages(options, async (pageToken, read) => {
         const request = create(NamespacesRequestSchema, { pageToken, options: wireReadOptions(read.options) });
         const how = { repeatable: 'repeatable', began: read.began } as const;
         const { names, nextPageToken } = await this.#calls.unary(
@@ -206,7 +204,7 @@ export class Environments {
   history(name: string, options: HistoryOptions = {}): Listing<Change, HistoryPage> {
     const { pageSize = 0 } = options;
     return new Listing(() =>
-      this.#pages(options, async (pageToken, read) => {
+      this.#calls.pages(options, async (pageToken, read) => {
         const namespace = this.#calls.namespace(options);
         const request = create(HistoryRequestSchema, {
           namespace,
@@ -260,75 +258,37 @@ export class Environments {
     request: { readonly operations: readonly Operation[]; readonly conditions?: readonly Condition[] },
     options: WriteOptions = {},
   ): Promise<WriteAnswer> {
-    return this.#write(request, options);
-  }
-
-  /** Other methods call this one, so that their arguments are checked only once. */
-  async #write(request: Parameters<Environments['write']>[0], options: WriteOptions): Promise<WriteAnswer> {
-    if (options.dryRun) return await this.#preview(request, options);
-    const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
-    const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
-    const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
-    const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors);
-    let home = options.home === false ? undefined : options.home;
-    const withHome =
-      options.home === undefined && !hasRevision(request) ? (name: string) => writeAtHome(bytes, (home = name)) : undefined;
-    const first = home === undefined ? bytes : writeAtHome(bytes, home);
-    const { header, response } = await this.#calls.pipelined('write', first, bounds, null, waitMs, withHome);
-    const { revision, changed, replayed, mirrorsBehind } = response;
-    const mirrorsStuck = response.mirrorsStuck.map(stuckMirrorOf);
-    return { header: headerOf(header, home), revision: numberOf(revision), changed, replayed, mirrorsBehind, mirrorsStuck };
-  }
-
-  async #preview(request: Parameters<Environments['write']>[0], options: WriteOptions): Promise<WriteAnswer> {
-    const write = fromBinary(WriteRequestSchema, encodeWrite(this.#calls.namespace(options), request, options.reason ?? ''));
-    const bounds = this.#calls.bounds(options);
-    return await this.#calls.read(
-      hasRevision(request) ? { ...options, home: options.home ?? false } : options,
-      async ({ options: { home }, began }) => {
-        const message = create(PreviewRequestSchema, { write: { ...write, home } });
-        const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
-        const header = headerOf(response.header, home);
-        const preview = { changes: response.changes.map(changeOf), truncated: response.truncated };
-        return {
-          header,
-          revision: header.revision,
-          changed: preview.changes.length > 0,
-          replayed: false,
-          mirrorsBehind: [],
-          mirrorsStuck: [],
-          preview,
-        };
-      },
-    );
+    return this.#writes.write(request, options);
   }
 
   /** Sets variables and keeps the others. */
   set(name: string, variables: Updates, options: SetOptions = {}): Promise<WriteAnswer> {
     const { createIfAbsent = false } = options;
-    return this.#writeOne({ kind: 'set', environment: name, variables, createIfAbsent }, options);
+    return this.#writes.one({ kind: 'set', environment: name, variables, createIfAbsent }, options);
   }
 
-  /** Removes variables. Unknown names are ignored. */
+  /** Removes own variables. Unknown names are ignored. Rejects with INHERITED for an inherited one. */
   unset(name: string, names: readonly string[], options: WriteOneOptions = {}): Promise<WriteAnswer> {
-    return this.#writeOne({ kind: 'unset', environment: name, names }, options);
+    return this.#writes.one({ kind: 'unset', environment: name, names }, options);
   }
 
-  /** Replaces all variables. */
-  replace(name: string, variables: Updates, options: SetOptions = {}): Promise<WriteAnswer> {
-    const { createIfAbsent = false } = options;
-    return this.#writeOne({ kind: 'replace', environment: name, variables, createIfAbsent }, options);
+  /** Replaces all own variables. Rejects with DEFINITION_REQUIRED if the environment has parents or templates, unless `definition` is set. */
+  replace(name: string, variables: Updates, options: ReplaceOptions = {}): Promise<WriteAnswer> {
+    const { createIfAbsent = false, definition = false } = options;
+    return this.#writes.one({ kind: 'replace', environment: name, variables, createIfAbsent, definition }, options);
   }
 
   /** Creates an environment. Rejects with ENVIRONMENT_EXISTS if it exists. */
   create(name: string, options: CreateOptions = {}): Promise<WriteAnswer> {
-    const { variables = {}, labels = {}, description = '' } = options;
-    return this.#writeOne({ kind: 'create', environment: name, variables, labels, description }, options);
+    const { variables = {}, labels = {}, description = '', parents = [] } = options;
+    const creation = { kind: 'create', environment: name, variables, labels, description } as const;
+    if (parents.length === 0) return this.#writes.one(creation, options);
+    return this.#writes.write({ operations: [creation, { kind: 'set-parents', environment: name, parents }] }, options);
   }
 
   /** Deletes an environment. Its history stays available until it is compacted. */
   delete(name: string, options: WriteOneOptions = {}): Promise<WriteAnswer> {
-    return this.#writeOne({ kind: 'delete', environment: name }, options);
+    return this.#writes.one({ kind: 'delete', environment: name }, options);
   }
 
   /** Returns the public key for `seal`. It stays valid for the lifetime of the cluster. */
@@ -387,33 +347,6 @@ export class Environments {
       staysLocal: request.home === false,
     });
   }
-
-  #writeOne(operation: Operation, options: WriteOneOptions): Promise<WriteAnswer> {
-    const { ifRevision } = options;
-    const conditions: Condition[] =
-      ifRevision === undefined ? [] : [{ kind: 'at-revision', environment: operation.environment, revision: ifRevision }];
-    return this.#write({ operations: [operation], conditions }, options);
-  }
-
-  /** All pages use the same options and the same token, as the cluster requires. */
-  #pages<P>(
-    options: ReadOptions,
-    page: (pageToken: string, read: ReturnType<Calls['readAttempt']>) => Promise<P>,
-    mayForward?: (refusal: EnvCliError) => boolean,
-  ): (pageToken: string) => Promise<P> {
-    let fixed: ReturnType<Calls['readAttempt']> | null = null;
-    return async (pageToken) => {
-      if (fixed !== null) return await page(pageToken, fixed);
-      return await this.#calls.read(
-        options,
-        (read) => {
-          fixed = read;
-          return page(pageToken, read);
-        },
-        mayForward,
-      );
-    };
-  }
 }
 
 /** A watch of a delayed copy that starts at the revision of a list of the home would miss changes. */
@@ -433,14 +366,6 @@ function spanOffer(): EnvCliError {
     message: 'the list spans regions',
     details: { metadata, violations: [], preconditions: [], retryAfterMs: null },
   });
-}
-
-function hasRevision({ operations, conditions }: Parameters<Environments['write']>[0]): boolean {
-  return operations.some(isAtRevision) || conditions?.some(isAtRevision) === true;
-}
-
-function isAtRevision(part: Operation | Condition): boolean {
-  return 'revision' in part && part.revision !== 0;
 }
 
 function requireEnvironment<T>(environment: T | undefined): T {

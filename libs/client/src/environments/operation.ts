@@ -1,3 +1,4 @@
+import type { LinkGrant } from './environment-links.ts';
 import type { VariableType } from './environment.ts';
 
 /**
@@ -11,10 +12,23 @@ export interface VariableUpdate {
   readonly type?: VariableType;
   /** At most 4 KiB in UTF-8. */
   readonly comment?: string;
+  /** When the value expires. Null removes the expiry. If omitted, it stays until the value changes. Needs feature level 4. */
+  readonly expireTime?: Date | null;
+}
+
+/**
+ * A value with references. Needs the right `reveal` and feature level 4. Other writes can overtake the first write of a client with a
+ * template or an expiry, so await writes that depend on each other.
+ */
+export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'comment' | 'expireTime'> {
+  /** Can contain `${NAME}` and `${ENVIRONMENT:NAME}`. `${NAME|url}` percent-encodes the value, and `$${` is a literal `${`. */
+  readonly template: string;
+  readonly value?: never;
+  readonly type?: never;
 }
 
 /** New values by variable name. A string sets only the value. */
-export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUpdate | KeptUpdate>>;
+export type Updates = Readonly<Record<string, string | VariableUpdate | SealedUpdate | KeptUpdate | TemplateUpdate>>;
 
 /**
  * Changes the properties of a variable that exists, and keeps its value. `secret: false` and `type` need the right `reveal`. The cluster
@@ -29,7 +43,7 @@ export interface KeptUpdate extends Omit<VariableUpdate, 'value'> {
  * A new value that only members can open. They store it as a secret. Fails with SEALED_VALUE_INVALID if it does not open. Later writes
  * can overtake its write, so await it before a write that depends on it.
  */
-export interface SealedUpdate extends Pick<VariableUpdate, 'type' | 'comment'> {
+export interface SealedUpdate extends Pick<VariableUpdate, 'type' | 'comment' | 'expireTime'> {
   /** The result of `seal` or `env-cli seal` for this variable: `sealed:v1:…`. */
   readonly sealed: string;
   readonly secret?: true;
@@ -56,6 +70,8 @@ export type Operation =
       readonly variables: Updates;
       /** Defaults to false. */
       readonly createIfAbsent?: boolean;
+      /** For `replace`: the variables are the own ones, and not the result of a read. Required with parents or templates. */
+      readonly definition?: boolean;
     }
   /** Removes variables. Unknown names are ignored. */
   | { readonly kind: 'unset'; readonly environment: string; readonly names: readonly string[] }
@@ -70,7 +86,19 @@ export type Operation =
   /** The history stays available until it is compacted. */
   | { readonly kind: 'delete'; readonly environment: string }
   /** Restores the state of the environment at a revision, even if the environment was deleted in the meantime. */
-  | { readonly kind: 'restore'; readonly environment: string; readonly revision: number };
+  | { readonly kind: 'restore'; readonly environment: string; readonly revision: number }
+  /** Replaces the parents. A later one wins. */
+  | { readonly kind: 'set-parents'; readonly environment: string; readonly parents: readonly string[] }
+  | {
+      readonly kind: 'link-grants';
+      readonly environment: string;
+      /** Each replaces the grant with the same scope. */
+      readonly give?: readonly LinkGrant[];
+      /** The scopes of grants to remove. */
+      readonly revoke?: readonly string[];
+      /** Removes all grants that are not in `give`. */
+      readonly replace?: boolean;
+    };
 
 /** A condition for a write. It is checked in the state before the write. */
 export type Condition =
@@ -80,3 +108,8 @@ export type Condition =
   /** 0: the variable does not exist. */
   | { readonly kind: 'variable-at-revision'; readonly environment: string; readonly variable: string; readonly revision: number }
   | { readonly kind: 'variable-equals'; readonly environment: string; readonly variable: string; readonly value: string };
+
+/** A `Variable` of a read has an object as its `template`, and is an update with its value. */
+export function isTemplateUpdate(update: object): update is TemplateUpdate {
+  return typeof (update as Partial<TemplateUpdate>).template === 'string';
+}

@@ -21,6 +21,7 @@ export function applyChange(before: Environment | null, change: Change): Environ
     createRevision: continues ? before.createRevision : change.revision,
     modifyRevision: change.revision,
     version: change.version,
+    ...(change.linksAfter && { links: change.linksAfter }),
   };
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { Environment } from '../environments/environment.ts';
+import { type Environment, withDates } from '../environments/environment.ts';
 import { removeFile, replaceFile } from '../live/cache/replace-file.ts';
 import { seal, unseal } from '../live/cache/seal.ts';
 import type { Scope } from './region-link.ts';
@@ -101,7 +101,7 @@ export class PrefixJournal {
       link = linkOf(sealed);
       const record = JSON.parse(content.text) as JournalRecord;
       if ('environment' in record) {
-        unfinished.push(record.environment);
+        unfinished.push(withDates(record.environment));
         continue;
       }
       for (const environment of unfinished.splice(0)) environments.set(environment.name, environment);

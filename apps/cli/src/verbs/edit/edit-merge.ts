@@ -1,4 +1,4 @@
-import type { Environment, Operation, Variable, VariableUpdate } from '@env-cli/client';
+import type { Environment, Operation, Updates, Variable, VariableUpdate } from '@env-cli/client';
 
 /** A part of an environment that an edit and another client changed in different ways. */
 export type EditConflict =
@@ -44,6 +44,8 @@ function conflictsOf(operation: Operation, before: Environment | null, current: 
     case 'replace':
     case 'delete':
     case 'restore':
+    case 'set-parents':
+    case 'link-grants':
     default:
       // An edit never contains these operations, because they would change parts that the user did not change.
       throw new Error(`an edit has no operation '${operation.kind}'`);
@@ -81,11 +83,12 @@ function isSame(a: Variable | null, b: Variable | null): boolean {
   if (a === null || b === null) return a === b;
   // The value of a hidden secret is compared by its hash.
   const fields = ['value', 'valueHash', 'valueBytes', 'secret', 'type', 'comment'] as const;
-  return fields.every((field) => a[field] === b[field]);
+  return fields.every((field) => a[field] === b[field]) && a.template?.text === b.template?.text;
 }
 
 /** Whether a variable already has the fields of an update. Returns false for a hidden secret. */
 function holds(variable: Variable, update: Partial<VariableUpdate>): boolean {
+  if ('template' in update && update.template !== variable.template?.text) return false;
   const fields = ['value', 'secret', 'type', 'comment'] as const;
   return fields.every((field) => update[field] === undefined || variable[field] === update[field]);
 }
@@ -98,8 +101,10 @@ export function afterEdit(current: Environment, operations: readonly Operation[]
   for (const operation of operations) {
     if (operation.kind === 'set') {
       for (const [name, update] of Object.entries(operation.variables)) {
-        const given = typeof update === 'string' ? { value: update } : update;
-        variables.set(name, { ...(variables.get(name) ?? newVariable(name)), ...given });
+        variables.set(
+          name,
+          updated(variables.get(name) ?? newVariable(name), typeof update === 'string' ? { value: update } : update),
+        );
       }
     } else if (operation.kind === 'unset') {
       for (const name of operation.names) variables.delete(name);
@@ -112,6 +117,18 @@ export function afterEdit(current: Environment, operations: readonly Operation[]
   }
   const sorted = [...variables.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return { ...current, variables: sorted, labels, description };
+}
+
+function updated({ origin: _origin, template, ...variable }: Variable, update: Exclude<Updates[string], string>): Variable {
+  const {
+    expireTime: _expireTime,
+    template: text,
+    ...given
+  } = update as Partial<VariableUpdate> & { readonly template?: string };
+  const after = { ...variable, ...given };
+  if (given.value !== undefined || (text ?? template) === undefined) return after;
+  const secret = given.secret ?? (template ?? variable).secret;
+  return { ...after, value: text ?? after.value, template: { text: text ?? template?.text ?? null, secret, sources: [] } };
 }
 
 function newVariable(name: string): Variable {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { Environment } from '../../environments/environment.ts';
+import { type Environment, withDates } from '../../environments/environment.ts';
 import { unseal, seal } from './seal.ts';
 import { removeFile, replaceFile } from './replace-file.ts';
 
@@ -147,8 +147,10 @@ export class CacheFile {
       return { kind: 'refused', why: code === 'ENOENT' ? 'it does not exist yet' : `it cannot be read (${code})` };
     }
     const content = unseal(bytes, this.#key, this.#binding);
+    if (content.kind === 'refused') return content;
     // The encryption guarantees that this client wrote the content.
-    return content.kind === 'refused' ? content : { kind: 'loaded', cached: JSON.parse(content.text) as Cached };
+    const cached = JSON.parse(content.text) as Cached;
+    return { kind: 'loaded', cached: { ...cached, environment: withDates(cached.environment) } };
   }
 }
 

@@ -1,0 +1,125 @@
+import { create, fromBinary } from '@bufbuild/protobuf';
+import { PreviewRequestSchema, Environments as Service, WriteRequestSchema } from '@env-cli/wire';
+
+import type { Calls } from '../calls/calls.ts';
+import { headerOf } from '../calls/header.ts';
+import type { WriteOptions } from '../calls/options.ts';
+import { numberOf } from '../encoding/numbers.ts';
+import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
+import type { EnvCliError } from '../errors/error.ts';
+import { stuckMirrorOf } from '../mirrors/mirror.ts';
+import { changeOf } from './change.ts';
+import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
+import { dependentsOf } from './environment-links.ts';
+import { type Condition, isTemplateUpdate, type Operation } from './operation.ts';
+import { resolvedWaitMsDefault, untilResolved } from './uses.ts';
+
+/** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
+const mirrorsWaitMsDefault = 30_000;
+
+interface Write {
+  readonly operations: readonly Operation[];
+  readonly conditions?: readonly Condition[];
+}
+
+/** Sends the writes and previews of a client. The public methods have checked the arguments. */
+export class Writes {
+  readonly #calls: Calls;
+  #hasLevel4 = false;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  one(operation: Operation, options: WriteOneOptions): Promise<WriteAnswer> {
+    const { ifRevision } = options;
+    const conditions: Condition[] =
+      ifRevision === undefined ? [] : [{ kind: 'at-revision', environment: operation.environment, revision: ifRevision }];
+    return this.write({ operations: [operation], conditions }, options);
+  }
+
+  async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+    if (options.dryRun) return await this.#preview(request, options);
+    const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
+    const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
+    const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
+    const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors, options);
+    if (!this.#hasLevel4 && request.operations.some(hasIgnorableField)) {
+      // A member of level 2 would store an empty value. This preview succeeds only in a cluster that can have no such member.
+      await this.#preview(request, options);
+      this.#hasLevel4 = true;
+    }
+    let home = options.home === false ? undefined : options.home;
+    const withHome =
+      options.home === undefined && !hasRevision(request) ? (name: string) => writeAtHome(bytes, (home = name)) : undefined;
+    const first = home === undefined ? bytes : writeAtHome(bytes, home);
+    const { header, response } = await this.#calls.pipelined('write', first, bounds, null, waitMs, withHome);
+    const { revision, changed, replayed, mirrorsBehind, dependents } = response;
+    const mirrorsStuck = response.mirrorsStuck.map(stuckMirrorOf);
+    const plain = {
+      header: headerOf(header, home),
+      revision: numberOf(revision),
+      changed,
+      replayed,
+      mirrorsBehind,
+      mirrorsStuck,
+    };
+    const answer = dependents === undefined ? plain : { ...plain, dependents: dependentsOf(dependents) };
+    return options.awaitResolved === undefined ? answer : await this.#resolved(request, answer, options);
+  }
+
+  /** Never rejects, because the write is done. */
+  async #resolved({ operations }: Write, answer: WriteAnswer, options: WriteOptions): Promise<WriteAnswer> {
+    // The result of a repeated write does not report the dependents of the first one.
+    if (answer.changed && !answer.replayed && answer.dependents?.pending !== true) return answer;
+    const sources = operations.map(({ environment }) => environment);
+    const timeoutMs = options.awaitResolved?.timeoutMs ?? resolvedWaitMsDefault;
+    const pending = await untilResolved(this.#calls, sources, { ...options, timeoutMs }).then(
+      () => false,
+      ({ reason }: EnvCliError) => reason !== 'EARLIER_VERSION',
+    );
+    return pending || answer.dependents
+      ? { ...answer, dependents: { changed: 0, frozen: 0, ...answer.dependents, pending } }
+      : answer;
+  }
+
+  async #preview(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+    const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', undefined, options);
+    const write = fromBinary(WriteRequestSchema, bytes);
+    const bounds = this.#calls.bounds(options);
+    const read = hasRevision(request) ? { ...options, home: options.home ?? false } : options;
+    return await this.#calls.read(read, async ({ options: { home }, began }) => {
+      const message = create(PreviewRequestSchema, { write: { ...write, home } });
+      const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
+      const { changes, truncated, frozen, dependents } = response;
+      const header = headerOf(response.header, home);
+      return {
+        header,
+        revision: header.revision,
+        changed: changes.length > 0,
+        replayed: false,
+        mirrorsBehind: [],
+        mirrorsStuck: [],
+        ...(dependents && { dependents: dependentsOf(dependents) }),
+        preview: { changes: changes.map(changeOf), truncated, ...(frozen.length > 0 && { frozen }) },
+      };
+    });
+  }
+}
+
+function hasIgnorableField(operation: Operation): boolean {
+  if (!('variables' in operation)) return false;
+  for (const name in operation.variables) {
+    const update = operation.variables[name];
+    if (typeof update === 'object' && (isTemplateUpdate(update) || update.expireTime)) return true;
+  }
+  return false;
+}
+
+function hasRevision({ operations, conditions }: Write): boolean {
+  return operations.some(isAtRevision) || conditions?.some(isAtRevision) === true;
+}
+
+function isAtRevision(part: Operation | Condition): boolean {
+  return 'revision' in part && part.revision !== 0;
+}
