@@ -7,6 +7,7 @@ export type {
   DeliveryReport,
   RequestId,
   ResealedValue,
+  ResolveBody,
   SessionUse,
   WriteBody,
 } from './commands/command.ts';
@@ -52,6 +53,7 @@ export {
   commandLevel,
   featureLevelMax,
   keptValueLevel,
+  linksLevel,
   regionsLevel,
   undeclaredLevel,
   writeBufferLevel,
@@ -70,15 +72,15 @@ export type { Condition, Operation, ValueFacts, VariableInput } from './commands
 export { type StatePosition, positionOf, refusalOfRevision } from './reads/state-position.ts';
 export type { CurrentEnvironment, CurrentVariable, Refusal, RefusalCode } from './results/command-refusal.ts';
 export { refusalCodes } from './results/refusal-codec.ts';
-export type { CommandOutcome, CommandResult } from './results/command-result.ts';
+export type { CommandOutcome, CommandResult, DependentCounts } from './results/command-result.ts';
 export { RestoredState, restoreRevisionStep } from './cluster/restored-state.ts';
 export { decodeResult, encodeResult, replayOf } from './results/result-codec.ts';
 export { clientSessionsMaxOf, isIdentified, unauthenticatedPrincipal } from './sessions/session-commands.ts';
 export { type AppliedState, MachineTransaction, StateMachine } from './apply/state-machine.ts';
-export { previewCommand } from './apply/preview.ts';
+export { type Preview, previewCommand } from './apply/preview.ts';
 export { refusalOfCommand } from './validation/command-rules.ts';
 export { typesOfValue } from './validation/variable-type-rules.ts';
-export { commandRows, rowsOfBytes } from './limits/work-meter.ts';
+export { commandRows, rowsOfBytes, wholeEntryRows } from './limits/work-meter.ts';
 export {
   dismissedConflictsMax,
   type MergeSharedBody,
@@ -90,3 +92,15 @@ export {
 export { refusalOfHome } from './regions/region-rules.ts';
 export { excessOf, rowsOfRegisters } from './regions/shared/shared-writes.ts';
 export { currentEnvironment } from './writes/conditions.ts';
+export { sealIdOf } from './secrets/reseal.ts';
+export { definitionOf, isInherited } from './links/definition.ts';
+export type { LinkFailure, LinkRefusal } from './links/link-failure.ts';
+export { linkLimits } from './links/link-limits.ts';
+export { causesOf, hasLinkGrants, hasLinks, isInScope, linkGrantsOf, parentsOf } from './links/link-properties.ts';
+export { linkLists, nextDue, readDue, readFrozen, readLinkList, subjectOfList } from './links/link-rows.ts';
+export { filledTemplate, parseTemplate, templateText } from './links/template-syntax.ts';
+export type { Policy, ValueRule, VariableRule } from './policies/policy.ts';
+export { refusalOfPolicy } from './policies/policy-rules.ts';
+export { PolicySet } from './policies/policy-set.ts';
+export { problemOfViolation, type SchemaViolation, violationOfPresence, violationOfValue } from './policies/schema-violation.ts';
+export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from './policies/value-check.ts';

@@ -2,7 +2,7 @@ import { ByteReader, type ByteWriter, equalBytes, MalformedBytes } from '@env-cl
 
 import { type ChangeLinks, readPosition, writeLinks } from './chain.ts';
 import { type ContentParts, type EnvironmentHead, type EnvironmentReader, readHead } from './environment-content.ts';
-import { afterFlag, beforeFlag } from './merged-variables.ts';
+import { afterFlag, beforeFlag, type VariableChange } from './merged-variables.ts';
 import type { ChangePosition } from './row-keys.ts';
 import { decodeLabels, type Label } from './label.ts';
 import { PropertySection } from './property-section.ts';
@@ -97,13 +97,6 @@ export function writeUpdateStart(writer: ByteWriter, key: Uint8Array, isKeyframe
     .u8(isKeyframe ? keyframeFlag : 0);
   writer.varint(separator).range(key, 0, separator);
   writer.varint(key.length - separator - 1).range(key, separator + 1, key.length);
-}
-
-/** The change of one variable. At least one of the two is set. */
-export interface VariableChange {
-  readonly name: string;
-  readonly before: VariableCursor | null;
-  readonly after: VariableCursor | null;
 }
 
 /** A row of the change log. Decodes only the requested fields. */

@@ -9,7 +9,7 @@ import { PropertySection } from './property-section.ts';
 import type { Revision } from './revision.ts';
 import { type VariableCursor, writeVariable } from './variable-bytes.ts';
 import { VariableEdits } from './variable-edits.ts';
-import type { Variable } from './variable.ts';
+import type { VariableContent } from './variable.ts';
 
 /** The metadata that a write adds to each of its changes. */
 export interface WriteStamp {
@@ -110,12 +110,18 @@ export class EnvironmentDraft {
     this.properties = PropertySection.none;
   }
 
-  /** Sets a variable. It counts as changed only if its new content differs from the old one. */
-  setVariable(variable: Omit<Variable, 'changedRevision'>): void {
-    const { name, value, secret, hash, type, comment } = variable;
+  /** Sets a variable, and returns its bytes. It counts as changed only if its new content differs from the old one. */
+  setVariable({ name, value, secret, hash, type, comment, details }: VariableContent): Uint8Array {
     const { parts } = this.#buffers;
-    writeVariable(parts, { name, value, secret, hash, type, comment, changedRevision: this.#stamp.revision });
-    this.#variables.set(name, parts.cut());
+    writeVariable(parts, { name, value, secret, hash, type, comment, changedRevision: this.#stamp.revision, details });
+    const encoded = parts.cut();
+    this.#variables.set(name, encoded);
+    return encoded;
+  }
+
+  /** Sets a variable that {@link setVariable} has encoded for another draft of the same write. */
+  setEncoded(name: string, encoded: Uint8Array): void {
+    this.#variables.set(name, encoded);
   }
 
   removeVariable(name: string): void {

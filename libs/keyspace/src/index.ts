@@ -1,7 +1,7 @@
 export { cursorOn, nonceBytes, type IsSameValue, secretHashBytes, VariableCursor, writeVariable } from './variable-bytes.ts';
 export type { CachedTable } from './cached-table.ts';
 export { type ChangeBatch, type ChangesLimit, readChange, readChangesAfter } from './change-log.ts';
-export { type ChangeKind, ChangeReader, type VariableChange } from './change-row.ts';
+export { type ChangeKind, ChangeReader } from './change-row.ts';
 export { DraftBuffers } from './draft-buffers.ts';
 export { EnvironmentCount } from './environment-count.ts';
 export { environmentAfter, type EnvironmentDraft, type NetChange, type WriteStamp } from './environment-draft.ts';
@@ -64,7 +64,16 @@ export { countSize, sizeOfRow } from './state-size.ts';
 export { StateTransaction } from './state-transaction.ts';
 export { type ReadTables, type Row, type RowRange, type TableName, tableNames, type Tables, tablesToCopy } from './tables.ts';
 export { StateCheck, type StateCheckResult } from './state-check.ts';
-export { type SecretValue, withValues } from './with-values.ts';
+export { withValues } from './with-values.ts';
 export type { VariableDraft } from './variable-draft.ts';
 export { VariableFinder } from './variable-finder.ts';
-export { type Variable, type VariableType, variableTypes, type VariableValue } from './variable.ts';
+export {
+  type Reference,
+  type Variable,
+  type VariableContent,
+  type VariableType,
+  variableTypes,
+  type VariableValue,
+} from './variable.ts';
+export type { VariableChange } from './merged-variables.ts';
+export { mapParts, partsOf, readReferences, resolvedBytesMax, shownBytesMax, writeReferences } from './template.ts';

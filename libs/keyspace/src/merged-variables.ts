@@ -1,5 +1,7 @@
 import type { ByteWriter } from '@env-cli/support';
 
+import { cursorOn, type VariableCursor } from './variable-bytes.ts';
+
 /** The variables before a change. They are the end of `content`. */
 export interface StoredVariables {
   readonly content: Uint8Array;
@@ -15,6 +17,13 @@ export interface VariableEdit {
   readonly end: number;
   /** As encoded by `writeVariable`; null if the variable is removed. */
   after: Uint8Array | null;
+}
+
+/** The change of one variable. At least one of the two is set. */
+export interface VariableChange {
+  readonly name: string;
+  readonly before: VariableCursor | null;
+  readonly after: VariableCursor | null;
 }
 
 /** The flags in the first byte of a variable change: the old variable follows, the new one follows. */
@@ -56,6 +65,15 @@ export class MergedVariables {
     this.lengthBytes += afterBytes - beforeBytes;
     this.changesBytes += 1 + beforeBytes + afterBytes;
     this.#edits.push(edit);
+  }
+
+  /** Sorted by name. */
+  changes(): VariableChange[] {
+    return this.#edits.map(({ name, start, end, after }) => ({
+      name,
+      before: start === end ? null : cursorOn(this.#content, start),
+      after: after && cursorOn(after),
+    }));
   }
 
   /** Writes all variables, sorted by name. Unchanged ones are copied in runs. */

@@ -10,8 +10,8 @@ interface PropertyRule {
 }
 
 /**
- * The properties that an environment can have besides its labels, description and variables, in the order of their codes. Only
- * `origin` is written so far (docs/decisions/0094-property-section.md).
+ * The properties that an environment can have besides its labels, description and variables, in the order of their codes
+ * (docs/decisions/0094-property-section.md).
  *
  * The library that owns a property encodes its value. A value must not contain that of a variable, because `reseal` does not see it.
  */
@@ -19,6 +19,7 @@ export const propertyRules = {
   origin: { code: 1, level: 4, onRollback: 'keep' },
   parents: { code: 2, level: 4, onRollback: 'restore' },
   linkGrants: { code: 3, level: 4, onRollback: 'keep' },
+  causes: { code: 4, level: 4, onRollback: 'keep' },
 } as const satisfies Readonly<Record<string, PropertyRule>>;
 
 export type PropertyName = keyof typeof propertyRules;

@@ -3,9 +3,9 @@ import { keyAfter } from './row-keys.ts';
 import type { ReadTables, TableName } from './tables.ts';
 
 /**
- * The size that a row contributes to the state: key and value in `environments` (without the chain), `changes`, `outbox`,
- * `deliveries`, `conflicts` and `shared`. The other tables have separate limits. The rows of mirrors and sessions are not included, because they are
- * encoded once for many changes and their size is known too late for a decision. All versions must count the same size.
+ * The size that a row contributes to the state: key and value in {@link countedTables}, in `environments` without the chain. The other
+ * tables have separate limits. The rows of mirrors and sessions are not included, because they are encoded once for many changes and
+ * their size is known too late for a decision. All versions must count the same size.
  *
  * The size is updated with each change and not when rows are written. It therefore depends only on the entries, not on their
  * grouping into transactions.
@@ -15,7 +15,7 @@ export function sizeOfRow(table: TableName, key: Uint8Array, value: Uint8Array):
   return key.length + (table === 'environments' ? contentBytesOf(value) : value.length);
 }
 
-const countedTables = ['environments', 'changes', 'outbox', 'deliveries', 'conflicts', 'shared'] as const;
+const countedTables = ['environments', 'changes', 'outbox', 'deliveries', 'conflicts', 'shared', 'links', 'policies'] as const;
 const rowsAtOnce = 256;
 
 /** Computes the size of a state from its rows, for states from a version that did not record it. */

@@ -37,6 +37,8 @@ export class StateTransaction {
   readonly access: CachedTable;
   readonly conflicts: CachedTable;
   readonly shared: CachedTable;
+  readonly links: CachedTable;
+  readonly policies: CachedTable;
   /** The clock of the leader for the present entry. Unlike `peopleTimeMs`, it returns from a jump. */
   entryStampMs = 0;
   /** True if the transaction changed the rows `members` or `cluster`. */
@@ -67,6 +69,8 @@ export class StateTransaction {
     this.access = new CachedTable(this.#hashed, 'access', progress);
     this.conflicts = new CachedTable(this.#hashed, 'conflicts', progress);
     this.shared = new CachedTable(this.#hashed, 'shared', progress);
+    this.links = new CachedTable(this.#hashed, 'links', progress);
+    this.policies = new CachedTable(this.#hashed, 'policies', progress);
     this.sessions = new Sessions(this.#hashed, this.progress, sessionCache);
   }
 
@@ -179,6 +183,8 @@ export class StateTransaction {
     this.access.flush();
     this.conflicts.flush();
     this.shared.flush();
+    this.links.flush();
+    this.policies.flush();
     this.sessions.flush();
   }
 

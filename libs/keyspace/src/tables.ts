@@ -13,6 +13,8 @@ export const tableNames = [
   'access',
   'conflicts',
   'shared',
+  'links',
+  'policies',
 ] as const;
 
 export type TableName = (typeof tableNames)[number];

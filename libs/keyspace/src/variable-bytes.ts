@@ -1,7 +1,15 @@
-import { assert, ByteReader, type ByteWriter, decodeName, MalformedBytes, varintBytes } from '@env-cli/support';
+import { assert, ByteReader, ByteWriter, decodeName, equalBytes, MalformedBytes, varintBytes } from '@env-cli/support';
 
 import type { Revision } from './revision.ts';
-import { type Variable, type VariableType, variableTypes, type VariableValue } from './variable.ts';
+import { mapParts, readReferences, writeReferences } from './template.ts';
+import {
+  type Variable,
+  type VariableContent,
+  type VariableDetails,
+  type VariableType,
+  variableTypes,
+  type VariableValue,
+} from './variable.ts';
 
 /** The length of the keyed hash of a secret. */
 export const secretHashBytes = 16;
@@ -14,26 +22,36 @@ const secretFlag = 0x01;
 const sealedFlag = 0x02;
 const commentFlag = 0x04;
 const typeShift = 3;
+const typeMask = 0x07;
+const detailsFlag = 0x40;
+const templateFlag = 0x80;
 
 /**
- * Encodes one variable, as stored in records and changes: length of the rest, name, flags (1 secret, 2 sealed, 4 comment, type ×
- * 8), revision of the last change, [keyed hash of a secret or sealed value, 16 bytes], [comment], then the value: either the
- * plain value, or key id u32, nonce (12 bytes), length of the plain value, ciphertext.
+ * Encodes one variable, as stored in records and changes: length of the rest, name, flags (1 secret, 2 sealed, 4 comment, type × 8,
+ * 64 details, 128 template), revision of the last change, [keyed hash of a secret, sealed value or template, 16 bytes], [comment],
+ * [details], then the value: either the plain value, or key id u32, nonce (12 bytes), length of the plain value, ciphertext.
  */
 export function writeVariable(writer: ByteWriter, variable: Variable): void {
   const { name, value, comment } = variable;
+  const details = variable.details === undefined ? null : encodeDetails(variable.details);
   const type = variable.type === null ? 0 : variableTypes.indexOf(variable.type) + 1;
   const flags =
     (variable.secret ? secretFlag : 0) |
     (value.kind === 'sealed' ? sealedFlag : 0) |
     (comment.length > 0 ? commentFlag : 0) |
-    (type << typeShift);
-  writer.varint(encodedLength(variable)).text(name).u8(flags).varint(variable.changedRevision);
-  if (variable.secret || value.kind === 'sealed') {
+    (type << typeShift) |
+    (details === null ? 0 : detailsFlag | (variable.details!.template === null ? 0 : templateFlag));
+  writer
+    .varint(encodedLength(variable, flags, details))
+    .text(name)
+    .u8(flags)
+    .varint(variable.changedRevision);
+  if (isHashed(flags)) {
     assert(variable.hash?.length === secretHashBytes, 'a secret or sealed value has a keyed hash of 16 bytes');
     writer.raw(variable.hash);
   }
   if (comment.length > 0) writer.bytes(comment);
+  if (details !== null) writer.bytes(details);
   if (value.kind === 'sealed') {
     assert(value.nonce.length === nonceBytes, 'a nonce has 12 bytes');
     writer.u32(value.keyId).raw(value.nonce).varint(value.plainLengthBytes);
@@ -41,10 +59,43 @@ export function writeVariable(writer: ByteWriter, variable: Variable): void {
   writer.raw(value.bytes);
 }
 
+/** Origin, expiry, and for a template: its secret mark u8, its references, and its parts as variables of the revision 0. */
+function encodeDetails({ origin, expireMs, template }: VariableDetails): Uint8Array {
+  const writer = idleWriters.pop() ?? new ByteWriter();
+  writer.text(origin).varint(expireMs);
+  if (template !== null) {
+    writeReferences(writer.u8(Number(template.secret)), template.references);
+    writer.varint(template.parts.length);
+    for (const part of template.parts) writeVariable(writer, { ...part, changedRevision: 0 as Revision });
+  }
+  idleWriters.push(writer);
+  return writer.lend();
+}
+
+/** Each level of a template needs a writer. */
+const idleWriters: ByteWriter[] = [];
+
+function decodeDetails(bytes: Uint8Array, isTemplate: boolean): VariableDetails {
+  const reader = new ByteReader(bytes);
+  const [origin, expireMs] = [reader.text(), reader.varint()];
+  if (!isTemplate) return { expireMs, origin, template: null };
+  const [secret, references, count] = [reader.u8() === 1, readReferences(reader), reader.varint()];
+  const parts: Variable[] = [];
+  for (const cursor = new VariableCursor(bytes, reader.position, count); cursor.next();) parts.push(cursor.variable());
+  return { expireMs, origin, template: { secret, references, parts } };
+}
+
+/** The details without ciphertexts, which differ after a reseal. */
+function comparableDetailsOf(variable: VariableContent): Uint8Array {
+  const blank = { kind: 'sealed', keyId: 0, nonce: new Uint8Array(nonceBytes), bytes: none, plainLengthBytes: 0 } as const;
+  return encodeDetails(mapParts(variable, (part) => (part.hash === null ? part : { ...part, value: blank })).details!).slice();
+}
+
 /** The length of the encoded variable after the length field. Names are ASCII, so one character is one byte. */
-function encodedLength({ name, value, secret, comment, changedRevision }: Variable): number {
+function encodedLength({ name, value, comment, changedRevision }: Variable, flags: number, details: Uint8Array | null): number {
   let length = varintBytes(name.length) + name.length + 1 + varintBytes(changedRevision) + value.bytes.length;
-  if (secret || value.kind === 'sealed') length += secretHashBytes;
+  if (isHashed(flags)) length += secretHashBytes;
+  if (details !== null) length += varintBytes(details.length) + details.length;
   if (comment.length > 0) length += varintBytes(comment.length) + comment.length;
   if (value.kind === 'sealed') length += keyIdBytes + nonceBytes + varintBytes(value.plainLengthBytes);
   return length;
@@ -68,6 +119,7 @@ export class VariableCursor {
   #hashStart = 0;
   #commentStart = 0;
   #commentEnd = 0;
+  #detailsEnd = 0;
   #valueStart = 0;
   #plainLength = 0;
   #changed = 0;
@@ -96,6 +148,10 @@ export class VariableCursor {
     const commentLength = (this.#flags & commentFlag) === 0 ? 0 : this.#varint();
     this.#commentStart = this.#at;
     this.#commentEnd = this.#at += commentLength;
+    if (this.#flags >= detailsFlag) {
+      const detailsLength = this.#varint();
+      this.#detailsEnd = this.#at += detailsLength;
+    }
     if (this.sealed) {
       this.#at += keyIdBytes + nonceBytes;
       this.#plainLength = this.#varint();
@@ -171,11 +227,27 @@ export class VariableCursor {
     return (this.#flags & sealedFlag) !== 0;
   }
 
-  /** Throws `MalformedBytes` on unknown flags, because code that writes the variable again would drop them. */
   get type(): VariableType | null {
-    const code = this.#flags >> typeShift;
-    if (code > variableTypes.length) throw new MalformedBytes('a variable with unknown flags');
+    const code = (this.#flags >> typeShift) & typeMask;
     return code === 0 ? null : variableTypes[code - 1]!;
+  }
+
+  get hasDetails(): boolean {
+    return this.#flags >= detailsFlag;
+  }
+
+  /** The value, its length and its hash are then those of the literal characters, and not of the result. */
+  get isTemplate(): boolean {
+    return this.#flags >= templateFlag;
+  }
+
+  /** See {@link VariableDetails.origin}. */
+  get origin(): string {
+    return this.hasDetails ? new ByteReader(this.#bytes, this.#commentEnd).skipVarints(1).text() : '';
+  }
+
+  get details(): VariableDetails | undefined {
+    return this.hasDetails ? decodeDetails(new ByteReader(this.#bytes, this.#commentEnd).bytes(), this.isTemplate) : undefined;
   }
 
   get changedRevision(): Revision {
@@ -203,10 +275,10 @@ export class VariableCursor {
 
   get value(): VariableValue {
     if (!this.sealed) return { kind: 'plain', bytes: this.valueBytes };
-    const nonceStart = this.#commentEnd + keyIdBytes;
+    const nonceStart = (this.hasDetails ? this.#detailsEnd : this.#commentEnd) + keyIdBytes;
     return {
       kind: 'sealed',
-      keyId: new ByteReader(this.#bytes.subarray(this.#commentEnd, nonceStart)).u32(),
+      keyId: new ByteReader(this.#bytes.subarray(nonceStart - keyIdBytes, nonceStart)).u32(),
       nonce: this.#bytes.subarray(nonceStart, nonceStart + nonceBytes),
       bytes: this.valueBytes,
       plainLengthBytes: this.#plainLength,
@@ -243,6 +315,7 @@ export class VariableCursor {
       type: this.type,
       comment: this.comment,
       changedRevision: this.changedRevision,
+      details: this.details,
     };
   }
 
@@ -252,6 +325,7 @@ export class VariableCursor {
    * it, they count as different.
    */
   hasSameContent(other: VariableCursor, isSameValue?: IsSameValue): boolean {
+    if ((this.#flags | other.#flags) >= detailsFlag && !this.#hasSameDetails(other)) return false;
     // Sealing a value twice gives different bytes, so compare the hashes.
     if ((this.#flags & ~sealedFlag) !== (other.#flags & ~sealedFlag)) return false;
     if (!this.#isEqualRange(this.#commentStart, this.#commentEnd, other, other.#commentStart, other.#commentEnd)) return false;
@@ -261,6 +335,12 @@ export class VariableCursor {
     }
     if (this.sealed !== other.sealed) return isSameValue?.(this, other) ?? false;
     return this.#flags === other.#flags && this.#isEqualRange(this.#valueStart, this.#end, other, other.#valueStart, other.#end);
+  }
+
+  #hasSameDetails(other: VariableCursor): boolean {
+    if (this.hasDetails !== other.hasDetails) return false;
+    if (this.#isEqualRange(this.#commentEnd, this.#detailsEnd, other, other.#commentEnd, other.#detailsEnd)) return true;
+    return this.isTemplate && equalBytes(comparableDetailsOf(this.variable()), comparableDetailsOf(other.variable()));
   }
 
   /** Compares bytes of both records in place, because a view costs more than the comparison. */
@@ -276,7 +356,7 @@ export class VariableCursor {
 const none = new Uint8Array(0);
 
 function isHashed(flags: number): boolean {
-  return (flags & (secretFlag | sealedFlag)) !== 0;
+  return (flags & (secretFlag | sealedFlag | templateFlag)) !== 0;
 }
 
 /** Compares a sealed and a plain value of variables that are not secret. */

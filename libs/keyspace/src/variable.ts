@@ -34,4 +34,38 @@ export interface Variable {
   /** UTF-8; empty if there is none. */
   readonly comment: Uint8Array;
   readonly changedRevision: Revision;
+  /** Absent for an own value without an expiry. Feature level 4. */
+  readonly details?: VariableDetails | undefined;
+}
+
+export type VariableContent = Omit<Variable, 'changedRevision'>;
+
+export interface VariableDetails {
+  /** When the value expires, in milliseconds since 1970. 0 for never. */
+  readonly expireMs: number;
+  /** The environment that defines the variable, and for which its value is sealed. Empty for an own value that is not a part. */
+  readonly origin: string;
+  /** If it is set, `value` and `hash` are those of the literal characters. */
+  readonly template: Template | null;
+}
+
+/** `${ENVIRONMENT:VARIABLE|url}` in a template. */
+export interface Reference {
+  /** The offset in the literal bytes at which the value is inserted. */
+  readonly at: number;
+  /** Empty for the environment that has or inherits the template. */
+  readonly environment: string;
+  readonly variable: string;
+  /** The value is percent-encoded. */
+  readonly isUrl: boolean;
+}
+
+/** A template without its literal characters, which are stored like the value of a variable. */
+export interface Template {
+  /** The mark of the template itself. Its variable is also secret if a part is. */
+  readonly secret: boolean;
+  /** Sorted by offset. */
+  readonly references: readonly Reference[];
+  /** For each reference, a copy of the variable with its origin. Empty in a draft until the template is resolved. */
+  readonly parts: readonly VariableContent[];
 }

@@ -15,6 +15,7 @@ const kinds = [
   'space-low',
   'emergency-access',
   'audit-deleted-early',
+  'frozen',
 ] as const;
 
 /** Parses `KIND` or `KIND:MEMBER`, and adds the alarm to those of earlier arguments. */

@@ -6,7 +6,10 @@ import { token } from '../base/providers.ts';
 import type { MemberRequest, MemberReply } from './membership/member-requests.ts';
 
 /** A command of the API thread. The member adds the request id. */
-export type Proposal = Omit<Command, 'requestId'>;
+export type Proposal = Omit<Command, 'requestId'> & {
+  /** The rows to reserve in the log entry. Defaults to `commandRows`. */
+  readonly rows?: number;
+};
 
 /** A time in milliseconds on the monotonic clock of this process (`performance.now()`). */
 export type MonotonicMs = number;

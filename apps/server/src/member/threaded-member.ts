@@ -170,7 +170,7 @@ export class ThreadedMember implements Member {
     }
     const counter = ++this.#lastCounter;
     const requestId = { member: this.identity.memberId, startNonce: this.#parts.startNonce, counter };
-    const rows = commandRows(proposal, this.#mirrors.count);
+    const rows = proposal.rows ?? commandRows(proposal, this.#mirrors.count);
     this.#batch.add(encodeCommandView(proposal, requestId), counter, deadlineMs, rows);
     this.#scheduler.schedule();
     this.#setWaitingCalls(true);

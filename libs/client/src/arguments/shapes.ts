@@ -398,6 +398,7 @@ const alarmKindShape: Shape = {
   values: [
     'audit-deleted-early',
     'emergency-access',
+    'frozen',
     'space-low',
     'state-disagreed',
     'state-diverged',

@@ -109,10 +109,18 @@ export interface ClusterStatus {
  * - `space-low`: the state uses 80 % of the quota.
  * - `emergency-access`: an operator with access to the disk of this member became an administrator.
  * - `audit-deleted-early`: this member deleted audit records before `audit.keep_time`, because they exceeded `audit.keep_size`.
+ * - `frozen`: the leader could not resolve a dependent, which keeps its earlier content.
  * - `unknown`: an alarm that this client does not know.
  */
 export type AlarmKind =
-  'state-diverged' | 'state-disagreed' | 'state-rotten' | 'space-low' | 'emergency-access' | 'audit-deleted-early' | 'unknown';
+  | 'state-diverged'
+  | 'state-disagreed'
+  | 'state-rotten'
+  | 'space-low'
+  | 'emergency-access'
+  | 'audit-deleted-early'
+  | 'frozen'
+  | 'unknown';
 
 /** A problem that needs an operator. It stays active until it is cleared. */
 export interface Alarm {
@@ -134,6 +142,7 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
   [WireAlarmKind.SPACE_LOW]: 'space-low',
   [WireAlarmKind.EMERGENCY_ACCESS]: 'emergency-access',
   [WireAlarmKind.AUDIT_DELETED_EARLY]: 'audit-deleted-early',
+  [WireAlarmKind.FROZEN]: 'frozen',
 };
 
 /** The alarm kinds that can be cleared. */

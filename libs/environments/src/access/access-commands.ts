@@ -13,6 +13,8 @@ import type { CommandResult } from '../results/command-result.ts';
  */
 export const isCausedByCalls = {
   write: true,
+  resolve: false,
+  'set-policy': true,
   'open-session': true,
   'keep-session': false,
   'close-session': false,

@@ -9,6 +9,7 @@ import { type AccessCommands, refusalOfOldCheck } from '../access/access-command
 import { ClusterCommands } from '../cluster/cluster-commands.ts';
 import type { Command } from '../commands/command.ts';
 import { IntegrityCommands } from '../integrity/integrity.ts';
+import { setPolicy } from '../policies/set-policy.ts';
 import { KeyringCommands } from '../secrets/keyring-commands.ts';
 import { MemberCommands } from '../cluster/member-commands.ts';
 import { MirrorCommands } from '../mirrors/mirror-commands.ts';
@@ -25,6 +26,9 @@ import { WriteApplier } from '../writes/write-applier.ts';
 import { fingerprintOf } from '../sessions/write-fingerprint.ts';
 import { RegionCommands } from '../regions/region-commands.ts';
 import { refusalOfHomes } from '../regions/region-rules.ts';
+
+/** A session stores nothing for these refusals, because the proposer sends the command again with the same sequence. */
+const unstoredCodes: ReadonlySet<Refusal['code']> = new Set(['entry-full', 'not-home', 'check-missing']);
 
 /** Applies commands. A command of a session is applied at most once. */
 export class CommandApplier {
@@ -79,9 +83,7 @@ export class CommandApplier {
       case 'fresh': {
         if (this.#isFromBeforeMove(command, command.session.session)) return refused({ code: 'session-unknown' });
         const result = this.#execute(command, term, work);
-        // The session stores nothing for these refusals, because the proposer sends the command again with the same sequence.
-        if (result.kind === 'refused' && (result.refusal.code === 'entry-full' || result.refusal.code === 'not-home'))
-          return result;
+        if (result.kind === 'refused' && unstoredCodes.has(result.refusal.code)) return result;
         verdict.record(storedResultOf(result, this.#transaction.progress.revision));
         return result;
       }
@@ -114,19 +116,18 @@ export class CommandApplier {
 
   #execute(command: Command, term: number, work: WorkMeter): CommandResult {
     const { body } = command;
-    const { identity, limits, seals, federation } = this.#caches;
+    const { identity, limits, seals, federation, policies, missingChecks } = this.#caches;
     const elsewhere = federation !== null && body.kind === 'write' ? refusalOfHomes(federation, command.namespace, body) : null;
     if (elsewhere !== null) return refused(elsewhere);
     const full = refusalOfQuota(body, this.#transaction.progress.stateBytes, limits);
     if (full !== null) return refused(full);
-    if (body.kind === 'write') {
+    if (body.kind === 'write' || body.kind === 'resolve') {
       assert(identity !== null, 'writes are applied after the bootstrap');
-      return this.#writer.write(
-        command,
-        body,
-        { limits, seals, hashKey: identity.hashKey, featureLevel: identity.featureLevel, federation },
-        work,
-      );
+      const { hashKey, featureLevel } = identity;
+      const settings = { limits, seals, hashKey, featureLevel, federation, policies, missingChecks };
+      return body.kind === 'write'
+        ? this.#writer.write(command, body, settings, work)
+        : this.#writer.resolve(body, settings, work);
     }
     work.spend(commandRows({ body, session: null }, 0));
     switch (body.kind) {
@@ -157,6 +158,8 @@ export class CommandApplier {
       case 'hold-master-key':
       case 'mark-resealed':
         return this.#keyringCommands.apply(body);
+      case 'set-policy':
+        return setPolicy(this.#transaction, this.#caches, command, body);
       case 'reseal':
         return reseal(this.#transaction, command.namespace, body);
       case 'add-member':

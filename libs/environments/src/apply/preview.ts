@@ -9,6 +9,7 @@ import {
 } from '@env-cli/keyspace';
 
 import { encodeEntryData } from '../commands/entry-data.ts';
+import type { MissingCheck } from '../policies/value-check.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { readCaches } from './state-caches.ts';
@@ -16,6 +17,8 @@ import { readCaches } from './state-caches.ts';
 export interface Preview {
   readonly result: CommandResult;
   readonly changes: readonly ChangeReader[];
+  /** The value checks that the command lacks. */
+  readonly missingChecks: readonly MissingCheck[];
   /** The state after the command. It is valid for as long as the state before it. */
   readonly tables: ReadTables;
 }
@@ -33,6 +36,7 @@ export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs
   const [progress, caches] = [readProgress(state), readCaches(state)];
   const { appliedIndex, appliedTerm: term, revision } = progress;
   if (isAtCopy) caches.federation = null;
+  caches.missingChecks = [];
   const transaction = new StateTransaction(tables, progress, caches.sessions, new DraftBuffers());
   const applier = new EntryApplier(transaction, caches, false);
   const data = encodeEntryData({ stampMs, deltaMs: 0, commands: [command] });
@@ -41,5 +45,5 @@ export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs
   transaction.finish();
   // A batch never splits a revision, so the smallest one has all changes of the command.
   const { changes } = readChangesAfter(tables, revision, progress.revision, { rowsMax: 1, bytesMax: 1 });
-  return { result: outcomes[0]!.result, changes, tables };
+  return { result: outcomes[0]!.result, changes, missingChecks: caches.missingChecks, tables };
 }

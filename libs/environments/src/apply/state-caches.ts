@@ -6,6 +6,8 @@ import { type Federation, FederationReader } from '@env-cli/regions';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { isSpaceLow, readIntegrity } from '../integrity/integrity.ts';
 import { limitsOf } from '../limits/limits-codec.ts';
+import { PolicySet } from '../policies/policy-set.ts';
+import type { MissingCheck } from '../policies/value-check.ts';
 
 /** Data that the state machine keeps between transactions. The tables contain all of it too. */
 export interface StateCaches {
@@ -21,6 +23,9 @@ export interface StateCaches {
   grantEndsNextMs: number;
   /** Null unless the cluster is a region. */
   federation: Federation | null;
+  policies: PolicySet;
+  /** Only a preview sets it. */
+  missingChecks: MissingCheck[] | null;
 }
 
 /** Reads the caches from the tables. */
@@ -34,5 +39,7 @@ export function readCaches(tables: ReadTables): StateCaches {
     spaceLow: isSpaceLow(readIntegrity(tables)),
     grantEndsNextMs: readAccessHead(tables).endsNextMs,
     federation: new FederationReader().read(tables),
+    policies: new PolicySet(tables),
+    missingChecks: null,
   };
 }

@@ -13,6 +13,8 @@ import {
 import { readDefinition, writeDefinition } from '@env-cli/mirroring';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
+import { readPolicy, writePolicy } from '../policies/policy.ts';
+import { readChecks, writeChecks } from '../policies/value-check.ts';
 import type { CommandBody, DeliveryReport, ResealBody, ResealedValue, WriteBody } from './command.ts';
 import { readCondition, writeCondition } from './condition-codec.ts';
 import { alarmOfCode, codeOfAlarm } from '../integrity/integrity-row.ts';
@@ -65,6 +67,8 @@ export const bodyKinds = [
   'take-changes',
   'dismiss-conflicts',
   'merge-shared',
+  'resolve',
+  'set-policy',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -79,6 +83,17 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       for (const condition of body.conditions) writeCondition(writer, condition);
       writer.varint(body.operations.length);
       for (const operation of body.operations) writeOperation(writer, operation);
+      if (body.options !== undefined)
+        writeChecks(writer.u8(Number(body.options.isAtomic)).u8(Number(body.options.freezes)), body.options.checks);
+      return;
+    case 'resolve':
+      writeChecks(writer.text(body.list).text(body.after), body.checks);
+      return;
+    case 'set-policy':
+      writer.text(body.name).u8(Number(body.policy !== null));
+      if (body.policy !== null) writePolicy(writer, body.policy);
+      writer.u8(Number(body.scopeBefore !== null));
+      if (body.scopeBefore !== null) writer.text(body.scopeBefore);
       return;
     case 'open-session':
     case 'keep-session':
@@ -228,6 +243,15 @@ export function readBody(reader: ByteReader): CommandBody {
   switch (kind) {
     case 'write':
       return readWrite(reader);
+    case 'resolve':
+      return { kind, list: reader.text(), after: reader.text(), checks: readChecks(reader) };
+    case 'set-policy':
+      return {
+        kind,
+        name: reader.text(),
+        policy: reader.u8() === 0 ? null : readPolicy(reader),
+        scopeBefore: reader.u8() === 0 ? null : reader.text(),
+      };
     case 'open-session':
     case 'keep-session':
     case 'close-session':
@@ -348,7 +372,9 @@ function onlyMember(members: readonly MemberIdentity[]): MemberIdentity {
 }
 
 function readWrite(reader: ByteReader): WriteBody {
-  return { kind: 'write', conditions: reader.list(readCondition), operations: reader.list(readOperation) };
+  const body = { kind: 'write', conditions: reader.list(readCondition), operations: reader.list(readOperation) } as const;
+  if (reader.remaining === 0) return body;
+  return { ...body, options: { isAtomic: reader.u8() === 1, freezes: reader.u8() === 1, checks: readChecks(reader) } };
 }
 
 function writeReport(writer: ByteWriter, report: DeliveryReport): void {

@@ -3,6 +3,8 @@ import type { MemberIdentity, Revision, VariableValue } from '@env-cli/keyspace'
 import type { MirrorDefinition } from '@env-cli/mirroring';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
+import type { Policy } from '../policies/policy.ts';
+import type { ValueCheck } from '../policies/value-check.ts';
 import type { WrappedKey } from '../secrets/keyring-row.ts';
 import type { KeyHolder } from '../secrets/key-holders.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
@@ -58,6 +60,35 @@ export interface WriteBody {
   readonly kind: 'write';
   readonly conditions: readonly Condition[];
   readonly operations: readonly Operation[];
+  /** Feature level 4. */
+  readonly options?: WriteOptions;
+}
+
+export interface WriteOptions {
+  /** Refuses the write unless all dependents change in its revision. */
+  readonly isAtomic: boolean;
+  /** Freezes dependents that cannot be resolved, and does not refuse the write. */
+  readonly freezes: boolean;
+  readonly checks: readonly ValueCheck[];
+}
+
+/** Resolves the next environments of a propagation. Changes nothing unless `after` is its position. Feature level 4. */
+export interface ResolveBody {
+  readonly kind: 'resolve';
+  /** One of `linkLists`. */
+  readonly list: string;
+  readonly after: string;
+  readonly checks: readonly ValueCheck[];
+}
+
+/** Feature level 4. */
+export interface SetPolicyBody {
+  readonly kind: 'set-policy';
+  readonly name: string;
+  /** Null deletes the policy. */
+  readonly policy: Policy | null;
+  /** The present scope, for which the proposer has checked the rights. Null if the policy did not exist. */
+  readonly scopeBefore: string | null;
 }
 
 /** Result of one delivery to the target of a mirror. Apply ignores it if `term` is not the term of its log entry. */
@@ -77,8 +108,7 @@ export interface ResealedValue {
   readonly environment: string;
   readonly variable: string;
   /**
-   * Identifies the value to replace by its key and nonce (12 bytes). For a secret in plain text: 0 and the first 12 bytes of its
-   * hash. If the variable has another value, it stays as it is.
+   * Identifies the value or the part to replace (`sealIdOf`). If the variable has another value, it stays as it is.
    */
   readonly keyId: number;
   readonly nonce: Uint8Array;
@@ -178,6 +208,8 @@ export type CommandBody =
       readonly hashKey: WrappedKey;
       readonly dataKeys: readonly WrappedKey[];
     }
+  | ResolveBody
+  | SetPolicyBody
   | ResealBody
   | RegionBody
   /** A scan of all environments found no secret under a data key older than `id`. */

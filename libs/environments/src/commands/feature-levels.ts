@@ -17,7 +17,7 @@ type Kind = CommandBody['kind'];
 const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
-  4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared'],
+  4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy'],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -54,6 +54,9 @@ export const keptValueLevel = 4;
 /** From this level on, a cluster can be a region of a federation. */
 export const regionsLevel = 4;
 
+/** From this level on, environments can have links and policies, and values can expire. */
+export const linksLevel = 4;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -63,6 +66,7 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
+  if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
   return levelOfKind.get(body.kind) ?? 1;
 }
 
@@ -82,9 +86,11 @@ function levelOfMirror({ provider, options, regions }: MirrorDefinition): number
   return options.some(({ key, value }) => key === 'format' && value === 'env-file') ? 3 : 1;
 }
 
-function levelOfWrite({ conditions, operations }: WriteBody): number {
+function levelOfWrite({ conditions, operations, options }: WriteBody): number {
+  if (options !== undefined) return linksLevel;
   let level = conditions.some(comparesText) ? undeclaredLevel : 1;
   for (const operation of operations) {
+    if (operation.kind === 'set-parents' || operation.kind === 'link-grants' || 'isDefinition' in operation) return linksLevel;
     if (!('variables' in operation) || operation.kind === 'unset') continue;
     for (const input of operation.variables) level = Math.max(level, levelOfInput(input));
   }
@@ -92,7 +98,8 @@ function levelOfWrite({ conditions, operations }: WriteBody): number {
 }
 
 /** The feature level that a member needs to apply a variable of a write. */
-export function levelOfInput({ facts }: VariableInput): number {
+export function levelOfInput({ facts, references, expireMs }: VariableInput): number {
+  if (references !== undefined || expireMs !== undefined) return linksLevel;
   if (facts === null) return 1;
   return facts.isKept ? keptValueLevel : undeclaredLevel;
 }

@@ -1,14 +1,17 @@
 import {
   type Label,
   nonceBytes,
+  readReferences,
   type Revision,
   secretHashBytes,
   type VariableType,
   variableTypes,
   type VariableValue,
+  writeReferences,
 } from '@env-cli/keyspace';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
+import { readLinkGrant, writeLinkGrants } from '../links/link-properties.ts';
 import type { Operation, ValueFacts, VariableInput } from './operation.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, with a new feature level. */
@@ -21,6 +24,8 @@ export const operationKinds = [
   'describe',
   'delete',
   'restore',
+  'set-parents',
+  'link-grants',
 ] as const satisfies Operation['kind'][];
 
 /** Writes the kind, the environment, then the fields of that kind. */
@@ -34,7 +39,7 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
       return;
     case 'set':
     case 'replace':
-      writer.u8(operation.createIfAbsent ? 1 : 0);
+      writer.u8((operation.createIfAbsent ? 1 : 0) | (operation.isDefinition ? definitionFlag : 0));
       writeVariables(writer, operation.variables);
       return;
     case 'unset':
@@ -48,6 +53,13 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
       writer.bytes(operation.description);
       return;
     case 'delete':
+      return;
+    case 'set-parents':
+      writeStrings(writer, operation.parents);
+      return;
+    case 'link-grants':
+      writeStrings(writeLinkGrants(writer, operation.give), operation.revoke);
+      writer.u8(Number(operation.replaces));
       return;
     case 'restore':
       writer.varint(operation.revision);
@@ -73,8 +85,20 @@ export function readOperation(reader: ByteReader): Operation {
         variables: reader.list(readVariableInput),
       };
     case 'set':
-    case 'replace':
-      return { kind, environment, createIfAbsent: reader.u8() === 1, variables: reader.list(readVariableInput) };
+    case 'replace': {
+      const flags = reader.u8();
+      const operation = {
+        kind,
+        environment,
+        createIfAbsent: (flags & ~definitionFlag) === 1,
+        variables: reader.list(readVariableInput),
+      };
+      return (flags & definitionFlag) === 0 ? operation : { ...operation, isDefinition: true };
+    }
+    case 'set-parents':
+      return { kind, environment, parents: readStrings(reader) };
+    case 'link-grants':
+      return { kind, environment, give: reader.list(readLinkGrant), revoke: readStrings(reader), replaces: reader.u8() === 1 };
     case 'unset':
       return { kind, environment, variables: readStrings(reader) };
     case 'label':
@@ -90,26 +114,37 @@ export function readOperation(reader: ByteReader): Operation {
   }
 }
 
+/** In the byte with `createIfAbsent`, since feature level 4. */
+const definitionFlag = 0x02;
+
 const valueFlag = 0x01;
 const sealedFlag = 0x02;
 const hashFlag = 0x04;
 const typeFlag = 0x08;
 const commentFlag = 0x10;
-/** Two bits: 0 unchanged, 1 not secret, 2 secret. */
+/** Two bits: 0 unchanged, 1 not secret, 2 secret. Since feature level 4, 3 means that details follow, which begin with these bits. */
 const secretShift = 5;
 const secretMask = 0x03;
 /** Since feature level 3. */
 const factsFlag = 0x80;
 /** In the byte with the types of the facts, since feature level 4. */
 const keptFlag = 0x80;
+/** In the first byte of the details. */
+const referencesFlag = 0x04;
+const expiryFlag = 0x08;
 
 function writeVariables(writer: ByteWriter, variables: readonly VariableInput[]): void {
   writer.varint(variables.length);
   for (const variable of variables) writeVariableInput(writer, variable);
 }
 
-/** Name, flags, [type], [hash], [comment], [facts: types u8, revision], [value]. */
-function writeVariableInput(writer: ByteWriter, { name, value, secret, hash, type, comment, facts }: VariableInput): void {
+/** Name, flags, [type], [hash], [comment], [facts: types u8, revision], [value], [details: flags, [references], [expiry]]. */
+function writeVariableInput(
+  writer: ByteWriter,
+  { name, value, secret, hash, type, comment, facts, references, expireMs }: VariableInput,
+): void {
+  const mark = secret === null ? 0 : secret ? 2 : 1;
+  const details = (references === undefined ? 0 : referencesFlag) | (expireMs === undefined ? 0 : expiryFlag);
   const flags =
     (value === null ? 0 : valueFlag) |
     (value?.kind === 'sealed' ? sealedFlag : 0) |
@@ -117,7 +152,7 @@ function writeVariableInput(writer: ByteWriter, { name, value, secret, hash, typ
     (type === null ? 0 : typeFlag) |
     (comment === null ? 0 : commentFlag) |
     (facts === null ? 0 : factsFlag) |
-    ((secret === null ? 0 : secret ? 2 : 1) << secretShift);
+    ((details === 0 ? mark : secretMask) << secretShift);
   writer.text(name).u8(flags);
   if (type !== null) writer.u8(type === 'none' ? 0 : variableTypes.indexOf(type) + 1);
   if (hash !== null) {
@@ -127,6 +162,10 @@ function writeVariableInput(writer: ByteWriter, { name, value, secret, hash, typ
   if (comment !== null) writer.bytes(comment);
   if (facts !== null) writer.u8(facts.types | (facts.isKept ? keptFlag : 0)).varint(facts.unchangedSince);
   if (value !== null) writeValue(writer, value);
+  if (details === 0) return;
+  writer.u8(mark | details);
+  if (references !== undefined) writeReferences(writer, references);
+  if (expireMs !== undefined) writer.varint(expireMs);
 }
 
 /** Writes the key id, the nonce and the plain length of a sealed value, then the bytes of any value. */
@@ -147,7 +186,20 @@ export function readVariableInput(reader: ByteReader): VariableInput {
   const facts = (flags & factsFlag) === 0 ? null : readFacts(reader);
   const value = (flags & valueFlag) === 0 ? null : readValue(reader, (flags & sealedFlag) !== 0);
   const secret = (flags >> secretShift) & secretMask;
-  return { name, value, secret: secret === 0 ? null : secret === 2, hash, type, comment, facts };
+  const input = { name, value, secret: secret === 0 ? null : secret === 2, hash, type, comment, facts };
+  return secret === secretMask ? withDetails(input, reader) : input;
+}
+
+function withDetails(input: VariableInput, reader: ByteReader): VariableInput {
+  const flags = reader.u8();
+  if ((flags & (referencesFlag | expiryFlag)) === 0) throw new MalformedBytes('a variable with empty details');
+  const mark = flags & secretMask;
+  return {
+    ...input,
+    secret: mark === 0 ? null : mark === 2,
+    ...((flags & referencesFlag) !== 0 && { references: readReferences(reader) }),
+    ...((flags & expiryFlag) !== 0 && { expireMs: reader.varint() }),
+  };
 }
 
 function readFacts(reader: ByteReader): ValueFacts {

@@ -1,4 +1,6 @@
-import type { Label, Revision, VariableType, VariableValue } from '@env-cli/keyspace';
+import type { Label, Reference, Revision, VariableType, VariableValue } from '@env-cli/keyspace';
+
+import type { LinkGrant } from '../links/link-properties.ts';
 
 /**
  * A variable in a write. Null means unchanged. For a new variable, null means not secret, no type and no comment; the value must
@@ -22,6 +24,10 @@ export interface VariableInput {
    * secret. If that changes before the write is applied, apply refuses the write with `secret-mark-changed`.
    */
   readonly facts: ValueFacts | null;
+  /** Present for a template. `value` and `hash` are then those of its literal characters. Feature level 4. */
+  readonly references?: readonly Reference[];
+  /** When the value expires, in milliseconds since 1970, or 0 for never. If absent, an expiry stays until the value changes. Feature level 4. */
+  readonly expireMs?: number;
 }
 
 /** Facts about a sealed value, from the proposer. Apply cannot decrypt the value. */
@@ -63,11 +69,22 @@ export type Operation =
       readonly kind: 'set' | 'replace';
       readonly environment: string;
       readonly createIfAbsent: boolean;
+      /** The client of a `replace` knows links, and sends only own variables. Feature level 4. */
+      readonly isDefinition?: true;
       readonly variables: readonly VariableInput[];
     }
   | { readonly kind: 'unset'; readonly environment: string; readonly variables: readonly string[] }
   | { readonly kind: 'label'; readonly environment: string; readonly set: readonly Label[]; readonly remove: readonly string[] }
   | { readonly kind: 'describe'; readonly environment: string; readonly description: Uint8Array }
+  | { readonly kind: 'set-parents'; readonly environment: string; readonly parents: readonly string[] }
+  | {
+      readonly kind: 'link-grants';
+      readonly environment: string;
+      readonly give: readonly LinkGrant[];
+      readonly revoke: readonly string[];
+      /** Removes all other grants. */
+      readonly replaces: boolean;
+    }
   | { readonly kind: 'delete'; readonly environment: string }
   | { readonly kind: 'restore'; readonly environment: string; readonly revision: Revision };
 

@@ -40,8 +40,9 @@ export function decodeSingleSet(bytes: Uint8Array): SingleSet | null {
   const nameBytes = reader.varint();
   const nameStart = reader.position;
   reader.skip(nameBytes);
-  const createIfAbsent = reader.u8() === 1;
-  if (reader.varint() !== 1) return null;
+  const flags = reader.u8();
+  const createIfAbsent = flags === 1;
+  if (flags > 1 || reader.varint() !== 1) return null;
   const input = readVariableInput(reader);
   reader.end();
   const nameEnd = nameStart + nameBytes;

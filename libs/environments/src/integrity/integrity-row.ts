@@ -14,6 +14,8 @@ export const alarmKinds = [
   'emergency-access',
   /** A member deleted audit records before their time, because they exceeded its space for them. Feature level 3. */
   'audit-deleted-early',
+  /** The leader has frozen a dependent. This alarm belongs to no member, and ends when no environment is frozen. Feature level 4. */
+  'frozen',
 ] as const;
 
 export type AlarmKind = (typeof alarmKinds)[number];

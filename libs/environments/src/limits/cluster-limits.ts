@@ -1,3 +1,5 @@
+import type { linkLimits } from '../links/link-limits.ts';
+
 /**
  * Replicated limits on the stored data. `bootstrap` sets them and `set-limits` changes them.
  *
@@ -118,4 +120,7 @@ export const entryLimits = {
 } as const;
 
 export type LimitName =
-  keyof Limits | keyof typeof entryLimits | `shared${'Variables' | 'Bytes' | 'BytesWithConflicts' | 'Registers'}Max`;
+  | keyof Limits
+  | keyof typeof entryLimits
+  | keyof typeof linkLimits
+  | `shared${'Variables' | 'Bytes' | 'BytesWithConflicts' | 'Registers'}Max`;

@@ -20,11 +20,15 @@ export function refusalOfQuota(body: CommandBody, stateBytes: number, { quotaByt
 /** Whether a command adds data that the cluster can do without. */
 function grows(body: CommandBody): boolean {
   // A deletion adds a change to the history. The next compaction removes it together with the deleted data.
-  if (body.kind === 'write') return body.operations.some(({ kind }) => kind !== 'delete' && kind !== 'unset');
+  if (body.kind === 'write')
+    return body.operations.some((each) =>
+      each.kind === 'link-grants' ? each.give.length > 0 : each.kind !== 'delete' && each.kind !== 'unset',
+    );
+  if (body.kind === 'set-policy') return body.policy !== null;
   if (body.kind === 'take-changes') return body.changes.some(({ kind }) => kind !== 'deleted');
   if (body.kind === 'merge-shared')
     return body.states.some(({ state }) => state.writes.some(({ registers }) => [...registers.values()].some(Boolean)));
-  return body.kind === 'create-mirror';
+  return body.kind === 'create-mirror' || body.kind === 'resolve';
 }
 
 /**

@@ -10,6 +10,12 @@ const bytesPerRow = 64 * 1024;
 /** Rows for reading an environment of the default maximum size and writing it with other values. */
 const resealedRows = 2 * (1 + (2 * 1024 * 1024) / bytesPerRow);
 
+/** The most rows of one command. */
+export const wholeEntryRows = entryLimits.commandRowsMax - 1;
+
+/** Rows for reading the scopes of all policies. */
+const policyRows = 100;
+
 /** Rows that reading or writing a record of this size counts as. */
 export function rowsOfBytes(bytes: number): number {
   return 1 + Math.floor(bytes / bytesPerRow);
@@ -44,6 +50,16 @@ export class WorkMeter {
     return refusal;
   }
 
+  /** The rows that the present command could still use if it were alone in its entry. */
+  get rowsLeftAlone(): number {
+    return wholeEntryRows - this.#spentByCommand;
+  }
+
+  /** Counts the work of a refused command, as far as the entry has rows left. */
+  spendRest(rows: number): void {
+    this.spend(Math.min(rows, entryLimits.commandRowsMax - this.#spent));
+  }
+
   spend(rows: number): void {
     this.#spent += rows;
     this.#spentByCommand += rows;
@@ -54,7 +70,7 @@ export class WorkMeter {
  * An upper bound of the rows that a command uses. The leader fills entries with it.
  *
  * `mirrors` is the number of mirrors in the namespace: each can add a row for each changed environment. Environments above 64 KiB
- * and shared ones use more rows, which only apply can count. It returns `entry-full` if they do not fit.
+ * and linked or shared ones use more rows, which only apply can count. It returns `entry-full` if they do not fit.
  */
 export function commandRows({ body, session }: Pick<Command, 'body' | 'session'>, mirrors: number): number {
   const sessionRows = session === null ? 0 : 1;
@@ -64,6 +80,8 @@ export function commandRows({ body, session }: Pick<Command, 'body' | 'session'>
     const restores = operations.filter(({ kind }) => kind === 'restore').length;
     return sessionRows + body.conditions.length + restores * entryLimits.restoreRows + environments * (2 + mirrors);
   }
+  if (body.kind === 'resolve') return wholeEntryRows;
+  if (body.kind === 'set-policy') return sessionRows + policyRows;
   // Each environment is read and written, with up to `environmentBytesMax` each.
   if (body.kind === 'reseal') return sessionRows + environmentsOf(body.values) * resealedRows;
   // The grant, the index of its end, before and after.

@@ -1,4 +1,5 @@
 import type { EnvironmentReader, ReadTables, IsSameValue, VariableChange, VariableCursor } from '@env-cli/keyspace';
+import { equalBytes } from '@env-cli/support';
 
 import { type EnvironmentRequest, getEnvironment } from './get-environment.ts';
 import type { Refusal } from '../results/command-refusal.ts';
@@ -64,7 +65,7 @@ export function differences(
       onRight &&
       (sameSecret !== undefined && (from!.secret || to!.secret || countsAsSecret?.(from!, to!) === true)
         ? sameSecret(from!, to!)
-        : from!.hasSameContent(to!, sameValue));
+        : isSameContent(from!, to!, sameValue));
     if (!isSame) {
       found.push({
         name,
@@ -76,4 +77,12 @@ export function differences(
     if (onRight) moreRight = to!.next();
   }
   return found;
+}
+
+/** With `sameValue`, a derived variable is compared by its result, whatever its origin is. */
+function isSameContent(left: VariableCursor, right: VariableCursor, sameValue: IsSameValue | undefined): boolean {
+  if (left.hasSameContent(right, sameValue)) return true;
+  if (sameValue === undefined || (left.origin === '' && right.origin === '')) return false;
+  const isAlike = left.secret === right.secret && left.type === right.type && equalBytes(left.comment, right.comment);
+  return isAlike && (left.details?.expireMs ?? 0) === (right.details?.expireMs ?? 0) && sameValue(left, right);
 }

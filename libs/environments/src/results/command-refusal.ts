@@ -1,6 +1,7 @@
 import type { Revision } from '@env-cli/keyspace';
 
 import type { LimitName } from '../limits/cluster-limits.ts';
+import type { LinkRefusal } from '../links/link-failure.ts';
 
 /** The state that a failed condition found. It helps the client to resolve the conflict. */
 export interface CurrentEnvironment {
@@ -104,6 +105,12 @@ export type Refusal =
   | { readonly code: 'not-home'; readonly environment: string; readonly home: string }
   /** The regions or placements are no longer as the proposer read them. */
   | { readonly code: 'regions-changed' }
+  | LinkRefusal
+  | { readonly code: 'too-many-dependents'; readonly source: string; readonly max: number }
+  | { readonly code: 'inherited'; readonly environment: string; readonly variable: string; readonly source: string }
+  | { readonly code: 'definition-required'; readonly environment: string }
+  /** The command lacks a value check, or its policy has another scope now. It was not executed, and no session stores this refusal. */
+  | { readonly code: 'check-missing' }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }

@@ -12,10 +12,19 @@ import type { Refusal, RefusalCode } from './command-refusal.ts';
  * - `replayed`: the session has already executed the command. `outcome` is the stored result.
  */
 export type CommandResult =
-  | { readonly kind: 'applied'; readonly revision: Revision }
+  | { readonly kind: 'applied'; readonly revision: Revision; readonly dependents?: DependentCounts }
   | { readonly kind: 'unchanged'; readonly revision: Revision }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
   | { readonly kind: 'replayed'; readonly revision: Revision; readonly outcome: 'applied' | 'unchanged' | RefusalCode };
+
+/** The effect of a write on environments that it does not name. Sessions do not store it. */
+export interface DependentCounts {
+  readonly changed: number;
+  /** The names of those that could not be resolved. */
+  readonly frozen: readonly string[];
+  /** The leader resolves further dependents afterwards. */
+  readonly isPending: boolean;
+}
 
 /** The result of one command of an entry, and the request that waits for it. */
 export interface CommandOutcome {

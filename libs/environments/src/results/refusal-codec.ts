@@ -9,6 +9,8 @@ type FieldsOf<Code extends RefusalCode> = Readonly<
   Record<Exclude<keyof Extract<Refusal, { readonly code: Code }>, 'code'>, FieldKind>
 >;
 
+const failureFields = { environment: 'text', variable: 'text', source: 'text', detail: 'text', isDependent: 'flag' } as const;
+
 /** The fields of each refusal in the order of their bytes. Append new codes: sessions store the position of a code. */
 const fieldsByCode = {
   invalid: { field: 'text', problem: 'text' },
@@ -50,6 +52,17 @@ const fieldsByCode = {
   'kept-value-changed': { environment: 'text', variable: 'text' },
   'not-home': { environment: 'text', home: 'text' },
   'regions-changed': {},
+  'link-not-granted': failureFields,
+  'link-crosses-placement': failureFields,
+  'source-in-use': failureFields,
+  'reference-missing': failureFields,
+  'link-cycle': failureFields,
+  'link-limit': failureFields,
+  'schema-violation': failureFields,
+  'too-many-dependents': { source: 'text', max: 'integer' },
+  inherited: { environment: 'text', variable: 'text', source: 'text' },
+  'definition-required': { environment: 'text' },
+  'check-missing': {},
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -1,5 +1,13 @@
-import { type SecretValue, type StateTransaction, type VariableCursor, VariableFinder, withValues } from '@env-cli/keyspace';
-import { equalBytes } from '@env-cli/support';
+import {
+  mapParts,
+  nonceBytes,
+  partsOf,
+  type StateTransaction,
+  type VariableContent,
+  VariableFinder,
+  withValues,
+} from '@env-cli/keyspace';
+import { ByteWriter, equalBytes, sha256 } from '@env-cli/support';
 
 import type { ResealedValue, ResealBody } from '../commands/command.ts';
 import type { CommandResult } from '../results/command-result.ts';
@@ -24,10 +32,14 @@ export function reseal(transaction: StateTransaction, namespace: string, { value
     const live = row?.live ?? null;
     if (row === null || live === null) continue;
     const finder = new VariableFinder(live);
-    const replaced = new Map<string, SecretValue>();
+    const replaced = new Map<string, VariableContent>();
     for (const one of resealed) {
-      const cursor = finder.find(one.variable);
-      if (cursor !== null && isSourceOf(one, cursor)) replaced.set(one.variable, { hash: one.hash, value: one.value });
+      const variable = replaced.get(one.variable) ?? finder.find(one.variable)?.variable();
+      if (variable === undefined || !partsOf(variable).some((part) => isSourceOf(one, part))) continue;
+      replaced.set(
+        one.variable,
+        mapParts(variable, (part) => (isSourceOf(one, part) ? { ...part, hash: one.hash, value: one.value } : part)),
+      );
     }
     if (replaced.size === 0) continue;
     transaction.environments.put(withValues(row, replaced));
@@ -37,10 +49,18 @@ export function reseal(transaction: StateTransaction, namespace: string, { value
 }
 
 /** Whether the variable still has the value that was encrypted again. */
-function isSourceOf({ keyId, nonce }: ResealedValue, cursor: VariableCursor): boolean {
-  const { value, hash } = cursor;
-  if (value.kind === 'sealed') return value.keyId === keyId && equalBytes(value.nonce, nonce);
-  return hash !== null && keyId === 0 && equalBytes(hash.subarray(0, nonce.length), nonce);
+function isSourceOf({ keyId, nonce }: ResealedValue, part: VariableContent): boolean {
+  const id = sealIdOf(part);
+  return id?.keyId === keyId && equalBytes(id.nonce, nonce);
+}
+
+/** Identifies a stored value by its key and nonce, or by the key 0 and its hash if it is in plain text. Null if it needs no encryption. */
+export function sealIdOf({ name, value, hash, details }: VariableContent): Pick<ResealedValue, 'keyId' | 'nonce'> | null {
+  if (value.kind === 'sealed') return { keyId: value.keyId, nonce: value.nonce };
+  if (hash === null) return null;
+  // Two parts can have the same value, and each is sealed for its own origin.
+  const id = details?.origin ? sha256(new ByteWriter().text(details.origin).text(name).raw(hash).lend()) : hash;
+  return { keyId: 0, nonce: id.slice(0, nonceBytes) };
 }
 
 /** Number of environments that the values belong to. */

@@ -67,9 +67,9 @@ function inputsOf(operation: Operation): readonly VariableInput[] {
 }
 
 /** Whether the input is the same in each retry of a request. */
-function isStableInput({ value, secret, hash, facts }: VariableInput, seals: boolean): boolean {
+function isStableInput({ value, secret, hash, facts, references }: VariableInput, seals: boolean): boolean {
   // The proposer looked up in the state whether the variable is secret.
-  if (secret === null && facts === null) return false;
+  if (secret === null && facts === null && references === undefined) return false;
   // The proposer copied the value from the state.
   if (facts?.isKept) return false;
   // The proposer did not know the keyring yet and used another key for the hash.
@@ -110,6 +110,13 @@ function mixOperation(mix: Mix, operation: Operation): void {
       return;
     case 'delete':
       return;
+    case 'set-parents':
+      for (const parent of operation.parents) mix.text(parent);
+      return;
+    case 'link-grants':
+      mix.each(operation.give, (_, { scope, variables }) => mix.text(scope).each(variables, mixText));
+      mix.each(operation.revoke, mixText).number(Number(operation.replaces));
+      return;
     case 'restore':
       mix.number(operation.revision);
       return;
@@ -118,7 +125,8 @@ function mixOperation(mix: Mix, operation: Operation): void {
   }
 }
 
-function mixInput(mix: Mix, { name, value, secret, hash, type, comment }: VariableInput): void {
+function mixInput(mix: Mix, { name, value, secret, hash, type, comment, references, expireMs }: VariableInput): void {
+  if (references !== undefined || expireMs !== undefined) mix.text(JSON.stringify([references, expireMs]));
   mix.text(name).number(secret === null ? 0 : secret ? 1 : 2);
   // A member that has not applied the new feature level yet adds the present type of a secret.
   if (secret !== true) mix.text(type ?? '');

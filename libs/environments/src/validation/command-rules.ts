@@ -6,7 +6,8 @@ import { encodeUtf8, unreachable } from '@env-cli/support';
 
 import { anchorHashBytes } from '../audit/audit-anchors.ts';
 import type { Command, CommandBody, ResealBody, SessionUse } from '../commands/command.ts';
-import { violation, type Violation, refusalAt, tooLarge } from './violation.ts';
+import { refusalOfPolicy } from '../policies/policy-rules.ts';
+import { aboveLinkLimit, refusalAt, tooLarge, violation, type Violation } from './violation.ts';
 import {
   keyCheckBytes,
   masterKeyNameBytes,
@@ -70,6 +71,17 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
   switch (body.kind) {
     case 'write':
       return refusalOfWrite(body, bytes, limits);
+    case 'resolve':
+      return (
+        at('list', body.list.length <= listBytesMax ? null : violation(`must have at most ${listBytesMax} bytes`)) ??
+        at('checks', aboveLinkLimit('valueChecksMax', body.checks.length))
+      );
+    case 'set-policy':
+      if (body.policy === null) return at('name', validateMirrorName(body.name));
+      return (
+        refusalOfPolicy(body.policy, limits) ??
+        at('name', body.name === body.policy.name ? null : violation('must be that of the policy'))
+      );
     case 'open-session':
     case 'keep-session':
     case 'close-session':
@@ -171,6 +183,9 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
       return unreachable(body);
   }
 }
+
+/** A list of environments is a part of a key. */
+const listBytesMax = 1_000;
 
 /** Length of the address of a member, host:port. */
 const addressBytesMax = 300;

@@ -1,4 +1,5 @@
 import { entryLimits, type LimitName, type Limits } from '../limits/cluster-limits.ts';
+import { linkLimits } from '../links/link-limits.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 
 /** A violated rule, without the field of the request. */
@@ -20,4 +21,16 @@ export function refusalAt(field: string, found: Violation): Refusal {
   if (found.kind === 'invalid') return { code: 'invalid', field, problem: found.problem };
   const { limit, max, actual } = found;
   return { code: 'too-large', field, limit, max, actual };
+}
+
+export function aboveLinkLimit(limit: keyof typeof linkLimits, actual: number): Violation | null {
+  return actual > linkLimits[limit] ? { kind: 'too-large', limit, max: linkLimits[limit], actual } : null;
+}
+
+export function firstViolation<T>(items: readonly T[], validate: (item: T) => Violation | null): Violation | null {
+  for (const item of items) {
+    const found = validate(item);
+    if (found !== null) return found;
+  }
+  return null;
 }

@@ -2,7 +2,9 @@ import type { Label } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import type { WriteBody } from '../commands/command.ts';
-import { violation, type Violation, refusalAt, tooLarge } from './violation.ts';
+import { validateLinkGrants, validateParents, validateTemplate } from '../links/link-rules.ts';
+import { checkIdBytes } from '../policies/value-check.ts';
+import { aboveLinkLimit, refusalAt, tooLarge, violation, type Violation } from './violation.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { validateEnvironmentName, validateLabelKey, validateLabelValue, validateVariableName } from './name-rules.ts';
 import type { Condition, Operation, VariableInput } from '../commands/operation.ts';
@@ -26,7 +28,10 @@ export function refusalOfWrite(body: WriteBody, bytes: number, limits: Limits): 
     const found = validateOperation(operations[index]!, limits);
     if (found !== null) return refusalAt(`operations[${index}].${found.part}`, found.violation);
   }
-  return refusalOfSize(body, bytes, limits);
+  if (body.options === undefined) return refusalOfSize(body, bytes, limits);
+  const { length } = body.options.checks;
+  const excess = aboveLinkLimit('valueChecksMax', length);
+  return excess === null ? refusalOfSize(body, bytes - length * (checkIdBytes + 1), limits) : refusalAt('operations', excess);
 }
 
 /** Bytes that encryption can add to a value. */
@@ -98,6 +103,10 @@ function validateOperation(operation: Operation, limits: Limits): PartViolation 
       return at('description', validateText(operation.description, 'descriptionBytesMax', limits));
     case 'delete':
       return null;
+    case 'set-parents':
+      return at('parents', validateParents(operation.parents));
+    case 'link-grants':
+      return at('link_grants', validateLinkGrants(operation, limits));
     case 'restore':
       return at('revision', operation.revision > 0 ? null : violation('must be greater than 0'));
     default:
@@ -146,11 +155,14 @@ export function validateVariable(variable: VariableInput, limits: Limits): PartV
   const { value, secret, hash, type, comment, facts } = variable;
   const comments = comment === null ? null : validateText(comment, 'commentBytesMax', limits);
   if (comments !== null) return { part: 'comment', violation: comments };
+  const template = variable.references === undefined ? null : validateTemplate(variable, limits);
+  if (template !== null) return { part: 'template', violation: template };
   if (value === null) return hash === null && facts === null ? null : { part: 'hash', violation: violation('requires a value') };
   if (secret === true && hash === null) return { part: 'hash', violation: violation('is required for the value of a secret') };
   if (hash === null && value.kind === 'sealed')
     return { part: 'value', violation: violation('must not be sealed without a hash') };
-  if (secret === false && hash !== null) return { part: 'hash', violation: violation('is allowed only for secrets') };
+  if (secret === false && hash !== null && variable.references === undefined)
+    return { part: 'hash', violation: violation('is allowed only for secrets') };
   if (value.kind === 'sealed') {
     const { plainLengthBytes, bytes } = value;
     if (plainLengthBytes > limits.valueBytesMax)

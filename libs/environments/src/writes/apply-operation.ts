@@ -1,12 +1,15 @@
 import { type EnvironmentDraft, environmentAt, type StateTransaction, type VariableCursor } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
+import { isInherited } from '../links/definition.ts';
+import { hasLinks, linkGrantsOf, withLinkGrants, withParents } from '../links/link-properties.ts';
 import { currentEnvironment } from './conditions.ts';
-import { violation, refusalAt, tooLarge } from '../validation/violation.ts';
+import { aboveLinkLimit, refusalAt, tooLarge, violation } from '../validation/violation.ts';
 import { entryLimits, type Limits } from '../limits/cluster-limits.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { refusalOfRevision } from '../reads/state-position.ts';
 import type { Refusal } from '../results/command-refusal.ts';
+import { isDetailed, setDetailed } from './detailed-variable.ts';
 import { type InputProblem, problemOfInput, variableAfter } from './variable-rules.ts';
 import type { WorkMeter } from '../limits/work-meter.ts';
 
@@ -20,6 +23,8 @@ export interface OperationContext {
   readonly index: number;
   readonly work: WorkMeter;
 }
+
+const grantBytesPerRow = 8 * 1024;
 
 /** Applies an operation to the draft of its environment. A refusal ends the whole write. */
 export function applyOperation(draft: EnvironmentDraft, context: OperationContext): Refusal | null {
@@ -38,8 +43,23 @@ export function applyOperation(draft: EnvironmentDraft, context: OperationContex
       return setOrReplace(draft, operation, context);
     case 'unset':
       if (!draft.exists) return notFound(context);
-      for (const name of operation.variables) if (draft.variable(name) !== null) draft.removeVariable(name);
+      return unset(draft, operation.variables);
+    case 'set-parents':
+      if (!draft.exists) return notFound(context);
+      draft.properties = withParents(draft.properties, operation.parents);
       return null;
+    case 'link-grants': {
+      if (!draft.exists) return notFound(context);
+      const { give, revoke, replaces } = operation;
+      const removed = new Set([...revoke, ...give.map(({ scope }) => scope)]);
+      const grants = [...linkGrantsOf(draft.properties).filter(({ scope }) => !replaces && !removed.has(scope)), ...give];
+      draft.properties = withLinkGrants(draft.properties, grants);
+      const excess = aboveLinkLimit('linkGrantsMax', grants.length);
+      // Each operation encodes all grants again.
+      return excess === null
+        ? context.work.charge(Math.floor(draft.properties.lengthBytes / grantBytesPerRow))
+        : refusalAt(`operations[${context.index}].link_grants`, excess);
+    }
     case 'label': {
       if (!draft.exists) return notFound(context);
       for (const key of operation.remove) draft.removeLabel(key);
@@ -72,6 +92,16 @@ function alreadyExists(draft: EnvironmentDraft, { operation, index }: OperationC
   return { code: 'already-exists', field: `operations[${index}].environment`, environment: operation.environment, current };
 }
 
+function unset(draft: EnvironmentDraft, names: readonly string[]): Refusal | null {
+  for (const variable of names) {
+    const before = draft.variable(variable);
+    if (before === null) continue;
+    if (isInherited(before, draft.name)) return { code: 'inherited', environment: draft.name, variable, source: before.origin };
+    draft.removeVariable(variable);
+  }
+  return null;
+}
+
 function setOrReplace(
   draft: EnvironmentDraft,
   operation: Extract<Operation, { readonly kind: 'set' | 'replace' }>,
@@ -82,6 +112,7 @@ function setOrReplace(
     draft.create();
   }
   if (operation.kind === 'set') return setVariables(draft, operation.variables, context);
+  if (hasLinks(draft.properties) && !operation.isDefinition) return { code: 'definition-required', environment: draft.name };
   // Read the present variables before they are cleared: the inputs can leave some of their properties unchanged.
   const before = operation.variables.map(({ name }) => draft.variable(name)?.copy() ?? null);
   draft.clearVariables();
@@ -100,9 +131,10 @@ function setVariables(
   for (const index of orderOfNames(variables)) {
     const input = variables[index]!;
     const before = previousVariables === undefined ? draft.variable(input.name) : previousVariables[index]!;
-    const problem = problemOfInput(input, before, context.seals);
-    if (problem === null) draft.setVariable(variableAfter(input, before, draft.revision));
-    else if (index < refusedIndex) {
+    const hasDetails = isDetailed(input, before);
+    const problem = hasDetails ? setDetailed(draft, input, before, context.seals) : problemOfInput(input, before, context.seals);
+    if (problem === null && !hasDetails) draft.setVariable(variableAfter(input, before, draft.revision));
+    else if (problem !== null && index < refusedIndex) {
       refusal = refusalOfInput(problem, context, index, input, before);
       refusedIndex = index;
     }
@@ -127,6 +159,8 @@ function refusalOfInput(
       return refusalAt(`operations[${index}].variables[${variableIndex}].value`, violation(found.problem));
     case 'secret-mark-changed':
       return { code: found.code, environment, variable, secret: before?.secret ?? false };
+    case 'inherited':
+      return { code: found.code, environment, variable, source: before!.origin };
     case 'secret-not-sealed':
     case 'kept-value-changed':
       return { code: found.code, environment, variable };

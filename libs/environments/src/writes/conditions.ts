@@ -1,4 +1,10 @@
-import type { EnvironmentRow, Revision, StateTransaction, VariableCursor } from '@env-cli/keyspace';
+import {
+  type EnvironmentRow,
+  resolvedBytesMax,
+  type Revision,
+  type StateTransaction,
+  type VariableCursor,
+} from '@env-cli/keyspace';
 import { equalBytes, unreachable } from '@env-cli/support';
 
 import { keyedHash } from '../secrets/keyed-hash.ts';
@@ -60,7 +66,7 @@ function holds(condition: Condition, row: EnvironmentRow | null, variable: Varia
     case 'variable-at-revision':
       return variable !== null && variable.changedRevision === condition.revision;
     case 'variable-equals': {
-      if (variable === null) return false;
+      if (variable === null || variable.isTemplate) return false;
       const { hash, value } = condition;
       if (variable.secret) return hash !== null && equalBytes(variable.hash!, hash);
       if (value !== null) return equalBytes(variable.valueBytes, value);
@@ -68,7 +74,7 @@ function holds(condition: Condition, row: EnvironmentRow | null, variable: Varia
     }
     case 'variable-has-text':
       if (variable === null) return false;
-      if (variable.hash !== null) return equalBytes(variable.hash, condition.hash);
+      if (variable.hash !== null && !variable.isTemplate) return equalBytes(variable.hash, condition.hash);
       return variable.changedRevision === condition.unchangedSince;
     default:
       return unreachable(condition);
@@ -98,6 +104,10 @@ export function currentEnvironment(row: EnvironmentRow | null, variable: Variabl
 }
 
 function currentVariable(variable: VariableCursor): CurrentVariable {
+  if (variable.isTemplate) {
+    const { changedRevision: revision, secret } = variable;
+    return { revision, secret, value: null, hash: null, valueBytes: resolvedBytesMax(variable.variable()) };
+  }
   return {
     revision: variable.changedRevision,
     secret: variable.secret,

@@ -21,7 +21,7 @@ import type { Command, SessionUse, WriteBody } from '../commands/command.ts';
 import type { FeatureLevel } from '../commands/feature-levels.ts';
 import type { Operation, ValueFacts, VariableInput } from '../commands/operation.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
-import type { WriteRules } from './write-applier.ts';
+import type { WriteSettings } from './write-settings.ts';
 
 /** The direct path declines commands of a higher level. Each new value in a command needs such a level. */
 export const directLevelMax = 3;
@@ -36,9 +36,9 @@ knows<
   'level' | 'group' | 'namespace' | 'principal' | 'authorisationRevision' | 'requestId' | 'session' | 'reason' | 'body'
 >();
 knows<keyof SessionUse, 'session' | 'sequence' | 'firstIncomplete'>();
-knows<keyof WriteBody, 'kind' | 'conditions' | 'operations'>();
-knows<keyof (Operation & { readonly kind: 'set' }), 'kind' | 'environment' | 'createIfAbsent' | 'variables'>();
-knows<keyof VariableInput, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'facts'>();
+knows<keyof WriteBody, 'kind' | 'conditions' | 'operations' | 'options'>();
+knows<keyof (Operation & { readonly kind: 'set' }), 'kind' | 'environment' | 'createIfAbsent' | 'isDefinition' | 'variables'>();
+knows<keyof VariableInput, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'facts' | 'references' | 'expireMs'>();
 knows<keyof ValueFacts, 'types' | 'unchangedSince' | 'isKept'>();
 
 // The rows that a write changes. A new entry of `propertyRules` needs nothing here, because rows with properties are declined.
@@ -49,20 +49,40 @@ knows<
 >();
 knows<keyof NetChange['after'], 'head' | 'description' | 'labels' | 'variables'>();
 knows<keyof EnvironmentHead, 'createRevision' | 'createTimeMs' | 'modifyRevision' | 'modifyTimeMs' | 'modifiedBy' | 'version'>();
-knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'changedRevision'>();
+knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' | 'changedRevision' | 'details'>();
 
 // The state of the cluster. A new level or kind of command can bring a rule or rows without a new name.
 knows<FeatureLevel, 1 | 2 | 3 | 4>();
-knows<(typeof bodyKinds)['length'], 41>();
-knows<keyof WriteRules, 'limits' | 'seals' | 'hashKey' | 'featureLevel' | 'federation'>();
+knows<(typeof bodyKinds)['length'], 43>();
+knows<keyof WriteSettings, 'limits' | 'seals' | 'hashKey' | 'featureLevel' | 'federation' | 'policies' | 'missingChecks'>();
 knows<
   keyof StateCaches,
-  'sessions' | 'mirrors' | 'identity' | 'limits' | 'seals' | 'spaceLow' | 'grantEndsNextMs' | 'federation'
+  | 'sessions'
+  | 'mirrors'
+  | 'identity'
+  | 'limits'
+  | 'seals'
+  | 'spaceLow'
+  | 'grantEndsNextMs'
+  | 'policies'
+  | 'missingChecks'
+  | 'federation'
 >();
 knows<keyof ClusterIdentity, 'clusterId' | 'epoch' | 'featureLevel' | 'hashKey'>();
 knows<
   TableName,
-  'environments' | 'changes' | 'mirrors' | 'outbox' | 'deliveries' | 'sessions' | 'meta' | 'access' | 'conflicts' | 'shared'
+  | 'environments'
+  | 'changes'
+  | 'mirrors'
+  | 'outbox'
+  | 'deliveries'
+  | 'sessions'
+  | 'meta'
+  | 'access'
+  | 'conflicts'
+  | 'shared'
+  | 'links'
+  | 'policies'
 >();
 knows<
   keyof typeof metaKeys,

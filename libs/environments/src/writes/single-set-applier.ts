@@ -66,11 +66,13 @@ export class SingleSetApplier {
   }
 
   #isAdmitted(set: SingleSet): boolean {
-    const { identity, limits, federation } = this.#caches;
+    const { identity, limits, federation, policies } = this.#caches;
     const { accessFloor, stateBytes } = this.#transaction.progress;
     if (identity === null || set.level > identity.featureLevel) return false;
     if (set.level > directLevelMax || set.level < levelOfInput(set.input)) return false;
     if (set.authorisationRevision < accessFloor || stateBytes >= limits.quotaBytes || !isValidSingleSet(set, limits))
+      return false;
+    if (!policies.isEmpty && policies.covering(set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)).length > 0)
       return false;
     return federation === null || isPlainWrite(federation, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd));
   }
@@ -80,7 +82,7 @@ export class SingleSetApplier {
     const { limits, seals } = this.#caches;
     const { revision, peopleTimeMs } = this.#transaction.progress;
     const draft = this.#transaction.draftOfVariable(namespace, bytes, nameStart, nameEnd, input.name);
-    if (draft === null || problemOfInput(input, draft.before, seals) !== null) return null;
+    if (draft === null || draft.before?.hasDetails || problemOfInput(input, draft.before, seals) !== null) return null;
     if (!draft.set(variableAfter(input, draft.before, (revision + 1) as Revision), peopleTimeMs, principal)) return null;
     return draft.contentBytes <= limits.environmentBytesMax && draft.variableCount <= limits.variablesMax ? draft : null;
   }

@@ -7,7 +7,7 @@ import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-ty
 /** Why an input cannot be applied to the present variable. */
 export type InputProblem =
   | { readonly code: 'invalid-value'; readonly problem: string }
-  | { readonly code: 'secret-mark-changed' }
+  | { readonly code: 'secret-mark-changed' | 'inherited' }
   | { readonly code: 'secret-not-sealed' | 'kept-value-changed' };
 
 const none = new Uint8Array(0);
@@ -43,6 +43,7 @@ export function variableAfter(input: VariableInput, before: VariableCursor | nul
     type: typeAfter(input, before),
     comment: input.comment ?? before?.comment ?? none,
     changedRevision,
+    details: undefined,
   };
 }
 

@@ -1,29 +1,30 @@
-import { decodeLabels, type EnvironmentDraft, type NetChange, type Revision, type StateTransaction } from '@env-cli/keyspace';
+import {
+  decodeLabels,
+  type EnvironmentDraft,
+  type NetChange,
+  type PropertySection,
+  type Revision,
+  type StateTransaction,
+  type WriteStamp,
+} from '@env-cli/keyspace';
 import type { OutboxChange, MirrorState } from '@env-cli/mirroring';
-import type { Federation } from '@env-cli/regions';
 
-import type { Command, WriteBody } from '../commands/command.ts';
+import type { Command, ResolveBody, WriteBody } from '../commands/command.ts';
+import { LinkIndex } from '../links/link-index.ts';
+import { hasLinkGrants, hasLinks } from '../links/link-properties.ts';
+import { subjectOfList } from '../links/link-rows.ts';
+import type { LinkedCommand } from '../links/linked-changes.ts';
+import { Propagation } from '../links/propagation.ts';
+import type { ValueCheck } from '../policies/value-check.ts';
 import { SharedWrites } from '../regions/shared/shared-writes.ts';
 import { failedCondition } from './conditions.ts';
 import { refusalAt, tooLarge } from '../validation/violation.ts';
-import { undeclaredLevel } from '../commands/feature-levels.ts';
-import type { Limits } from '../limits/cluster-limits.ts';
 import { applyOperation } from './apply-operation.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
-import { sealBytesMax } from '../validation/write-rules.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
-
-/** The cluster settings that apply to writes. */
-export interface WriteRules {
-  readonly limits: Limits;
-  /** The cluster refuses secrets in plain text. */
-  readonly seals: boolean;
-  /** The key of the cluster for hashes in conditions. */
-  readonly hashKey: Uint8Array;
-  readonly featureLevel: number;
-  readonly federation: Federation | null;
-}
+import { excessOfChange, ownChangeOf } from './own-change.ts';
+import type { WriteSettings } from './write-settings.ts';
 
 /** Applies writes. Each write is applied completely at one revision, or not at all. */
 export class WriteApplier {
@@ -35,23 +36,91 @@ export class WriteApplier {
     this.#mirrors = mirrors;
   }
 
-  write(command: Command, body: WriteBody, rules: WriteRules, work: WorkMeter): CommandResult {
-    const { progress } = this.#transaction;
+  write(command: Command, body: WriteBody, settings: WriteSettings, work: WorkMeter): CommandResult {
     const drafts: EnvironmentDraft[] = [];
     const earlyRefusal =
-      failedCondition(this.#transaction, command.namespace, body.conditions, work, rules.hashKey) ??
-      this.#applyOperations(drafts, command, body, rules, work);
+      failedCondition(this.#transaction, command.namespace, body.conditions, work, settings.hashKey) ??
+      this.#applyOperations(drafts, command, body, settings, work);
     if (earlyRefusal !== null) return { kind: 'refused', refusal: earlyRefusal };
+    for (const draft of drafts)
+      if (needsPropagation(draft, settings)) return this.#writeLinked(drafts, command, body, settings, work);
     const changed: NetChange[] = [];
     for (const draft of drafts) {
       const net = ownChangeOf(draft);
       if (net !== null) changed.push(net);
     }
-    const { federation, hashKey } = rules;
+    return this.#commitWrite(changed, command, body, settings, work);
+  }
+
+  #writeLinked(
+    drafts: readonly EnvironmentDraft[],
+    command: Command,
+    body: WriteBody,
+    settings: WriteSettings,
+    work: WorkMeter,
+  ): CommandResult {
+    const propagation = new Propagation(this.#linkedCommand(command, body.options?.checks ?? [], settings, work), drafts);
+    const refusal = propagation.prepareWrite(body, work) ?? work.refusalOf(propagation.rows);
+    work.spendRest(propagation.rows);
+    if (refusal !== null) return { kind: 'refused', refusal };
+    const result = this.#commitWrite(propagation.changes, command, body, settings, work);
+    if (result.kind !== 'refused') propagation.store();
+    const { dependents } = propagation;
+    return result.kind === 'applied' && dependents !== undefined ? { ...result, dependents } : result;
+  }
+
+  /** Continues a propagation. The command has reserved a whole entry. */
+  resolve({ list, after, checks }: ResolveBody, settings: WriteSettings, work: WorkMeter): CommandResult {
+    const { progress } = this.#transaction;
+    const { namespace } = subjectOfList(list);
+    const due = new LinkIndex(this.#transaction, namespace).due(list);
+    if (due === null || due.after !== after) return { kind: 'unchanged', revision: progress.revision };
+    this.#transaction.beginWrite();
+    const propagation = new Propagation(this.#linkedCommand({ ...due, namespace }, checks, settings, work));
+    const refusal = propagation.prepareDue(list, { ...due, after });
+    work.spend(work.rowsLeftAlone);
+    if (refusal !== null) return { kind: 'refused', refusal };
+    const { changes, dependents } = propagation;
+    if (changes.length > 0) this.commit(changes);
+    propagation.store();
+    return { kind: 'applied', revision: progress.revision, ...(dependents && { dependents }) };
+  }
+
+  #linkedCommand(
+    author: Pick<Command, 'namespace' | 'principal' | 'reason'>,
+    checks: readonly ValueCheck[],
+    settings: WriteSettings,
+    work: WorkMeter,
+  ): LinkedCommand {
+    return {
+      transaction: this.#transaction,
+      namespace: author.namespace,
+      stamp: this.#stampOf(author),
+      settings,
+      checks,
+      rows: work.rowsLeftAlone,
+      rowsOf: (net) => rowsOfBytes(net.contentBytes) + (this.#mirrors.isEmpty ? 0 : this.#outboxRowsOf(net).length),
+    };
+  }
+
+  #stampOf({ principal, reason }: Pick<Command, 'principal' | 'reason'>): WriteStamp {
+    const { revision, peopleTimeMs: timeMs } = this.#transaction.progress;
+    return { revision: (revision + 1) as Revision, timeMs, principal, reason };
+  }
+
+  #commitWrite(
+    changed: readonly NetChange[],
+    command: Command,
+    body: WriteBody,
+    settings: WriteSettings,
+    work: WorkMeter,
+  ): CommandResult {
+    const { progress } = this.#transaction;
+    const { federation, hashKey } = settings;
     const shared = federation && new SharedWrites({ transaction: this.#transaction, federation, hashKey });
     const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
     const refusal =
-      refusalOfGrowth(body, changed, rules) ??
+      refusalOfGrowth(body, changed, settings) ??
       shared?.prepare(command, body, changed) ??
       work.charge(rowsOf(changed) + outboxRows.length + (shared?.rows ?? 0));
     if (refusal !== null) return { kind: 'refused', refusal };
@@ -63,7 +132,7 @@ export class WriteApplier {
     return { kind: changed.length > 0 ? 'applied' : 'unchanged', revision: progress.revision };
   }
 
-  /** Gives the next revision to changes from another region. */
+  /** Gives the next revision to changes that cannot be refused: those of a propagation, or from another region. */
   commit(changed: readonly NetChange[]): void {
     const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
     this.#transaction.commit(changed);
@@ -75,16 +144,11 @@ export class WriteApplier {
     drafts: EnvironmentDraft[],
     command: Command,
     { operations }: WriteBody,
-    { limits, seals }: WriteRules,
+    { limits, seals }: WriteSettings,
     work: WorkMeter,
   ): Refusal | null {
     const transaction = this.#transaction;
-    const stamp = {
-      revision: (transaction.progress.revision + 1) as Revision,
-      timeMs: transaction.progress.peopleTimeMs,
-      principal: command.principal,
-      reason: command.reason,
-    };
+    const stamp = this.#stampOf(command);
     // Most writes have one operation, and a map costs more than their other objects.
     const byName = operations.length === 1 ? null : new Map<string, EnvironmentDraft>();
     transaction.beginWrite();
@@ -116,12 +180,17 @@ export class WriteApplier {
 
 const noOutboxRows: readonly OutboxChange[] = [];
 
-/** A changed environment no longer has the origin of the state that was copied from another region. */
-function ownChangeOf(draft: EnvironmentDraft): NetChange | null {
-  const net = draft.net();
-  if (net === null || draft.properties.isEmpty) return net;
-  draft.properties = draft.properties.with('origin', null);
-  return draft.net();
+/** Whether a draft has links, can have dependents, or is under a policy. */
+function needsPropagation({ namespace, name, row, properties }: EnvironmentDraft, { policies }: WriteSettings): boolean {
+  return (
+    isLinked(properties) ||
+    (row !== null && isLinked(row.properties)) ||
+    (!policies.isEmpty && policies.covering(namespace, name).length > 0)
+  );
+}
+
+function isLinked(properties: PropertySection): boolean {
+  return hasLinks(properties) || hasLinkGrants(properties);
 }
 
 /** The cost of the changes of a write in rows: the record and the change row of each environment. Reads are counted separately. */
@@ -132,17 +201,12 @@ function rowsOf(changed: readonly NetChange[]): number {
 }
 
 /** Refuses a write that would leave an environment above its size limits. */
-function refusalOfGrowth(body: WriteBody, changed: readonly NetChange[], { limits, featureLevel }: WriteRules): Refusal | null {
-  for (const { name, after, contentBytes } of changed) {
-    const variableCount = after.variables.count;
-    // Encryption must not reduce the capacity of an environment.
-    const sealing = featureLevel >= undeclaredLevel ? sealBytesMax * variableCount : 0;
-    const bytes = Math.max(0, contentBytes - sealing);
-    if (bytes <= limits.environmentBytesMax && variableCount <= limits.variablesMax) continue;
-    const field = `operations[${body.operations.findLastIndex(({ environment }) => environment === name)}]`;
-    return variableCount > limits.variablesMax
-      ? refusalAt(field, tooLarge('variablesMax', limits, variableCount))
-      : refusalAt(field, tooLarge('environmentBytesMax', limits, bytes));
+function refusalOfGrowth(body: WriteBody, changed: readonly NetChange[], settings: WriteSettings): Refusal | null {
+  for (const change of changed) {
+    const excess = excessOfChange(change, settings);
+    if (excess === null) continue;
+    const field = `operations[${body.operations.findLastIndex(({ environment }) => environment === change.name)}]`;
+    return refusalAt(field, tooLarge(excess.limit, settings.limits, excess.actual));
   }
   return null;
 }

@@ -133,6 +133,7 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
 
   watches: gauge('Open watches on this member.'),
   watch_lag_revisions: gauge('Number of revisions between the newest one and the position of the slowest watch.'),
+  dependents_resolved_total: counter('Dependents that this member changed as the leader, after the revision of their source.'),
 
   outbox_due_rows: gauge('Deliveries that are due, for all mirrors together.'),
   outbox_oldest_due_seconds: gauge('Age of the oldest delivery that is due.'),

@@ -2,6 +2,7 @@ import { hexOf } from '@env-cli/support';
 import { anyHome, type ClusterReason, clusterReasons } from '@env-cli/wire';
 
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
+import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
 import type { ApiRefusal, ApiRefusalCode, ShownEnvironment } from './refusal.ts';
 
 /** How the API reports one kind of refusal. */
@@ -23,6 +24,8 @@ export interface RefusalRow<R> {
 }
 
 type Rows = { readonly [Code in ApiRefusalCode]: RefusalRow<Extract<ApiRefusal, { code: Code }>> };
+
+const failureRow = { problem: problemOfFailure, metadata: metadataOfFailure };
 
 /**
  * The only place that maps a refusal to an error of the API. A new code does not compile until it has a row.
@@ -69,6 +72,34 @@ export const refusalRows: Rows = {
       subject: variable === '' ? environment : `${environment} ${variable}`,
       description: describeCondition(environment, variable, current),
     }),
+  },
+  'link-not-granted': { ...failureRow, reason: 'LINK_NOT_GRANTED' },
+  'link-crosses-placement': { ...failureRow, reason: 'LINK_CROSSES_PLACEMENT' },
+  'source-in-use': { ...failureRow, reason: 'SOURCE_IN_USE' },
+  'reference-missing': { ...failureRow, reason: 'REFERENCE_MISSING' },
+  'link-cycle': { ...failureRow, reason: 'LINK_CYCLE' },
+  'link-limit': { ...failureRow, reason: 'LINK_LIMIT' },
+  'schema-violation': { ...failureRow, reason: 'SCHEMA_VIOLATION' },
+  'too-many-dependents': {
+    reason: 'TOO_MANY_DEPENDENTS',
+    problem: ({ source, max }) => `the dependents of ${source} do not fit into one revision, which can change at most ${max}`,
+    metadata: ({ source, max }) => ({ source, max }),
+  },
+  inherited: {
+    reason: 'INHERITED',
+    problem: ({ environment, variable, source }) => `${environment} inherits ${variable} from ${source}`,
+    metadata: ({ environment, variable, source }) => ({ environment, variable, source }),
+  },
+  'definition-required': {
+    reason: 'DEFINITION_REQUIRED',
+    problem: ({ environment }) =>
+      `${environment} has parents or templates, and this replace would turn their variables into own values`,
+    metadata: ({ environment }) => ({ environment }),
+  },
+  'check-missing': {
+    reason: 'CHECK_OUTDATED',
+    problem: () => 'sources or policies changed while the request was checked, and it was not executed',
+    retryAfterMs: 10,
   },
   'not-home': {
     reason: 'NOT_HOME',

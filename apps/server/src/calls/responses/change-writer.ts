@@ -1,11 +1,13 @@
-import type { ChangeKind as RecordedKind, ChangeReader, VariableChange } from '@env-cli/keyspace';
+import { causesOf, hasLinks } from '@env-cli/environments';
+import { type ChangeKind as RecordedKind, type ChangeReader, shownBytesMax, type VariableChange } from '@env-cli/keyspace';
 import { storedOrigin } from '@env-cli/regions';
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import type { IsLaterSecret } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
-import { type VariableContext, type ValueView, writeLabels, writeVariable } from './environment-writer.ts';
+import { type ValueView, type VariableContext, writeLabels, writeTime, writeVariable } from './environment-writer.ts';
+import { writeLinks } from './link-writer.ts';
 
 /** Field numbers of `envcli.v1.Change`. */
 const field = {
@@ -23,10 +25,15 @@ const field = {
   time: 12,
   previousRevision: 13,
   origin: 14,
+  linksBefore: 16,
+  linksAfter: 17,
+  causes: 18,
 } as const;
 
 /** Field numbers of `envcli.v1.ChangeOrigin`. */
 const originField = { region: 1, revision: 2, time: 3 } as const;
+/** Field numbers of `envcli.v1.Cause`. */
+const causeField = { environment: 1, revision: 2 } as const;
 /** Field numbers of `envcli.v1.VariableChange`. */
 const variableField = { name: 1, before: 2, after: 3 } as const;
 
@@ -56,7 +63,11 @@ export interface ChangeOptions {
 }
 
 export function isShownWhole(change: ChangeReader): boolean {
-  return change.lengthBytes - (change.keyframeContent?.length ?? 0) <= wholeRowBytesMax;
+  let bytes = change.lengthBytes - (change.keyframeContent?.length ?? 0);
+  if (hasLinks(change.propertiesBefore) || hasLinks(change.propertiesAfter))
+    for (const { before, after } of change.variableChanges())
+      for (const side of [before, after]) if (side?.isTemplate) bytes += shownBytesMax(side.variable());
+  return bytes <= wholeRowBytesMax;
 }
 
 /** Writes the fields of an `envcli.v1.Change`. */
@@ -93,7 +104,15 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   writer.bytes(field.reason, change.reason);
   writeTime(writer, field.time, change.head.modifyTimeMs);
   writer.uint(field.previousRevision, change.previous.revision);
-  const origin = change.propertiesAfter.isEmpty ? null : storedOrigin(change.propertiesAfter);
+  if (change.propertiesBefore.isEmpty && change.propertiesAfter.isEmpty) return;
+  writeLinks(writer, field.linksBefore, change.propertiesBefore);
+  writeLinks(writer, field.linksAfter, change.propertiesAfter);
+  for (const { environment, revision } of causesOf(change.propertiesAfter))
+    writeSide(writer, field.causes, () => {
+      writer.string(causeField.environment, environment);
+      writer.uint(causeField.revision, revision);
+    });
+  const origin = storedOrigin(change.propertiesAfter);
   // The deletion of a copy has the revision 0, because no region wrote it.
   if (origin === null || origin.revision === 0) return;
   writeSide(writer, field.origin, () => {
@@ -101,13 +120,6 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     writer.uint(originField.revision, origin.revision);
     writeTime(writer, originField.time, origin.timeMs);
   });
-}
-
-function writeTime(writer: ProtoWriter, number: number, timeMs: number): void {
-  const start = writer.begin(number);
-  writer.uint(1, Math.floor(timeMs / 1_000));
-  writer.uint(2, (timeMs % 1_000) * 1_000_000);
-  writer.end(start);
 }
 
 /** One of two compared states. */

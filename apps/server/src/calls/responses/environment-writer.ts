@@ -1,11 +1,15 @@
 import { auditedVariablesMax } from '@env-cli/audit';
+import { templateText } from '@env-cli/environments';
 import { type EnvironmentReader, type Label, type VariableCursor, type VariableType, variableTypes } from '@env-cli/keyspace';
+import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import { invalid } from '../errors/refusal.ts';
+import { keyedHash } from '../requests/secret-marks.ts';
 import type { IsLaterSecret } from '../secrets/later-secrets.ts';
-import { type Secrets, plaintextOf } from '../secrets/secrets.ts';
+import { plaintextOf, type SecretPlace, type Secrets, storedTextOf } from '../secrets/secrets.ts';
+import { writeLinks } from './link-writer.ts';
 
 /** The location of a variable and the way to display it. */
 export interface VariableContext {
@@ -49,6 +53,9 @@ const variableField = {
   type: 6,
   comment: 7,
   modifyRevision: 8,
+  origin: 9,
+  template: 10,
+  expireTime: 11,
 } as const;
 
 /** Field numbers of `envcli.v1.Environment`. */
@@ -61,7 +68,11 @@ const environmentField = {
   createRevision: 6,
   modifyRevision: 7,
   version: 8,
+  links: 10,
 } as const;
+
+/** Field numbers of `envcli.v1.Template`. */
+const templateField = { text: 1, secret: 2, sources: 3 } as const;
 
 const typeNumbers = new Map<VariableType | null, number>([
   [null, 0],
@@ -116,6 +127,7 @@ export function writeEnvironment(
   writer.uint(environmentField.createRevision, environment.createRevision);
   writer.uint(environmentField.modifyRevision, environment.modifyRevision);
   writer.uint(environmentField.version, environment.version);
+  if (!environment.properties.isEmpty) writeLinks(writer, environmentField.links, environment.properties);
 }
 
 /** Undefined if there are too many for an audit record. The requested names are no substitute: one can be a pasted value. */
@@ -139,15 +151,41 @@ export function writeVariable(
 ): void {
   writer.bytes(variableField.name, cursor.nameBytes);
   if (secret && view === 'full') reveals.add(namespace, environment, revision, selected);
-  if (view === 'full' || ((view === 'masked' || view === 'concealed') && !secret))
-    writer.presentBytes(variableField.value, plaintextOf(secrets, { namespace, environment }, cursor));
+  const isShown = view === 'full' || ((view === 'masked' || view === 'concealed') && !secret);
+  const isMeasured = view !== 'blank' && (!secret || (view !== 'concealed' && (!cursor.isTemplate || secrets.hashKey !== null)));
+  // The state has neither the length nor the hash of the result of a template.
+  const result = isMeasured && cursor.isTemplate ? plaintextOf(secrets, { namespace, environment }, cursor) : null;
+  if (isShown) writer.presentBytes(variableField.value, result ?? plaintextOf(secrets, { namespace, environment }, cursor));
   writer.bool(variableField.secret, secret);
-  const isMeasured = view !== 'blank' && (view !== 'concealed' || !secret);
-  if (isMeasured) writer.uint(variableField.valueBytes, cursor.plainLengthBytes);
-  if (cursor.secret && isMeasured) writer.hex(variableField.valueHash, cursor.hash!);
+  if (isMeasured) writer.uint(variableField.valueBytes, result?.length ?? cursor.plainLengthBytes);
+  if (cursor.secret && isMeasured)
+    writer.hex(variableField.valueHash, result === null ? cursor.hash! : keyedHash(secrets.hashKey!, result));
   writer.uint(variableField.type, typeNumbers.get(cursor.type)!);
   writer.bytes(variableField.comment, cursor.comment);
   writer.uint(variableField.modifyRevision, cursor.changedRevision);
+  if (cursor.hasDetails) writeDetails(writer, cursor, { namespace, environment }, isShown ? secrets : null);
+}
+
+/** Without `secrets`, a template has no text. */
+function writeDetails(
+  writer: ProtoWriter,
+  cursor: VariableCursor,
+  place: Omit<SecretPlace, 'variable'>,
+  secrets: Secrets | null,
+): void {
+  const { origin, template, expireMs } = cursor.details!;
+  if (origin !== place.environment) writer.string(variableField.origin, origin);
+  if (template !== null) {
+    const { references } = template;
+    const start = writer.begin(variableField.template);
+    const literal = secrets && storedTextOf(secrets, place, cursor.variable());
+    if (literal !== null) writer.presentBytes(templateField.text, encodeUtf8(templateText({ literal, references })));
+    writer.bool(templateField.secret, template.secret);
+    for (const source of new Set(references.map(({ environment }) => environment).toSorted()))
+      if (source !== '') writer.string(templateField.sources, source);
+    writer.end(start);
+  }
+  if (expireMs > 0) writeTime(writer, variableField.expireTime, expireMs);
 }
 
 /** Writes labels as a `map<string, string>`. */
@@ -158,4 +196,11 @@ export function writeLabels(writer: ProtoWriter, field: number, labels: readonly
     writer.string(2, value);
     writer.end(start);
   }
+}
+
+export function writeTime(writer: ProtoWriter, number: number, timeMs: number): void {
+  const start = writer.begin(number);
+  writer.uint(1, Math.floor(timeMs / 1_000));
+  writer.uint(2, (timeMs % 1_000) * 1_000_000);
+  writer.end(start);
 }

@@ -58,9 +58,15 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
   const demands = operations.flatMap((operation, at) => {
     const { action } = operation;
     const environment = writtenName(operation.environment, `operations[${at}].environment`);
-    const demand = forOne(action.case === 'delete' ? 'delete' : 'write', namespace, environment);
+    const demand = forOne(
+      action.case === 'delete' ? 'delete' : action.case === 'linkGrants' ? 'grant' : 'write',
+      namespace,
+      environment,
+    );
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
-    return selects || readsKeptValue(operation) ? [demand, forOne('reveal', namespace, environment)] : [demand];
+    return selects || readsKeptValue(operation) || movesValues(operation)
+      ? [demand, forOne('reveal', namespace, environment)]
+      : [demand];
   });
   for (const [at, { environment, demand }] of conditions.entries()) {
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
@@ -91,6 +97,13 @@ export function demandsOfPreview(request: PreviewRequest, mirrors: MirrorSelecti
 /** Whether an operation shows something about a value that it keeps: it removes the mark as a secret, or it tests a type. */
 function readsKeptValue(operation: Operation): boolean {
   return updatesOf(operation).some(({ keepValue, secret, type }) => keepValue && (secret === false || type !== undefined));
+}
+
+/** Links let a caller move a secret into a URL, into another environment, or under a rule that tests it. */
+function movesValues(operation: Operation): boolean {
+  const { action } = operation;
+  if (action.case === 'linkGrants') return action.value.give.length > 0;
+  return action.case === 'setParents' || updatesOf(operation).some(({ template }) => template !== undefined);
 }
 
 /** The keys of the labels that an operation can change. */

@@ -13,6 +13,11 @@ export function shownRefusal(
   mirrors: MirrorSelections,
 ): ApiRefusal {
   if (!rights.isLimited && rights.identity.withheld === undefined) return refusal;
+  if ('isDependent' in refusal) {
+    const place = { namespace, name: refusal.environment };
+    if (!refusal.isDependent || rights.allows('read', place)) return refusal;
+    return { ...refusal, environment: rights.allows('list', place) ? place.name : '', variable: '', source: '', detail: '' };
+  }
   if (refusal.code === 'too-large' && body.kind === 'write') {
     // The size of an environment includes its secrets.
     const isRevealed = body.operations.every(({ environment }) => rights.allows('reveal', { namespace, name: environment }));

@@ -9,7 +9,7 @@ import {
   sealsTakenAtOnceMax,
   undeclaredLevel,
 } from '@env-cli/environments';
-import { readProgress, type VariableCursor, type VariableValue } from '@env-cli/keyspace';
+import { readProgress, type Variable, type VariableValue } from '@env-cli/keyspace';
 import { assert, equalBytes, hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -169,6 +169,10 @@ export class Keyring implements Secrets {
   }
 
   hashKeyIn(): KeyObject {
+    return this.hashKey;
+  }
+
+  get hashKey(): KeyObject {
     return this.#hashKey.key;
   }
 
@@ -192,11 +196,10 @@ export class Keyring implements Secrets {
     return sealValue(key.key, this.#reserved.keyId, place, text);
   }
 
-  open(place: SecretPlace, cursor: VariableCursor, use?: 'once'): Uint8Array {
-    const { value } = cursor;
+  open(place: SecretPlace, { value, secret }: Pick<Variable, 'value' | 'secret'>, use?: 'once'): Uint8Array {
     // The cluster had no keys when this secret was written. The resealer encrypts it later.
     if (value.kind === 'plain') return value.bytes;
-    const isCached = !cursor.secret && use !== 'once';
+    const isCached = !secret && use !== 'once';
     const known = isCached ? this.#decryptedValues.find(value.nonce, place) : null;
     if (known !== null) return known;
     const { environment, variable } = place;

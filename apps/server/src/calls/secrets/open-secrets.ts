@@ -1,3 +1,7 @@
+import { createSecretKey } from 'node:crypto';
+
+import { readClusterIdentity } from '@env-cli/keyspace';
+
 import type { Log } from '../../base/observability/log.ts';
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import type { OptionValues } from '../../base/options/table.ts';
@@ -6,7 +10,7 @@ import type { Figures } from '../../base/services.ts';
 import type { Member } from '../../member/member.ts';
 import { KeyHolderChecks } from './key-holder-checks.ts';
 import { Keyring } from './keyring.ts';
-import { readLocalKeyring } from './keyring-proposals.ts';
+import { localReadNeed, readLocalKeyring } from './keyring-proposals.ts';
 import { LeadershipTransfer } from './leadership-transfer.ts';
 import { keysRefused, masterKeySourcesOf } from './master-key-options.ts';
 import { Resealer } from './resealer.ts';
@@ -49,7 +53,7 @@ export async function openSecrets(
     const plain = options['security.plain_secrets'];
     if (plain) log.warn('this cluster stores secrets in plain text (--plain-secrets)');
     return {
-      secrets: plain ? plainSecrets : lockedSecrets,
+      secrets: plain ? await plainSecretsOf(member) : lockedSecrets,
       keyring: null,
       stop: () => undefined,
       figures: () => ({}),
@@ -86,4 +90,19 @@ export async function openSecrets(
   } finally {
     transfer.end();
   }
+}
+
+/** A new member learns the hash key only with the first entries or a snapshot. */
+async function plainSecretsOf(member: Member): Promise<Secrets> {
+  const secrets = { ...plainSecrets };
+  const readKey = async (): Promise<void> => {
+    // A read fails only while the member stops or replaces its state.
+    const identity = await member.read(localReadNeed(), readClusterIdentity).catch(() => null);
+    if (identity === null) return;
+    secrets.hashKey = createSecretKey(identity.hashKey);
+    for (const remove of removals) remove();
+  };
+  const removals = [member.onApplied(() => void readKey()), member.onStateReplaced(() => void readKey())];
+  await readKey();
+  return secrets;
 }

@@ -1,12 +1,13 @@
-import type { ResealedValue } from '@env-cli/environments';
+import { type ResealedValue, sealIdOf } from '@env-cli/environments';
 import {
+  type EnvironmentReader,
   keyAfter,
   nameOfKey,
   namespaceOfKey,
-  nonceBytes,
+  partsOf,
   readLive,
   type ReadTables,
-  type VariableCursor,
+  type VariableContent,
 } from '@env-cli/keyspace';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -15,6 +16,7 @@ import { Refused } from '../errors/refusal.ts';
 import { keyedHash } from '../requests/secret-marks.ts';
 import type { Keyring } from './keyring.ts';
 import { localReadNeed, proposeKeyringCommand } from './keyring-proposals.ts';
+import { originOf, type SecretPlace } from './secrets.ts';
 
 /** Number of values and environments in one command. They fit into a log entry regardless of their size. */
 const valuesAtOnce = 100;
@@ -146,11 +148,10 @@ export class Resealer {
       readBytes += value.length;
       if (live === null) continue;
       const before = values.length;
-      for (const cursor = live.variables(); cursor.next();) {
-        if (!isOld(cursor, keyId)) continue;
+      for (const [variable, part] of oldValuesOf(live, keyId)) {
         // The next step continues in this environment and skips the values that are already encrypted again.
         if (values.length >= valuesAtOnce) return { namespace, values, next: key };
-        const sealed = this.#reseal(rowNamespace, name, cursor);
+        const sealed = this.#reseal({ namespace: rowNamespace, environment: name, variable }, part);
         if (sealed === null) continue;
         values.push(sealed);
         namespace = rowNamespace;
@@ -161,13 +162,12 @@ export class Resealer {
     return { namespace, values, next: rows.length < rowsAtOnce ? undefined : keyAfter(rows.at(-1)!.key) };
   }
 
-  #reseal(namespace: string, environment: string, cursor: VariableCursor): ResealedValue | null {
-    const variable = cursor.name;
-    const place = { namespace, environment, variable };
-    const { value: current } = cursor;
+  #reseal(holder: SecretPlace, part: VariableContent): ResealedValue | null {
+    const { environment, variable } = holder;
+    const place = originOf(holder, part);
     let text: Uint8Array;
     try {
-      text = this.#keyring.open(place, cursor);
+      text = this.#keyring.open(place, part);
     } catch (error) {
       // The value is damaged. Reads of it return the same error.
       if (error instanceof Refused && error.refusal.code === 'secret-broken') return null;
@@ -179,17 +179,18 @@ export class Resealer {
     return {
       environment,
       variable,
-      ...(current.kind === 'sealed'
-        ? { keyId: current.keyId, nonce: current.nonce.slice() }
-        : { keyId: 0, nonce: cursor.hash!.slice(0, nonceBytes) }),
+      ...sealIdOf(part)!,
       hash,
       value,
     };
   }
 }
 
-function isOld(cursor: VariableCursor, keyId: number): boolean {
-  if (!cursor.secret && !cursor.sealed) return false;
-  const { value } = cursor;
-  return value.kind === 'plain' || value.keyId < keyId;
+/** The values and the parts of templates that use an older key or none, each with the name of its variable. */
+function* oldValuesOf(environment: EnvironmentReader, keyId: number): Iterable<readonly [string, VariableContent]> {
+  for (const cursor = environment.variables(); cursor.next();) {
+    if (cursor.hash === null) continue;
+    for (const part of partsOf(cursor.variable()))
+      if (part.hash !== null && (part.value.kind === 'plain' || part.value.keyId < keyId)) yield [cursor.name, part];
+  }
 }

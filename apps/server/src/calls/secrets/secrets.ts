@@ -1,7 +1,14 @@
 import { createSecretKey, type KeyObject } from 'node:crypto';
 
-import { readKeyring } from '@env-cli/environments';
-import { type ReadTables, readClusterIdentity, type VariableCursor, type VariableValue } from '@env-cli/keyspace';
+import { filledTemplate, readKeyring } from '@env-cli/environments';
+import {
+  readClusterIdentity,
+  type ReadTables,
+  type Variable,
+  type VariableContent,
+  type VariableCursor,
+  type VariableValue,
+} from '@env-cli/keyspace';
 
 import { token } from '../../base/providers.ts';
 import { Refused } from '../errors/refusal.ts';
@@ -30,6 +37,9 @@ export interface Secrets {
   /** The key for the hashes of secrets (32 bytes). Throws {@link Refused} if it is not available. */
   hashKeyIn(tables: ReadTables): KeyObject;
 
+  /** The same key without a read, for the results of templates in responses. Null while the member does not know it. */
+  readonly hashKey: KeyObject | null;
+
   /**
    * Reserves encryptions for `count` values. Returns null if there are enough, so that the caller need not wait. Rejects with
    * `MemberUnavailable` if the cluster cannot reserve more, and with {@link Refused}.
@@ -39,14 +49,44 @@ export interface Secrets {
   /** Encrypts a value for a proposal. Throws {@link Refused}. */
   seal(place: SecretPlace, text: Uint8Array): VariableValue;
 
-  /** Decrypts the value at the cursor. With `once`, it does not displace cached values. Throws {@link Refused}. */
-  open(place: SecretPlace, cursor: VariableCursor, use?: 'once'): Uint8Array;
+  /** Decrypts one stored value, for its origin. With `once`, it does not displace cached values. Throws {@link Refused}. */
+  open(place: SecretPlace, stored: Pick<Variable, 'value' | 'secret'>, use?: 'once'): Uint8Array;
 }
 
-/** The plain value at the cursor, decrypted if necessary. Throws {@link Refused}. */
+/** The value at the cursor, decrypted and resolved if necessary. Throws {@link Refused}. */
 export function plaintextOf(secrets: Secrets, place: Omit<SecretPlace, 'variable'>, cursor: VariableCursor): Uint8Array {
-  const isClear = !cursor.secret && !cursor.sealed;
-  return isClear ? cursor.valueBytes : secrets.open({ ...place, variable: cursor.name }, cursor);
+  if (cursor.isTemplate) return resolvedTextOf(secrets, place, cursor.variable());
+  if (!cursor.secret && !cursor.sealed) return cursor.valueBytes;
+  return secrets.open(
+    { namespace: place.namespace, environment: cursor.origin || place.environment, variable: cursor.name },
+    cursor,
+  );
+}
+
+/** Like {@link plaintextOf}, for an object. */
+export function resolvedTextOf(secrets: Secrets, place: Omit<SecretPlace, 'variable'>, variable: VariableContent): Uint8Array {
+  const literal = storedTextOf(secrets, place, variable);
+  const template = variable.details?.template;
+  if (!template) return literal;
+  return filledTemplate(
+    { literal, references: template.references },
+    template.parts.map((part) => resolvedTextOf(secrets, place, part)),
+  );
+}
+
+/** The value of a variable, or the literal characters of a template. Throws {@link Refused}. */
+export function storedTextOf(secrets: Secrets, place: Omit<SecretPlace, 'variable'>, variable: VariableContent): Uint8Array {
+  return !variable.secret && variable.value.kind === 'plain'
+    ? variable.value.bytes
+    : secrets.open(originOf(place, variable), variable);
+}
+
+/** The variable for which a value of an environment is sealed. */
+export function originOf(
+  { namespace, environment }: Omit<SecretPlace, 'variable'>,
+  { name, details }: VariableContent,
+): SecretPlace {
+  return { namespace, environment: details?.origin || environment, variable: name };
 }
 
 /** Stores secrets in plain text, for clusters that were started with `--plain-secrets`. */
@@ -55,11 +95,12 @@ export const plainSecrets: Secrets = {
   seals: false,
   decryptions: 0,
   hashKeyIn: clusterHashKey,
+  hashKey: null,
   ensureSeals: () => null,
   seal: (_place, bytes) => ({ kind: 'plain', bytes }),
-  open: (place, cursor) => {
-    if (cursor.sealed) throw locked(place);
-    return cursor.valueBytes;
+  open: (place, { value }) => {
+    if (value.kind === 'sealed') throw locked(place);
+    return value.bytes;
   },
 };
 
@@ -69,6 +110,7 @@ export const lockedSecrets: Secrets = {
   seals: false,
   decryptions: 0,
   hashKeyIn: clusterHashKey,
+  hashKey: null,
   ensureSeals: () => null,
   seal: (place) => {
     throw locked(place);

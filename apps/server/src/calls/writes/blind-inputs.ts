@@ -1,6 +1,5 @@
-import { randomBytes } from 'node:crypto';
-
 import type { Operation, WriteBody } from '@env-cli/environments';
+import { sha256 } from '@env-cli/support';
 
 /**
  * Lets each new value of a hidden secret count as a change. A preview leaves no trace, so a caller without the right `reveal` could
@@ -11,7 +10,7 @@ export function withBlindInputs(body: WriteBody, isHidden: (environment: string,
     if (!('variables' in operation) || operation.kind === 'unset') return operation;
     const variables = operation.variables.map((input) =>
       input.hash !== null && input.facts?.isKept !== true && isHidden(operation.environment, input.name)
-        ? { ...input, hash: randomBytes(input.hash.length) }
+        ? { ...input, hash: sha256(input.hash).subarray(0, input.hash.length) }
         : input,
     );
     return { ...operation, variables };

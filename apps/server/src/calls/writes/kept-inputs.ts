@@ -2,6 +2,7 @@ import type { KeyObject } from 'node:crypto';
 
 import { type Condition, keptValueLevel, typesOfValue, type VariableInput } from '@env-cli/environments';
 import { toRevision, type VariableCursor } from '@env-cli/keyspace';
+import { encodeUtf8, equalBytes } from '@env-cli/support';
 import type { VariableUpdate, WriteRequest } from '@env-cli/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
@@ -26,8 +27,8 @@ export interface KeptValueSource {
 }
 
 /**
- * Converts updates with `keep_value`, and passes the others on. It copies the present value into the command, because apply can neither
- * encrypt nor decrypt it.
+ * Converts the parts of a write that need a present value, which apply cannot decrypt, and passes the others on. It copies the value
+ * of an update with `keep_value` into the command, and compares a condition with the result of a template.
  */
 export class KeptInputs implements VariableInputs {
   readonly #others: VariableInputs;
@@ -56,6 +57,8 @@ export class KeptInputs implements VariableInputs {
     // A member without keys has only plain values, and apply checks those itself.
     if (!secrets.isOpen && common.secret !== true) return { ...common, value: null };
     const present = variables.of(environment, update.name);
+    // Apply keeps a template, and refuses an inherited variable. A copy of the result would end the link.
+    if (present?.origin && secrets.isOpen) return { ...common, value: null };
     // Apply refuses the write if the variable is missing. A retry of a write that was executed still gets its result.
     const bytes =
       present === null
@@ -71,7 +74,13 @@ export class KeptInputs implements VariableInputs {
   }
 
   hasValue(environment: string, variable: string, text: string): Condition {
-    return this.#others.hasValue(environment, variable, text);
+    const { variables, secrets, hashKey } = this.#source;
+    const present = variables.of(environment, variable);
+    if (!present?.isTemplate) return this.#others.hasValue(environment, variable, text);
+    const hash = keyedHash(hashKey, encodeUtf8(text));
+    const result = plaintextOf(secrets, { namespace: namespaceOf(this.#request), environment }, present);
+    const unchangedSince = equalBytes(hash, keyedHash(hashKey, result)) ? present.changedRevision : toRevision(0);
+    return { kind: 'variable-has-text', environment, variable, hash, unchangedSince };
   }
 
   unset(environment: string, variables: readonly string[]): void {

@@ -5,6 +5,7 @@ import type { StuckMirrorSchema } from '@env-cli/wire';
 
 import type { Applied } from '../../member/member.ts';
 import { type ApiRefusal, Refused } from '../errors/refusal.ts';
+import { shownDependents, type ShownDependents } from '../responses/link-writer.ts';
 
 /** The result of a command that was applied. */
 export interface ProposalResult {
@@ -17,6 +18,8 @@ export interface ProposalResult {
   readonly appliedIndex: number;
   /** The newest revision of that state, if another region executed the write. */
   readonly stateRevision?: number;
+  /** Absent if the write affects no dependent. */
+  readonly dependents?: ShownDependents | undefined;
   /** Mirrors that the write waited for and that have not delivered it yet, sorted. Absent if the write did not wait. */
   readonly mirrorsBehind?: readonly string[];
   /** Those of them that an operator must fix, sorted. Absent if the write did not wait. */
@@ -34,8 +37,10 @@ export function proposalResultOf(
 ): ProposalResult {
   switch (result.kind) {
     case 'applied':
-    case 'unchanged':
-      return { revision: result.revision, changed: result.kind === 'applied', replayed: false, appliedIndex };
+    case 'unchanged': {
+      const done = { revision: result.revision, changed: result.kind === 'applied', replayed: false, appliedIndex };
+      return result.kind === 'applied' && result.dependents ? { ...done, dependents: shownDependents(result.dependents) } : done;
+    }
     case 'replayed': {
       const { outcome, revision } = result;
       if (outcome === 'applied' || outcome === 'unchanged')

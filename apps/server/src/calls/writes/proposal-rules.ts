@@ -34,6 +34,8 @@ function bytesMaxOf({ conditions, operations }: WriteBody): number {
     if ('value' in condition) bytes += condition.value?.length ?? 0;
   }
   for (const operation of operations) {
+    // Such writes are rare, so they are encoded to measure them.
+    if (operation.kind === 'set-parents' || operation.kind === 'link-grants') return Infinity;
     bytes += partBytesMax + operation.environment.length;
     if ('description' in operation) bytes += operation.description.length;
     if ('labels' in operation) for (const { key, value } of operation.labels) bytes += partBytesMax + key.length + value.length;
@@ -47,6 +49,7 @@ function bytesMaxOf({ conditions, operations }: WriteBody): number {
   return bytes;
 }
 
-function bytesOfInput({ name, value, comment }: VariableInput): number {
+function bytesOfInput({ name, value, comment, references }: VariableInput): number {
+  if (references !== undefined) return Infinity;
   return 2 * partBytesMax + name.length + (value?.bytes.length ?? 0) + (comment?.length ?? 0);
 }

@@ -1,5 +1,6 @@
-import { getEnvironment } from '@env-cli/environments';
-import { type ReadTables, toRevision } from '@env-cli/keyspace';
+import { definitionOf, getEnvironment, hasLinks, parentsOf } from '@env-cli/environments';
+import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
+import { hexOf } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
 import { natural } from '../requests/integers.ts';
@@ -21,11 +22,29 @@ export function demandsOfRestores(request: WriteRequest, tables: ReadTables, lat
     const revision = toRevision(natural(action.value.revision, `operations[${at}].revision`));
     const past = getEnvironment(tables, { namespace, name, revision });
     if (past.kind !== 'found') return [];
+    const present = getEnvironment(tables, { namespace, name, revision: null });
+    if (restoresLinks(past.environment, present.kind === 'found' ? present.environment : null))
+      return [forOne('reveal', namespace, name)];
     const isLaterSecret = later.at({ namespace, name }, revision, 'removed-too');
     for (const cursor = past.environment.variables(); cursor.next();)
       if (!cursor.secret && isLaterSecret(cursor)) return [forOne('reveal', namespace, name)];
     return [];
   });
+}
+
+/** Whether a restore writes other parents or templates, which needs the right `reveal` in any write. */
+function restoresLinks(past: EnvironmentReader, present: EnvironmentReader | null): boolean {
+  if (present === null) return hasLinks(past.properties);
+  if (parentsOf(past.properties).join() !== parentsOf(present.properties).join()) return true;
+  if (!hasLinks(past.properties)) return false;
+  const known = new Set(templatesOf(present));
+  return templatesOf(past).some((template) => !known.has(template));
+}
+
+function templatesOf(environment: EnvironmentReader): string[] {
+  return [...definitionOf(environment).variables.values()].flatMap(({ name, hash, details }) =>
+    details?.template ? [JSON.stringify([name, hexOf(hash!), details.template.secret, details.template.references])] : [],
+  );
 }
 
 /** Without the history, each restore can return to such a value. */

@@ -48,6 +48,7 @@ function* sealedUpdatesOf(request: WriteRequest): Iterable<SealedUpdate> {
       if (update.sealed === undefined) continue;
       const field = `operations[${index}].variables[${at}]`;
       if (update.value !== '') throw invalid(field, 'can contain value or sealed, not both');
+      if (update.template !== undefined) throw invalid(field, 'can contain template or sealed, not both');
       if (update.keepValue) throw invalid(field, 'can contain keep_value or sealed, not both');
       // Otherwise, a caller without the right `reveal` could read every sealed value of its environments.
       if (update.secret === false) throw invalid(`${field}.secret`, 'cannot be false for a sealed value');

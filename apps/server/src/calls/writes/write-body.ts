@@ -21,8 +21,10 @@ import type {
 import { invalid } from '../errors/refusal.ts';
 import { natural } from '../requests/integers.ts';
 import { keyedHash } from '../requests/secret-marks.ts';
+import { timeMs } from '../requests/time.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
 import type { Secrets } from '../secrets/secrets.ts';
+import { templateInputOf } from './template-inputs.ts';
 
 /**
  * Whether the member must read the present state before it proposes the write: the request does not declare whether a variable is
@@ -50,7 +52,7 @@ export function sealedValuesMax(requests: readonly WriteRequest[]): number {
   for (const { operations } of requests) {
     for (const { action } of operations) {
       if (action.case !== 'set' && action.case !== 'replace' && action.case !== 'create') continue;
-      for (const { secret } of action.value.variables) if (secret !== false) count++;
+      for (const { secret, template } of action.value.variables) if (secret !== false || template !== undefined) count++;
     }
   }
   return count;
@@ -75,6 +77,8 @@ function sealedOperation(operation: Operation, namespace: string, secrets: Secre
   const variables = operation.variables.map((input) => {
     if (input.hash === null || input.value?.kind !== 'plain') return input;
     const hash = input.hash === pendingHash ? keyedHash(hashKey, input.value.bytes) : input.hash;
+    // A member without keys stores values that are not secret in plain text.
+    if (input.references !== undefined && !secrets.isOpen && input.secret !== true) return { ...input, hash };
     return { ...input, hash, value: secrets.seal({ namespace, environment, variable: input.name }, input.value.bytes) };
   });
   return { ...operation, variables };
@@ -82,11 +86,13 @@ function sealedOperation(operation: Operation, namespace: string, secrets: Secre
 
 /** Converts a request to the body of a command. `refusalOfCommand` checks names, values and sizes later. */
 export function writeBodyOf(request: WriteRequest, inputs: VariableInputs): WriteBody {
-  return {
+  const body: WriteBody = {
     kind: 'write',
     conditions: request.conditions.map((condition, at) => conditionOf(condition, `conditions[${at}]`, inputs)),
     operations: request.operations.map((operation, at) => operationOf(operation, `operations[${at}]`, inputs)),
   };
+  const { atomic: isAtomic = false, freezeDependents: freezes = false } = request;
+  return isAtomic || freezes ? { ...body, options: { isAtomic, freezes, checks: [] } } : body;
 }
 
 /** The session and sequence of a write, or null. */
@@ -101,7 +107,7 @@ export function sessionUseOf(session: SessionWrite | undefined): SessionUse | nu
 
 function operationOf({ environment, action }: WireOperation, field: string, inputs: VariableInputs): Operation {
   const variables = (updates: readonly VariableUpdate[]): VariableInput[] =>
-    updates.map((update, at) => inputs.input(environment, update, `${field}.variables[${at}]`));
+    updates.map((update, at) => inputOf(environment, update, `${field}.variables[${at}]`, inputs));
   switch (action.case) {
     case 'create': {
       inputs.keepOnly(environment, []);
@@ -127,7 +133,13 @@ function operationOf({ environment, action }: WireOperation, field: string, inpu
         environment,
         named.map(({ name }) => name),
       );
-      return { kind: 'replace', environment, createIfAbsent: action.value.createIfAbsent, variables: named };
+      return {
+        kind: 'replace',
+        environment,
+        createIfAbsent: action.value.createIfAbsent,
+        variables: named,
+        ...(action.value.definition && { isDefinition: true }),
+      };
     }
     case 'unset':
       inputs.unset(environment, action.value.names);
@@ -143,12 +155,25 @@ function operationOf({ environment, action }: WireOperation, field: string, inpu
       inputs.restored(environment);
       return { kind: 'restore', environment, revision: toRevision(natural(action.value.revision, `${field}.revision`)) };
     case 'setParents':
-    case 'linkGrants':
+      return { kind: 'set-parents', environment, parents: action.value.parents };
+    case 'linkGrants': {
+      const { give, revoke, replace: replaces } = action.value;
+      return { kind: 'link-grants', environment, give, revoke, replaces };
+    }
     case undefined:
-      throw invalid(field, 'must contain an action: create, set, unset, replace, label, describe, delete or restore');
+      throw invalid(
+        field,
+        'must contain an action: create, set, unset, replace, label, describe, delete, restore, set_parents or link_grants',
+      );
     default:
       return unreachable(action);
   }
+}
+
+function inputOf(environment: string, update: VariableUpdate, field: string, inputs: VariableInputs): VariableInput {
+  const input =
+    update.template === undefined ? inputs.input(environment, update, field) : templateInputOf(update, field, pendingHash);
+  return update.expireTime === undefined ? input : { ...input, expireMs: timeMs(update.expireTime, `${field}.expire_time`) };
 }
 
 function conditionOf({ environment, demand }: WireCondition, field: string, inputs: VariableInputs): Condition {

@@ -3,15 +3,16 @@ import type { KeyObject } from 'node:crypto';
 import {
   type CommandBody,
   commandLevel,
-  encodeCommand,
   type Limits,
   limitsOf,
   positionOf,
-  previewCommand,
+  type Preview,
   type SessionUse,
   undeclaredLevel,
+  type ValueCheck,
+  wholeEntryRows,
 } from '@env-cli/environments';
-import { type ChangeReader, readProgress, type ReadTables } from '@env-cli/keyspace';
+import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { assert, encodeUtf8 } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
@@ -30,6 +31,7 @@ import { shownRefusal } from '../rights/shown-refusal.ts';
 import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { withBlindInputs } from './blind-inputs.ts';
+import { lacksChecks, previewOf, withChecks, withMissingChecks } from './checked-proposals.ts';
 import { CurrentVariables } from './current-variables.ts';
 import { keepsValues, KeptInputs } from './kept-inputs.ts';
 import { MarkedInputs } from './marked-inputs.ts';
@@ -52,8 +54,10 @@ export interface WriteCallbacks {
   readonly failed: (at: number, error: unknown) => void;
 }
 
-/** Number of attempts for a write that does not fit into its log entry. */
+/** Number of attempts for a write that does not fit into its log entry, or lacks value checks. */
 const attemptsMax = 8;
+/** Later attempts reserve a whole entry. */
+const sharingAttemptsMax = 2;
 
 /** Proposes commands and returns their results. */
 export class Writes {
@@ -139,7 +143,7 @@ export class Writes {
       secrets.isOpen && featureLevel >= undeclaredLevel
         ? new UndeclaredInputs(present, hashKey)
         : new MarkedInputs(present, hashKey, request.operations.length);
-    return keepsValues(request)
+    return keepsValues(request) || comparesValue(request)
       ? new KeptInputs(inputs, request, { variables: present, featureLevel, secrets, hashKey })
       : inputs;
   }
@@ -167,29 +171,27 @@ export class Writes {
     return this.#attempt(context, proposal, demands, 1);
   }
 
-  /** Returns the changes that a write would make to a state, or throws its refusal. The caller must have reserved the encryptions. */
+  /** Tries a write on a state. Throws its refusal, unless value checks are missing. The caller must have reserved the encryptions. */
   preview(
     context: CallContext,
     request: WriteRequest,
     { tables, rights }: { readonly tables: ReadTables; readonly rights: CallerRights },
-    isAtCopy: boolean,
-  ): readonly ChangeReader[] {
+    { isAtCopy, checks }: { readonly isAtCopy: boolean; readonly checks: readonly ValueCheck[] },
+  ): Preview {
     const [settings, namespace] = [this.#settingsOf(tables), namespaceOf(request)];
     const present = new CurrentVariables(tables, request);
-    const body = withBlindInputs(
-      writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings)),
-      (name, variable) => present.of(name, variable)?.secret === true && !rights.allows('reveal', { namespace, name }),
-    );
+    const body = writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings));
     const proposal = proposalOf(context, body, { namespace, session: null, reason: request.reason }, rights.version);
     checkProposal(proposal, settings.limits);
-    const command = encodeCommand({
-      ...proposal,
-      body: sealedBody(body, namespace, this.#secrets, settings.hashKey),
-      requestId: { member: 0, startNonce: 0, counter: 0 },
-    });
-    const { result, changes } = previewCommand(tables, command, { stampMs: Date.now(), isAtCopy });
-    if (result.kind === 'refused') throw new Refused(shownRefusal(result.refusal, proposal, rights, this.#access.mirrors));
-    return changes;
+    const blind = withBlindInputs(
+      sealedBody(body, namespace, this.#secrets, settings.hashKey),
+      (name, variable) => present.of(name, variable)?.secret === true && !rights.allows('reveal', { namespace, name }),
+    );
+    const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), isAtCopy);
+    const { result, missingChecks } = preview;
+    if (result.kind === 'refused' && missingChecks.length === 0)
+      throw new Refused(shownRefusal(result.refusal, proposal, rights, this.#access.mirrors));
+    return preview;
   }
 
   /** Starts a write whose rights also depend on the restored states. Never throws. */
@@ -267,7 +269,15 @@ export class Writes {
   #attempt(context: CallContext, proposal: Proposal, demands: Demands, attempt: number): Promise<ProposalResult> {
     return this.#member.propose(proposal, context.deadline).then((applied) => {
       context.applied = applied;
-      if (attempt < attemptsMax && isEntryFull(applied)) return this.#attempt(context, proposal, demands, attempt + 1);
+      if (attempt < attemptsMax && isEntryFull(applied)) {
+        // Only apply can count the rows of dependents, so a busy leader would never leave enough of them.
+        const next = attempt < sharingAttemptsMax ? proposal : { ...proposal, rows: wholeEntryRows };
+        return this.#attempt(context, next, demands, attempt + 1);
+      }
+      if (attempt < attemptsMax && lacksChecks(applied, proposal))
+        return withMissingChecks({ member: this.#member, secrets: this.#secrets }, proposal, applied, context.deadline).then(
+          (checked) => this.#attempt(context, checked, demands, attempt + 1),
+        );
       if (wasCheckedTooEarly(applied)) return this.#checkAgain(context, proposal, demands, applied.appliedIndex);
       return proposalResultOf(applied, proposal.session?.sequence ?? 0, (refusal) =>
         shownRefusal(refusal, proposal, this.#access.rightsOf(context.identity), this.#access.mirrors),

@@ -269,6 +269,7 @@ const wireAlarmKinds: Readonly<Record<Alarm['kind'], WireAlarmKind>> = {
   'space-low': WireAlarmKind.SPACE_LOW,
   'emergency-access': WireAlarmKind.EMERGENCY_ACCESS,
   'audit-deleted-early': WireAlarmKind.AUDIT_DELETED_EARLY,
+  frozen: WireAlarmKind.FROZEN,
 };
 
 function wireAlarm(alarm: Alarm) {

@@ -15,12 +15,13 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SealingKeys } from '../../calls/secrets/sealing-keys.ts';
-import { SECRETS } from '../../calls/secrets/secrets.ts';
+import { SECRETS, type Secrets } from '../../calls/secrets/secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { GrpcModule } from '../../transport/grpc/grpc.module.ts';
 import { PulledServer } from '../../transport/grpc/pulled-server.ts';
 import { MirrorsModule } from '../mirrors/mirrors.module.ts';
+import { dueIntervalMs, DueWorker } from './due-worker.ts';
 import { EnvironmentsController } from './environments.controller.ts';
 import { acceptForwardedCalls } from './forwarded-calls.ts';
 import { HistoryRetention } from './history/history-retention.ts';
@@ -64,6 +65,7 @@ import { WatchController } from './watch/watch.controller.ts';
       figures: (dispatcher) => ({ watches: dispatcher.count, watch_lag_revisions: dispatcher.lagRevisions }),
     })),
     background([MEMBER, OPTIONS, LOG], retentionService),
+    background([MEMBER, SECRETS, LOG], dueService),
   ],
 })
 export class EnvironmentsModule implements OnModuleInit {
@@ -103,5 +105,17 @@ function retentionService(member: Member, options: OptionValues, log: Log): Serv
     start: () =>
       HistoryRetention.start(member, { keepMs, log, wallMs: () => Date.now(), monotonicMs: () => performance.now(), every }),
     stop: (retention) => retention.stop(),
+  };
+}
+
+function dueService(member: Member, secrets: Secrets, log: Log): Service<() => void> {
+  const worker = new DueWorker(member, secrets, log);
+  return {
+    start: () => every(dueIntervalMs, () => worker.run()),
+    stop: (stopSearches) => {
+      stopSearches();
+      worker.stop();
+    },
+    figures: () => ({ dependents_resolved_total: worker.resolved }),
   };
 }

@@ -1,18 +1,23 @@
 import { create } from '@bufbuild/protobuf';
+import type { MissingCheck, ValueCheck } from '@env-cli/environments';
 import { Consistency, type PreviewRequest, PreviewRequestSchema, ReadOptionsSchema, type WriteRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../calls/leader-calls.ts';
+import type { ReadHandler } from '../../calls/reads/read-handler.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { placementsOf, requireForwardable } from '../../calls/regions/placed-names.ts';
 import { isWrittenHere, requireOneHome, writtenNames } from '../../calls/regions/write-route.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { previewedWrite } from '../../calls/rights/environment-demands.ts';
 import { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import { SECRETS, type Secrets } from '../../calls/secrets/secrets.ts';
+import { checkAttemptsMax, checksOf } from '../../calls/writes/checked-proposals.ts';
 import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-updates.ts';
 import { sealedValuesMax } from '../../calls/writes/write-body.ts';
 import { Writes } from '../../calls/writes/writes.ts';
@@ -32,13 +37,30 @@ export class PreviewController {
   async preview(request: PreviewRequest, context: CallContext): Promise<Encoded> {
     const write = previewedWrite(request);
     if (hasSealedUpdates(write)) await openSealedUpdates(write, this.sealedValues, context.deadline);
-    await this.secrets.ensureSeals(sealedValuesMax([write]));
-    return await this.reads.serve(context, {
+    const checks: ValueCheck[] = [];
+    for (let attempt = 1; attempt <= checkAttemptsMax; attempt++) {
+      await this.secrets.ensureSeals(sealedValuesMax([write]));
+      let missing: readonly MissingCheck[] = [];
+      const response = await this.#serve(request, context, (snapshot, requirements) => {
+        const preview = this.writes.preview(context, write, snapshot, { isAtCopy: this.#isAtCopy(snapshot, write), checks });
+        missing = preview.missingChecks;
+        return respondToPreview(snapshot, requirements, namespaceOf(write), preview);
+      });
+      if (missing.length === 0) return response;
+      checks.push(
+        ...(await checksOf(missing, { secrets: this.secrets, namespace: namespaceOf(write), deadline: context.deadline })),
+      );
+    }
+    throw new Refused({ code: 'check-missing' });
+  }
+
+  #serve(request: PreviewRequest, context: CallContext, respond: ReadHandler['respond']): Promise<Encoded> {
+    const write = previewedWrite(request);
+    return this.reads.serve(context, {
       ...forwardedRead('/envcli.v1.Environments/Preview', PreviewRequestSchema, request),
       options: create(ReadOptionsSchema, { consistency: Consistency.STRONG, home: write.home }),
       select: () => ({ ...writtenNames(write), isPast: false }),
-      respond: (snapshot, requirements) =>
-        respondToPreview(snapshot, requirements, this.writes.preview(context, write, snapshot, this.#isAtCopy(snapshot, write))),
+      respond,
     });
   }
 

@@ -1,5 +1,5 @@
 import type { NameRange } from '@env-cli/access';
-import { batchGet, diff, getEnvironment, history, list } from '@env-cli/environments';
+import { batchGet, diff, getEnvironment, history, list, type Preview } from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
@@ -24,6 +24,7 @@ import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
 import { type ValueView, writeEnvironment, writeLabels } from '../../calls/responses/environment-writer.ts';
+import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
 import { noLaterSecrets } from '../../calls/secrets/later-secrets.ts';
@@ -60,7 +61,7 @@ const getField = { environment: 2, notModified: 3 } as const;
 const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
 const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6, folders: 7 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
-const previewField = { changes: 2, truncated: 3 } as const;
+const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
 /** Creates the response to `Get`. A response inside a pipeline has no header. */
@@ -270,8 +271,14 @@ export function respondToHistory(
 }
 
 /** Creates the response to `Preview`. */
-export function respondToPreview(snapshot: Snapshot, requirements: ReadRequirements, changes: readonly ChangeReader[]): Encoded {
-  const { secrets, reveals } = snapshot;
+export function respondToPreview(
+  snapshot: Snapshot,
+  requirements: ReadRequirements,
+  namespace: string,
+  preview: Preview,
+): Encoded {
+  const { secrets, reveals, rights } = snapshot;
+  const changes = preview.changes.filter((change) => rights.allows('read', change));
   const write = (change: ChangeReader, namesOnly: boolean): void => {
     const start = writer.begin(previewField.changes);
     writeChange(writer, change, {
@@ -291,6 +298,10 @@ export function respondToPreview(snapshot: Snapshot, requirements: ReadRequireme
     if (isTruncated) write(change, true);
   }
   writer.bool(previewField.truncated, isTruncated || !changes.every(isShownWhole));
+  const dependents = preview.result.kind === 'applied' ? preview.result.dependents : undefined;
+  if (dependents !== undefined) writeDependents(writer, previewField.dependents, shownDependents(dependents));
+  for (const name of dependents?.frozen ?? [])
+    if (rights.allows('list', { namespace, name })) writer.string(previewField.frozen, name);
   return writer.take();
 }
 

@@ -11,6 +11,7 @@ import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import type { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import type { Opened } from '../../calls/secrets/sealing-keys.ts';
+import { plaintextOf } from '../../calls/secrets/secrets.ts';
 
 /** Validates the request and returns the value of each candidate. */
 export async function candidateValuesOf(
@@ -52,7 +53,12 @@ export function respondToCompareSecrets(snapshot: Snapshot, request: CompareSecr
     const stored = variables?.find(name) ?? null;
     if (stored === null || !stored.secret) return { name, match: SecretMatch.DIFFERENT };
     if (!mayCompare) return { name, match: SecretMatch.HIDDEN };
-    const isEqual = equalBytes(stored.hash!, keyedHash(hashKey, Buffer.from(candidate.value)));
+    const isEqual = equalBytes(
+      stored.isTemplate
+        ? keyedHash(hashKey, plaintextOf(snapshot.secrets, { ...place, environment: place.name }, stored))
+        : stored.hash!,
+      keyedHash(hashKey, Buffer.from(candidate.value)),
+    );
     return { name, match: isEqual ? SecretMatch.EQUAL : SecretMatch.DIFFERENT };
   });
   return responseOf(CompareSecretsResponseSchema, snapshot.header, { results });

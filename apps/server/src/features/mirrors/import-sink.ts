@@ -22,6 +22,7 @@ import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { keyedHash } from '../../calls/requests/secret-marks.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
+import { proposeChecked } from '../../calls/writes/checked-proposals.ts';
 import { checkProposal } from '../../calls/writes/proposal-rules.ts';
 import { sealedBody } from '../../calls/writes/write-body.ts';
 import type { Member } from '../../member/member.ts';
@@ -76,7 +77,11 @@ export class MemberImportSink implements ImportSink {
     checkProposal(proposal, made.limits);
     await this.#secrets.ensureSeals(made.inputs.filter(({ hash }) => hash !== null).length);
     const sealed = sealedBody(body, made.namespace, this.#secrets, made.hashKey);
-    const { result } = await this.#member.propose({ ...proposal, body: sealed }, deadline);
+    const { result } = await proposeChecked(
+      { member: this.#member, secrets: this.#secrets },
+      { ...proposal, body: sealed },
+      deadline,
+    );
     if (result.kind !== 'refused') return { kind: 'written' };
     if (conflicts.has(result.refusal.code)) return { kind: 'conflict' };
     return { kind: 'refused', reason: rpcStatusOf(result.refusal).message };

@@ -149,6 +149,8 @@ function keysOf(operation: Operation, after: RegisterValues): readonly string[] 
     case 'restore':
       return [...after.keys()].filter((key) => key !== existenceKey);
     case 'create':
+    case 'set-parents':
+    case 'link-grants':
     case 'delete':
       return [];
     default:

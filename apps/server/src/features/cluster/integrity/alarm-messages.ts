@@ -22,6 +22,10 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
     `a user of the machine of member ${member} became an administrator with emergency access`,
     'check the grants with env-cli access status',
   ],
+  frozen: () => [
+    'the leader could not resolve a dependent, which keeps its earlier content',
+    'list the frozen environments of each namespace with env-cli check',
+  ],
   'audit-deleted-early': ({ member }) => [
     `member ${member} deleted audit records before audit.keep_time, because they exceed audit.keep_size`,
     'raise audit.keep_size, or export the records',

@@ -5,6 +5,7 @@ import type { status } from '@grpc/grpc-js';
 
 import { headerOf } from '../../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
+import { writeDependents } from '../../../calls/responses/link-writer.ts';
 import { writeHeader } from '../../../calls/responses/response-header.ts';
 import type { ProposalResult } from '../../../calls/writes/proposal-result.ts';
 import type { Member } from '../../../member/member.ts';
@@ -41,6 +42,7 @@ export function writeWriteResponse(to: ProtoWriter, done: ProposalResult): void 
   for (const stuck of done.mirrorsStuck ?? []) {
     to.presentBytes(6, toBinary(StuckMirrorSchema, create(StuckMirrorSchema, stuck)));
   }
+  if (done.dependents !== undefined) writeDependents(to, 7, done.dependents);
 }
 
 /** Approximate size of a response. */

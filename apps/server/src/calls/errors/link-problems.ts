@@ -1,0 +1,55 @@
+import { type LinkFailure, problemOfViolation, type SchemaViolation } from '@env-cli/environments';
+import { oneLine, unreachable } from '@env-cli/support';
+
+/** Why an environment cannot be resolved. `source` and `detail` are both empty if the caller cannot read the environment. */
+export function problemOfFailure(failure: LinkFailure): string {
+  const { code, variable, source, detail } = failure;
+  const environment = failure.environment || 'a dependent that you cannot list';
+  const subject = variable === '' ? environment : `${variable} in ${environment}`;
+  if (source === '' && detail === '') return `${subject} ${summaries[code]}`;
+  const link = detail === '' ? `${subject} inherits from ${source}` : `${subject} refers to ${detail} of ${source}`;
+  switch (code) {
+    case 'link-not-granted':
+      return `${link}, which does not exist or has no link grant of ${detail || 'all variables'} for ${environment}`;
+    case 'link-crosses-placement':
+      return `${link}, which is not in the same placement`;
+    case 'source-in-use':
+      return `${link}, and cannot be resolved without it`;
+    case 'reference-missing':
+      return `${link}, and cannot be resolved without that variable`;
+    case 'link-cycle':
+      return `${link}, which ${detail === '' ? 'is its own ancestor' : 'needs itself'}`;
+    case 'link-limit':
+      return `${subject} exceeds the limit ${detail.replace(' ', ' of ')} when it is resolved`;
+    case 'schema-violation':
+      return `the schema ${source} rejects the new content of ${environment}: ${violationsOf(failure).join('; ')}`;
+    default:
+      return unreachable(code);
+  }
+}
+
+const summaries: Readonly<Record<LinkFailure['code'], string>> = {
+  'link-not-granted': 'lacks a link grant',
+  'link-crosses-placement': 'is in a shared placement, or in another one than its source',
+  'source-in-use': 'needs a source that the write deletes',
+  'reference-missing': 'refers to a variable that would be missing',
+  'link-cycle': 'would have a cycle of links',
+  'link-limit': 'would exceed a limit',
+  'schema-violation': 'would violate a schema',
+};
+
+export function metadataOfFailure(failure: LinkFailure): Record<string, string> {
+  const { code, environment, variable, source, detail, isDependent } = failure;
+  const own =
+    code === 'schema-violation'
+      ? { policy: source, violations: violationsOf(failure).join('\n') }
+      : code === 'link-limit'
+        ? { limit: detail.split(' ')[0]! }
+        : { source, source_variable: detail };
+  const all = Object.entries<string>({ environment, variable, dependent: isDependent ? 'true' : '', ...own });
+  return Object.fromEntries(all.filter(([, value]) => value !== ''));
+}
+
+function violationsOf({ detail }: LinkFailure): string[] {
+  return (JSON.parse(detail || '[]') as SchemaViolation[]).map((found) => `${found[0]} ${oneLine(problemOfViolation(found))}`);
+}

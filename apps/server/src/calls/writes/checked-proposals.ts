@@ -1,0 +1,94 @@
+import { setImmediate } from 'node:timers/promises';
+
+import {
+  checkValue,
+  type CommandBody,
+  commandLevel,
+  encodeCommand,
+  linkLimits,
+  type MissingCheck,
+  type Preview,
+  previewCommand,
+  type ValueCheck,
+} from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
+
+import { type Applied, type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
+import { resolvedTextOf, type Secrets } from '../secrets/secrets.ts';
+import { matchesPattern } from './patterns.ts';
+
+/** Attempts for a command whose values or schemas change between its preview and its log entry. */
+export const checkAttemptsMax = 8;
+
+/** Value checks let other calls run after this time. */
+const turnMsMax = 4;
+
+interface CheckServices {
+  readonly member: Member;
+  readonly secrets: Secrets;
+}
+
+export function lacksChecks({ result }: Applied, { body }: Proposal): boolean {
+  return (
+    result.kind === 'refused' && result.refusal.code === 'check-missing' && (body.kind === 'write' || body.kind === 'resolve')
+  );
+}
+
+/** Proposes a command, and again with the value checks that apply asks for. Returns the last attempt. */
+export async function proposeChecked(
+  services: CheckServices,
+  first: Proposal,
+  deadline: number,
+): Promise<Applied & { readonly proposal: Proposal }> {
+  for (let [proposal, attempt] = [first, 1]; ; attempt++) {
+    const applied = await services.member.propose(proposal, deadline);
+    if (attempt === checkAttemptsMax || !lacksChecks(applied, proposal)) return { ...applied, proposal };
+    proposal = await withMissingChecks(services, proposal, applied, deadline);
+  }
+}
+
+/** Adds the value checks that a command needs in the state that refused it, or in a newer one. */
+export async function withMissingChecks(
+  { member, secrets }: CheckServices,
+  proposal: Proposal,
+  { appliedIndex }: Applied,
+  deadline: number,
+): Promise<Proposal> {
+  const need = { freshness: { kind: 'any' }, appliedIndex, deadline } as const;
+  const { missingChecks } = await member.read(need, (tables) => previewOf(tables, proposal, false));
+  return withChecks(proposal, await checksOf(missingChecks, { secrets, namespace: proposal.namespace, deadline }));
+}
+
+export function previewOf(tables: ReadTables, proposal: Proposal, isAtCopy: boolean): Preview {
+  const command = encodeCommand({ ...proposal, session: null, requestId: { member: 0, startNonce: 0, counter: 0 } });
+  return previewCommand(tables, command, { stampMs: Date.now(), isAtCopy });
+}
+
+/** Decrypts and checks values. */
+export async function checksOf(
+  missing: readonly MissingCheck[],
+  { secrets, namespace, deadline }: { readonly secrets: Secrets; readonly namespace: string; readonly deadline: number },
+): Promise<ValueCheck[]> {
+  const checks: ValueCheck[] = [];
+  let turnEndMs = performance.now() + turnMsMax;
+  for (const { id, rule, environment, variable } of missing) {
+    if (performance.now() > turnEndMs) {
+      await setImmediate();
+      turnEndMs = performance.now() + turnMsMax;
+      if (turnEndMs > deadline)
+        throw new MemberUnavailable('deadline-exceeded', 'the deadline passed while values were checked against their schemas');
+    }
+    checks.push({ id, result: checkValue(rule, resolvedTextOf(secrets, { namespace, environment }, variable), matchesPattern) });
+  }
+  return checks;
+}
+
+export function withChecks(proposal: Proposal, added: readonly ValueCheck[]): Proposal {
+  if (added.length === 0) return proposal;
+  const joined = (checks: readonly ValueCheck[] = []): ValueCheck[] => [...checks, ...added].slice(-linkLimits.valueChecksMax);
+  let body: CommandBody = proposal.body;
+  if (body.kind === 'resolve') body = { ...body, checks: joined(body.checks) };
+  if (body.kind === 'write')
+    body = { ...body, options: { isAtomic: false, freezes: false, ...body.options, checks: joined(body.options?.checks) } };
+  return { ...proposal, body, level: commandLevel(body) };
+}

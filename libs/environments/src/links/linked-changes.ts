@@ -1,0 +1,163 @@
+import {
+  environmentAfter,
+  type EnvironmentDraft,
+  type EnvironmentReader,
+  type NetChange,
+  type StateTransaction,
+  type VariableContent,
+  type WriteStamp,
+} from '@env-cli/keyspace';
+import { isHome, placedAt } from '@env-cli/regions';
+
+import { rowsOfBytes } from '../limits/work-meter.ts';
+import { SchemaCheck } from '../policies/schema-check.ts';
+import type { ValueCheck } from '../policies/value-check.ts';
+import { excessOfChange, ownChangeOf } from '../writes/own-change.ts';
+import type { WriteSettings } from '../writes/write-settings.ts';
+import { type Definition, definitionOf } from './definition.ts';
+import { LinkBudget } from './link-budget.ts';
+import { type LinkFailureCode, type LinkRefusal, Unresolved } from './link-failure.ts';
+import { type LinkEdit, LinkIndex } from './link-index.ts';
+import { type Cause, hasLinkGrants, hasLinks, withCauses } from './link-properties.ts';
+import { Resolution } from './resolution.ts';
+
+export interface LinkedCommand {
+  readonly transaction: StateTransaction;
+  readonly namespace: string;
+  readonly stamp: WriteStamp;
+  readonly settings: WriteSettings;
+  readonly checks: readonly ValueCheck[];
+  /** The rows that the command can still use. */
+  readonly rows: number;
+  /** The rows that the commit of a change uses. */
+  readonly rowsOf: (change: NetChange) => number;
+}
+
+/** The result of an attempt to resolve one environment. */
+export interface Attempt {
+  readonly change: NetChange | null;
+  readonly failure: LinkRefusal | null;
+  readonly edits: readonly LinkEdit[];
+}
+
+/** Resolves and checks the environments of one command. It writes nothing. */
+export class LinkedChanges {
+  readonly index: LinkIndex;
+  readonly budget: LinkBudget;
+  readonly schemas: SchemaCheck;
+  readonly #command: LinkedCommand;
+  /** The environments that the write names, after its operations. */
+  readonly #written = new Map<string, EnvironmentReader | null>();
+  readonly #definitions = new Map<string, Definition | null>();
+  /** All children get the same bytes for an inherited value. */
+  readonly #encoded = new Map<VariableContent, Uint8Array>();
+
+  constructor(command: LinkedCommand, drafts: readonly EnvironmentDraft[]) {
+    this.#command = command;
+    this.index = new LinkIndex(command.transaction, command.namespace);
+    this.budget = new LinkBudget(command.rows);
+    this.schemas = new SchemaCheck(command.transaction.tables, command.settings, command.checks, this.budget);
+    for (const draft of drafts) {
+      const net = draft.net();
+      if (net !== null) this.#written.set(draft.name, environmentAfter(net));
+    }
+  }
+
+  /** Completes the draft of an environment that the write names. Without `resolves`, its variables stay as they are. */
+  named(draft: EnvironmentDraft, resolves: boolean): Attempt {
+    return this.#attempt(draft.name, false, (resolution) => {
+      if (resolves && hasLinks(draft.properties)) this.#resolve(draft, resolution);
+      if (hasLinks(draft.properties) || hasLinkGrants(draft.properties)) this.#requireUnshared(draft.name);
+      const hadLinks = draft.row !== null && hasLinks(draft.row.properties);
+      const sources = hasLinks(draft.properties) ? resolution.sources : null;
+      const edits = resolves && (hadLinks || sources !== null) ? this.index.editsOf(draft.name, sources, null) : [];
+      return { change: ownChangeOf(draft), edits };
+    });
+  }
+
+  dependent(name: string, causes: readonly Cause[]): Attempt {
+    const { transaction, namespace, stamp, settings } = this.#command;
+    return this.#attempt(name, true, (resolution) => {
+      const placed = settings.federation && placedAt(settings.federation, namespace, name);
+      // Only the home resolves. A copy gets the result with its feed.
+      if (placed !== null && !isHome(settings.federation!, placed)) return { change: null, edits: [] };
+      const draft = transaction.draft(namespace, name, stamp);
+      if (!hasLinks(draft.properties)) return { change: null, edits: this.index.editsOf(name, null, null) };
+      this.#requireUnshared(name);
+      // The write can have changed its link grants.
+      const { properties } = this.#written.get(name) ?? draft;
+      draft.properties = withCauses(properties.get('origin') === null ? properties : properties.with('origin', null), causes);
+      this.#resolve(draft, resolution);
+      const net = draft.net();
+      const excess = net && excessOfChange(net, settings);
+      if (excess !== null) throw Unresolved.above(excess.limit, settings.limits[excess.limit]);
+      return { change: net?.after.variables.changeCount ? net : null, edits: this.index.editsOf(name, resolution.sources, null) };
+    });
+  }
+
+  #attempt(name: string, isDependent: boolean, prepare: (resolution: Resolution) => Omit<Attempt, 'failure'>): Attempt {
+    const { budget } = this;
+    const { settings, rowsOf } = this.#command;
+    const resolution = new Resolution(name, {
+      sourceOf: (source) => this.#sourceOf(source, name),
+      limits: settings.limits,
+      budget,
+    });
+    try {
+      const { change, edits } = prepare(resolution);
+      if (change !== null) this.schemas.require(change);
+      budget.spendRows(edits.length);
+      if (change !== null) budget.reserveRows(rowsOf(change));
+      return { change, failure: null, edits };
+    } catch (error) {
+      if (!(error instanceof Unresolved)) throw error;
+      const failure: LinkRefusal = { ...error.failure, environment: name, isDependent };
+      const edits = isDependent ? this.index.editsOf(name, resolution.sources, failure) : [];
+      budget.spendRest(edits.length);
+      return { change: null, failure, edits };
+    }
+  }
+
+  #resolve(draft: EnvironmentDraft, resolution: Resolution): void {
+    const definition = this.#definitionOf(draft.name)!;
+    const variables = resolution.variablesOf(definition);
+    let derivedCount = 0;
+    for (const variable of variables.values()) {
+      const { origin, template } = variable.details!;
+      if (origin === draft.name && template === null) continue;
+      derivedCount++;
+      const encoded = this.#encoded.get(variable);
+      if (encoded === undefined) this.#encoded.set(variable, draft.setVariable(variable));
+      else draft.setEncoded(variable.name, encoded);
+    }
+    for (const name of definition.inherited) if (!variables.has(name)) draft.removeVariable(name);
+    if (derivedCount === 0 && definition.parents.length === 0) draft.properties = draft.properties.with('parents', null);
+  }
+
+  #sourceOf(source: string, dependent: string): Definition | LinkFailureCode {
+    const { namespace, settings } = this.#command;
+    const placementOf = (name: string): number | undefined => placedAt(settings.federation!, namespace, name)?.placement.id;
+    if (settings.federation !== null && placementOf(source) !== placementOf(dependent)) return 'link-crosses-placement';
+    // A missing environment looks like a missing grant, because the caller may have no right to list it.
+    return this.#definitionOf(source) ?? (this.#written.has(source) ? 'source-in-use' : 'link-not-granted');
+  }
+
+  #definitionOf(name: string): Definition | null {
+    const known = this.#definitions.get(name);
+    if (known !== undefined) return known;
+    const { transaction, namespace } = this.#command;
+    const environment = this.#written.has(name) ? this.#written.get(name) : transaction.environments.get(namespace, name)?.live;
+    if (!this.#written.has(name)) this.budget.spendRows(rowsOfBytes(environment?.lengthBytes ?? 0));
+    this.budget.spendSteps(environment?.variableCount ?? 0);
+    const definition = environment ? definitionOf(environment) : null;
+    this.#definitions.set(name, definition);
+    return definition;
+  }
+
+  /** A merge of shared environments cannot refuse anything, so it could not keep links valid. */
+  #requireUnshared(name: string): void {
+    const { namespace, settings } = this.#command;
+    if (settings.federation !== null && placedAt(settings.federation, namespace, name)?.holding.kind === 'shared')
+      throw new Unresolved({ code: 'link-crosses-placement', variable: '', source: '', detail: '' });
+  }
+}

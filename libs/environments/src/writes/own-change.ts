@@ -1,0 +1,25 @@
+import type { EnvironmentDraft, NetChange } from '@env-cli/keyspace';
+
+import { undeclaredLevel } from '../commands/feature-levels.ts';
+import { sealBytesMax } from '../validation/write-rules.ts';
+import type { WriteSettings } from './write-settings.ts';
+
+/** The change of a named environment. It removes the properties that describe the previous change. */
+export function ownChangeOf(draft: EnvironmentDraft): NetChange | null {
+  const net = draft.net();
+  if (net === null || draft.properties.isEmpty) return net;
+  draft.properties = draft.properties.with('origin', null).with('causes', null);
+  return draft.net();
+}
+
+/** The size limit that an environment exceeds after a change, or null. */
+export function excessOfChange(
+  { after, contentBytes }: NetChange,
+  { limits, featureLevel }: WriteSettings,
+): { readonly limit: 'variablesMax' | 'environmentBytesMax'; readonly actual: number } | null {
+  const { count } = after.variables;
+  if (count > limits.variablesMax) return { limit: 'variablesMax', actual: count };
+  // Encryption must not reduce the capacity of an environment.
+  const bytes = contentBytes - (featureLevel >= undeclaredLevel ? sealBytesMax * count : 0);
+  return bytes > limits.environmentBytesMax ? { limit: 'environmentBytesMax', actual: bytes } : null;
+}
