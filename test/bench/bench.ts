@@ -12,6 +12,7 @@ import { EtcdCluster } from './etcd-cluster.ts';
 import { stoppableEtcd, type Failovers, measureOurs, measurePauses } from './failover.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
+import { measureLinks } from './links.ts';
 import { machine, noise, type Noise } from './machine.ts';
 import { summary, type Measurement, type Summary } from './measurement.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
@@ -197,6 +198,7 @@ if (options.help) {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
     else if (options.http) printLine(await measureHttp(data));
+    else if (options.links) printLine(await measureLinks(data));
     else if (options.console) printLine(await measureConsole(data));
     else
       await (

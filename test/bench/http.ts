@@ -11,6 +11,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { HttpUser, type Sent, writeOf } from '../http/requests.ts';
 import { LocalCluster, type MemberProcess } from '../support/cluster.ts';
+import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';
 import { mainThreadUs } from './thread-time.ts';
 
@@ -134,8 +135,4 @@ async function latenciesOf(read: Leader['read'], durationMs: number): Promise<st
   }
   const latencies = await Promise.all(reads);
   return [0.5, 0.99, 1].map((share) => figure(quantile(latencies, share)));
-}
-
-function quantile(values: readonly number[], share: number): number {
-  return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1]!;
 }

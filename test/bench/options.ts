@@ -25,6 +25,8 @@ export interface BenchOptions {
   readonly stretched: boolean;
   /** Measure the HTTP API instead of comparing with etcd. */
   readonly http: boolean;
+  /** Measure inheritance instead of comparing with etcd. */
+  readonly links: boolean;
   /** Measure the console in Chromium instead of comparing with etcd. */
   readonly console: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
@@ -56,6 +58,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
                  (three minutes; --only and --seconds apply)
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
+  --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
@@ -85,6 +88,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       access: { type: 'boolean', default: false },
       stretched: { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
+      links: { type: 'boolean', default: false },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
@@ -121,6 +125,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     access,
     stretched: values.stretched,
     http: values.http,
+    links: values.links,
     console: values.console,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),

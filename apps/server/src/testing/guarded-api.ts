@@ -29,12 +29,12 @@ export class GuardedApi {
   readonly calls: InProcessApi;
   /** The events of the audit log that controllers report. */
   readonly events: AuditedEvent[];
-  readonly #keyring: Keyring;
+  readonly keyring: Keyring;
   readonly #faults: readonly string[];
 
   private constructor(member: FakeMember, keyring: Keyring, calls: InProcessApi, seen: Seen) {
     this.member = member;
-    this.#keyring = keyring;
+    this.keyring = keyring;
     this.calls = calls;
     this.events = seen.events;
     this.#faults = seen.faults;
@@ -45,7 +45,9 @@ export class GuardedApi {
     try {
       const path = join(folder, 'master.key');
       writeFileSync(path, `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
-      const keyring = await Keyring.open(member, { masterKeys: masterKeyFile(path), log });
+      const file = masterKeyFile(path);
+      const keys = await file.keys();
+      const keyring = await Keyring.open(member, { masterKeys: { ...file, keys: () => Promise.resolve(keys) }, log });
       await switchAccessOn(member, grants);
       const seen: Seen = { events: [], faults: [] };
       const calls = await InProcessApi.of(member, {
@@ -87,7 +89,7 @@ export class GuardedApi {
   /** Fails if the member has met a bug. */
   async close(): Promise<void> {
     await this.calls.close();
-    this.#keyring.stop();
+    this.keyring.stop();
     assert.deepEqual(this.#faults, []);
   }
 }

@@ -262,4 +262,51 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
     members: [{ memberId: 1, diskId: fill(16, 2), address: 'a:7381' }],
     backupDigest: fill(32, 6),
   },
+  'write with links': {
+    kind: 'write',
+    conditions: [],
+    operations: [
+      { kind: 'set-parents', environment: 'a/b', parents: ['a', 'b'] },
+      { kind: 'link-grants', environment: 'a', give: [{ scope: 'a/', variables: ['A'] }], revoke: ['c'], replaces: true },
+      {
+        kind: 'replace',
+        environment: 'a/b',
+        createIfAbsent: true,
+        isDefinition: true,
+        variables: [
+          secretInput('T', 'x', { value: sealed, references: [{ at: 3, environment: 'a', variable: 'A', isUrl: true }] }),
+          input('U', 'x', { expireMs: 300 }),
+        ],
+      },
+    ],
+    options: { isAtomic: true, freezes: false, checks: [{ id: fill(16, 1), result: 'max' }] },
+  },
+  resolve: { kind: 'resolve', list: 'd\0default\0a\0', after: 'a/b', checks: [{ id: fill(16, 1), result: 'passed' }] },
+  'set-policy': {
+    kind: 'set-policy',
+    name: 'p',
+    scopeBefore: 'a',
+    policy: {
+      kind: 'schema',
+      name: 'p',
+      scope: 'a/',
+      partial: ['a/b'],
+      closed: true,
+      variables: [
+        {
+          name: 'A',
+          required: true,
+          secret: false,
+          local: true,
+          type: 'number',
+          min: '1',
+          max: '2',
+          allowed: ['1'],
+          pattern: '.',
+          maxAgeMs: 300,
+          description: 'd',
+        },
+      ],
+    },
+  },
 };

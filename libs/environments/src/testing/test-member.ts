@@ -73,7 +73,7 @@ export class TestMember {
     return outcomes;
   }
 
-  /** Replaces the properties of an environment in a revision of its own. This stands in for the commands that will write them. */
+  /** Replaces the properties of an environment in a revision of its own. It resolves nothing. */
   setProperties(environment: string, properties: PropertySection): void {
     const progress = readProgress(this.tables);
     const transaction = new StateTransaction(this.tables, progress, new Map(), new DraftBuffers());

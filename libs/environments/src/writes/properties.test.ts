@@ -11,7 +11,7 @@ import {
   StateCheck,
   tableNames,
 } from '@env-cli/keyspace';
-import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
+import { ByteReader, ByteWriter } from '@env-cli/support';
 
 import { RestoredState } from '../cluster/restored-state.ts';
 import { bodyKinds } from '../commands/body-codec.ts';
@@ -34,13 +34,16 @@ const fill = (length: number, byte: number): Uint8Array => new Uint8Array(length
 const sealed = (keyId: number) =>
   ({ kind: 'sealed', keyId, nonce: fill(12, 1), bytes: fill(21, keyId), plainLengthBytes: 5 }) as const;
 
-/** Every property has the same value. */
+/** Every property has the same value: a list of one name, followed by a zero byte. It is valid as parents and as link grants. */
 function sectionOf(text: string): PropertySection {
-  return names.reduce((section, name) => section.with(name, encodeUtf8(text)), PropertySection.none);
+  return names.reduce(
+    (section, name) => section.with(name, new ByteWriter().varint(1).text(text).u8(0).take()),
+    PropertySection.none,
+  );
 }
 
 function valuesOf(section: PropertySection): (string | null)[] {
-  return names.map((name) => (section.get(name) === null ? null : decodeUtf8(section.get(name)!)));
+  return names.map((name) => (section.get(name) === null ? null : new ByteReader(section.get(name)!, 1).text()));
 }
 
 const all = (text: string | null): (string | null)[] => names.map(() => text);
@@ -56,11 +59,16 @@ function propertiesIn(tables: ReadTables, revision: Revision | null = null): (st
   return valuesOf(result.environment.properties);
 }
 
-/** Revision 1 creates the environment. Revisions 2 and 3 set its properties to `first` and to `second`. */
+function grantOf(source: string, scope: string): Operation {
+  return { kind: 'link-grants', environment: source, give: [{ scope, variables: [] }], revoke: [], replaces: true };
+}
+
+/** Revision 1 creates the environment and its parents. Revisions 2 and 3 set its properties to `first` and to `second`. */
 function memberWithProperties(second = 'second'): TestMember {
   const member = TestMember.bootstrapped();
   member.apply({ kind: 'raise-level', featureLevel: featureLevelMax });
-  member.apply(writeOf([setOf(environment, input('A', '1'), secretInput('S', 'x', { value: sealed(1) }))]));
+  const parents = ['first', 'second'].flatMap((name) => [setOf(name), grantOf(name, environment)]);
+  member.apply(writeOf([setOf(environment, input('A', '1'), secretInput('S', 'x', { value: sealed(1) })), ...parents]));
   member.setProperties(environment, sectionOf('first'));
   member.setProperties(environment, sectionOf(second));
   return member;
@@ -91,7 +99,7 @@ describe('operations on an environment with properties', () => {
     ['a set of two variables keeps the properties', [[setOf(environment, input('A', '2'), input('B', '2'))]], all('second')],
     [
       'a replacement keeps the properties',
-      [[{ kind: 'replace', environment, createIfAbsent: false, variables: [] }]],
+      [[{ kind: 'replace', environment, createIfAbsent: false, isDefinition: true, variables: [] }]],
       all('second'),
     ],
     ['an unset keeps the properties', [[{ kind: 'unset', environment, variables: ['A'] }]], all('second')],
@@ -101,6 +109,16 @@ describe('operations on an environment with properties', () => {
       all('second'),
     ],
     ['a description keeps the properties', [[{ kind: 'describe', environment, description: fill(1, 65) }]], all('second')],
+    [
+      'new parents keep the other properties',
+      [[{ kind: 'set-parents', environment, parents: ['first'] }]],
+      all('second').with(names.indexOf('parents'), 'first'),
+    ],
+    [
+      'new link grants keep the other properties',
+      [[grantOf(environment, 'other')]],
+      all('second').with(names.indexOf('linkGrants'), 'other'),
+    ],
     ['a rollback restores each property by its rule', [[rollback]], afterRollback('second')],
     ['a rollback of a deleted environment has only restored properties', [[deletion], [rollback]], afterRollback(null)],
     ['a creation after a deletion has no properties', [[deletion], [creation]], all(null)],
@@ -111,8 +129,8 @@ describe('operations on an environment with properties', () => {
     expect(new Set(cases.flatMap(([, writes]) => writes.flat().map(({ kind }) => kind)))).toEqual(new Set(operationKinds));
   });
 
-  test.each(cases)('%s; the origin is removed, and the history has the earlier properties', (_what, writes, kept) => {
-    const expected = kept.with(Object.keys(propertyRules).indexOf('origin'), null);
+  test.each(cases)('%s; origin and causes are removed, and the history has the earlier properties', (_what, writes, kept) => {
+    const expected = kept.with(names.indexOf('origin'), null).with(names.indexOf('causes'), null);
     const member = memberWithProperties();
     for (const operations of writes) expect(member.apply(writeOf(operations)).kind).toBe('applied');
     expect(propertiesIn(member.tables)).toEqual(expected);
@@ -199,8 +217,9 @@ describe('properties are part of the size and the hashes', () => {
 
   test('properties count for the size limit of an environment', () => {
     const results = ['', large].map((text) => {
-      const member = memberWithProperties(text);
-      member.apply({ kind: 'set-limits', limits: { ...defaultLimits, environmentBytesMax: large.length } });
+      const member = memberWithProperties();
+      member.setProperties(environment, sectionOf(text).with('parents', null));
+      member.apply({ kind: 'set-limits', limits: { ...defaultLimits, environmentBytesMax: large.length / 2 } });
       return member.apply(write);
     });
     expect(results).toMatchObject([{ kind: 'applied' }, { refusal: { code: 'too-large', limit: 'environmentBytesMax' } }]);

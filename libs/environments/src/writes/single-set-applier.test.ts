@@ -197,8 +197,8 @@ describe('a write of one variable has the same result and the same rows on the d
       members.setProperties(PropertySection.none.with(name, fill(3, 1)));
       members.entry([set(ordinary, inSession(1))]);
       expect(members.direct.directWrites).toBe(0);
-      // The write has removed an origin.
-      if (name !== 'origin') members.setProperties(PropertySection.none);
+      // The write has removed an origin and causes.
+      if (name !== 'origin' && name !== 'causes') members.setProperties(PropertySection.none);
       members.entry([set(plain('B', 'newer'), inSession(2))]);
       expect(members.direct.directWrites).toBe(1);
     },
