@@ -262,3 +262,18 @@ describeWhere('encrypted files', programs.find((each) => 'missing' in each)?.mis
     expect(await cli('diff -f -', decrypted)).toMatchObject(matches);
   });
 });
+
+const children = (OWN: string) =>
+  Array.from({ length: 450 }, (_, at) => environmentYaml(`family/c${at}`, { OWN }, { parents: ['family/base'] }));
+const family = (A: string) =>
+  children(A).join('') + environmentYaml('family/base', { A }, { linkGrants: [{ scope: 'family/' }] });
+
+test('--split writes a base before its children, continues after their inherited changes, and deletes the base last', async () => {
+  const line = 'apply -f - --set family --prune --delete-brake 100';
+  expect(await cli(`${line} --dry-run`, family('1'))).toMatchObject(ends(1, 'add --split'));
+  expect(await cli(`${line} --dry-run --split`, family('1'))).toMatchObject(ends(0, 'not tried'));
+  for (const value of ['1', '2']) expect(await cli(`${line} --split`, family(value))).toMatchObject(applied);
+  expect(await valuesOf('family/c449')).toEqual({ A: '2', OWN: '2' });
+  expect(await cli(`${line} --split`, environmentYaml('family/last', {}))).toMatchObject(applied);
+  expect(await namesBelow('family/')).toEqual(['family/last']);
+});

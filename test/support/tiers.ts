@@ -38,7 +38,7 @@ const patterns = {
     'test/deploy/{cloud-member,container,mesh-proxies}',
     'test/gitops/{apply,controllers,sealed}',
     'test/import/{import,limits,real-readers}',
-    'test/kubernetes/{chart-release,end-to-end,environment{,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
+    'test/kubernetes/{chart-release,end-to-end,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
     'test/kubernetes/real-node/*',
     'test/metrics/metrics',
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',

@@ -65,6 +65,32 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'
+                parents:
+                  description: The environments whose variables are inherited. A later one wins. Each needs a link grant for this one.
+                  type: array
+                  maxItems: 8
+                  items: { type: string, maxLength: 256, pattern: '^[a-z0-9][a-z0-9._-]*(/[a-z0-9][a-z0-9._-]*){0,7}$' }
+                linkGrants:
+                  description: Lets other environments inherit from this one, or refer to it. Grants for other scopes stay.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [scope]
+                  items:
+                    type: object
+                    required: [scope]
+                    properties:
+                      scope:
+                        description: One environment, all below a prefix that ends with /, or * for all.
+                        type: string
+                        maxLength: 256
+                        pattern: '^([*]|[a-z0-9][a-z0-9._-]*(/[a-z0-9][a-z0-9._-]*){0,7}/?)$'
+                      variables:
+                        description: Defaults to all variables. A parent must grant all.
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items: { type: string, maxLength: 256, pattern: '^[A-Za-z_][A-Za-z0-9_.-]*$' }
                 variables:
                   description: The variables that this object writes to the environment. Other variables stay.
                   type: array
@@ -81,12 +107,34 @@ spec:
                         message: set value or valueFrom, not both
                       - rule: '!(has(self.valueFrom) && has(self.secret)) || self.secret'
                         message: "a value from a Secret is always a secret. Remove 'secret: false'"
+                      - rule: '!has(self.template) || !(has(self.value) || has(self.valueFrom) || has(self.generate))'
+                        message: a template excludes value, valueFrom and generate
+                      - rule: '!(has(self.template) && has(self.secret) && self.secret)'
+                        message: "a template is plain text in the object. Remove 'secret: true'. A reference to a secret makes it secret"
+                      - rule: '!has(self.generate) || !(has(self.value) || has(self.valueFrom) || (has(self.secret) && !self.secret))'
+                        message: "generate excludes value, valueFrom and 'secret: false'"
+                      - rule: '!has(self.expires) || has(self.value) || has(self.valueFrom) || has(self.template) || has(self.generate)'
+                        message: expires needs value, valueFrom, template or generate
                     properties:
                       name: { type: string, maxLength: 253, pattern: '^[A-Za-z_][A-Za-z0-9_.-]*$' }
                       value:
-                        description: A plain or a sealed value. Without value and valueFrom, the variable stays as it is.
+                        description: A plain or a sealed value. A variable with only a name stays as it is.
                         type: string
                       secret: { type: boolean }
+                      template:
+                        description: A value with references to variables of this environment or of others.
+                        type: string
+                      generate:
+                        description: Sets a random secret if the environment has no own variable of this name.
+                        type: object
+                        properties:
+                          format: { type: string, enum: [alphanumeric, hex, base64, base64url] }
+                          bytes: { type: integer, minimum: 12, maximum: 1024 }
+                      expires:
+                        description: A date such as 2027-03-01, a time such as 2027-03-01T12:00:00Z, or never.
+                        type: string
+                        maxLength: 24
+                        pattern: '^(never|[0-9]{4}-[0-9]{2}-[0-9]{2}(T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{3})?Z)?)$'
                       valueFrom:
                         type: object
                         required: [secretKeyRef]
@@ -155,6 +203,8 @@ spec:
                     place: { type: string }
                     generation: { type: integer, format: int64 }
                     providers: { type: array, items: { type: string } }
+                    parents: { type: array, items: { type: string } }
+                    grantedScopes: { type: array, items: { type: string } }
                     variables:
                       type: array
                       items:
@@ -164,6 +214,7 @@ spec:
                           name: { type: string }
                           revision: { type: integer, format: int64 }
                           seal: { type: string }
+                          template: { type: string }
                 replicationStatus:
                   description: Where the environment is stored. Absent while the object cannot read it.
                   type: object

@@ -10,6 +10,21 @@ export interface StoredVariable {
   /** The keyed hash of a secret. */
   readonly valueHash: string;
   readonly modifyRevision: number;
+  /** The ancestor that defines an inherited variable. */
+  readonly origin?: string;
+  readonly template?: { readonly text: string | null; readonly secret: boolean };
+  readonly expireTime?: { getTime(): number };
+}
+
+export interface LinkGrant {
+  readonly scope: string;
+  /** Empty for all. */
+  readonly variables: readonly string[];
+}
+
+export interface Links {
+  readonly parents: readonly string[];
+  readonly grants: readonly LinkGrant[];
 }
 
 /** An environment in the cluster. */
@@ -22,6 +37,9 @@ export interface StoredEnvironment {
   readonly createRevision: number;
   readonly modifyRevision: number;
   readonly version: number;
+  /** Present if all later versions are known to be inherited changes. */
+  readonly ownVersion?: number;
+  readonly links?: Links;
 }
 
 const hashBytes = 16;

@@ -1,10 +1,11 @@
 import { hashOf, type StoredEnvironment, type Strings } from './content.ts';
+import { type DeclaredLinks, foreignGrantOf, type LinkChanges, linkChanges, type LinkRecord } from './declared-links.ts';
 import { type DeclaredValues, type VariableChanges, variableChanges, type VariableRecord } from './declared-variables.ts';
 import { fails, type Finding, holds, listed } from './finding.ts';
 import { type Declarer, declarerOf, descriptionFor, hasOneAuthor, marks } from './marks.ts';
 
-/** What an object declares. Without values and providers, it ends its earlier declaration. */
-export interface Declaration {
+/** What an object declares. Without values, links and providers, it ends its earlier declaration. */
+export interface Declaration extends DeclaredLinks {
   readonly declarer: Declarer;
   readonly environment: string;
   readonly generation: number;
@@ -20,7 +21,7 @@ export interface Declaration {
 }
 
 /** `status.declared`: the declaration that was last carried out. */
-export interface DeclarationRecord {
+export interface DeclarationRecord extends LinkRecord {
   /** The cluster id and the name of the environment. Revisions have no meaning in another place. */
   readonly place: string;
   readonly generation: number;
@@ -29,6 +30,7 @@ export interface DeclarationRecord {
 }
 
 export interface DeclarationWrite extends VariableChanges {
+  readonly links: LinkChanges;
   readonly labels: Strings;
   readonly removedLabels: readonly string[];
   /** Null if it stays. */
@@ -46,16 +48,20 @@ export function planDeclaration(
   environment: StoredEnvironment | null,
   record: DeclarationRecord | null,
 ): DeclarationPlan {
-  const { declarer, values, providers, principal } = declaration;
+  const { declarer, values, providers, principal, parents = [], linkGrants = [] } = declaration;
   const current = environment?.labels ?? {};
-  const finding = conflictOf(declarer, environment && declarerOf(environment));
+  const finding =
+    conflictOf(declarer, environment && declarerOf(environment)) ??
+    (principal === null ? foreignGrantOf(declaration, declarer.namespace) : null);
   if (finding) return { kind: 'refused', finding };
 
   const overwrite = declaration.drift === 'overwrite' || record?.generation !== declaration.generation;
   const changes = variableChanges({ values, stored: environment?.variables ?? [], records: record?.variables ?? [] }, overwrite);
-  const ends = values.size + providers.length === 0;
+  const links = linkChanges({ declared: declaration, stored: environment?.links, record }, overwrite);
+  const drifted = [...links.drifted, ...changes.drifted];
+  const ends = values.size + providers.length + parents.length + linkGrants.length === 0;
   // The deletion of the environment is drift too.
-  if (environment === null && (ends || !overwrite)) return { kind: 'equal', drifted: changes.drifted };
+  if (environment === null && (ends || !overwrite)) return { kind: 'equal', drifted };
   const loss = environment === null && lossOf(declaration);
   if (loss) return { kind: 'refused', finding: loss };
 
@@ -69,21 +75,24 @@ export function planDeclaration(
   const count = changes.set.size + changes.unset.length + Object.keys(labels).length + removedLabels.length;
   // The first write cannot know its revision. Only a withdrawal needs it, so other objects record it with their next change.
   const lacksCreation = isOnlyAuthor && environment !== null && !(marks.created in current);
-  if (count === 0 && description === null && !(lacksCreation && declaration.definition !== null))
-    return { kind: 'equal', drifted: changes.drifted };
+  // The label follows inherited changes, because the history that proves them can be compacted before the withdrawal.
+  const lacksVersion = isOnlyAuthor && environment?.ownVersion !== undefined;
+  const keepsLinks = links.parents === null && links.give.length + links.revoke.length === 0;
+  if (count === 0 && keepsLinks && description === null && !((lacksCreation || lacksVersion) && declaration.definition !== null))
+    return { kind: 'equal', drifted };
 
   if (lacksCreation) labels[marks.created] = String(environment.createRevision);
   if (isOnlyAuthor) labels[marks.version] = String((environment?.version ?? 0) + 1);
   // A copy could otherwise reach the version in its copied label.
   else if (!ends && marks.version in current) removedLabels.push(marks.version);
-  return { kind: 'write', ...changes, labels, removedLabels, description };
+  return { kind: 'write', ...changes, drifted, links, labels, removedLabels, description };
 }
 
 export function driftFinding(drifted: readonly string[]): Finding {
   if (drifted.length === 0) return fails('InSync', 'No declared variable differs in the cluster.');
   return holds(
     'ChangedInCluster',
-    `Changed in the cluster: ${listed(drifted)}. Update spec.variables, or set spec.drift to overwrite.`,
+    `Changed in the cluster: ${listed(drifted)}. Update the object, or set spec.drift to overwrite.`,
   );
 }
 
@@ -99,7 +108,10 @@ function conflictOf(own: Declarer, found: Declarer | null): Finding | null {
 
 /** After the loss of an environment or a whole cluster, the Secret can have the last copy of a value. */
 function lossOf({ environment, values, deliveredKeys }: Declaration): Finding | null {
-  const lost = deliveredKeys.filter((key) => !values.get(key));
+  const lost = deliveredKeys.filter((key) => {
+    const value = values.get(key);
+    return !value || 'generate' in value;
+  });
   if (lost.length === 0) return null;
   return fails(
     'EnvironmentMissing',

@@ -1,11 +1,20 @@
 export { type Backup, planBackup } from './backups.ts';
-export { type Declaration, type DeclarationRecord, type DeclarationWrite, driftFinding, planDeclaration } from './declaration.ts';
+export {
+  type Declaration,
+  type DeclarationPlan,
+  type DeclarationRecord,
+  type DeclarationWrite,
+  driftFinding,
+  planDeclaration,
+} from './declaration.ts';
+export { linkRecordOf } from './declared-links.ts';
 export {
   type DeclaredValue,
   type DeclaredValues,
   recordsAfter,
   recordsWithEqual,
   sealedValuesToCompare,
+  type WrittenValue,
 } from './declared-variables.ts';
 export { planDelivery, type Target, type TargetKey } from './delivery.ts';
 export { fails, type Finding, holds, unknown } from './finding.ts';

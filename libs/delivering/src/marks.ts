@@ -30,11 +30,11 @@ export function declarerOf({ name: environment, labels }: StoredEnvironment): De
   return name === undefined ? null : { cluster: labels[marks.cluster] ?? '', namespace: labels[marks.namespace] ?? '', name };
 }
 
-/** Whether an object created the environment and made all of its changes. */
+/** Whether an object created the environment and made all of its changes, except inherited ones. */
 export function hasOneAuthor(environment: StoredEnvironment): boolean {
-  const { labels, version, createRevision } = environment;
+  const { labels, version, ownVersion = version, createRevision } = environment;
   const isRestored = marks.created in labels && labels[marks.created] !== String(createRevision);
-  return declarerOf(environment) !== null && labels[marks.version] === String(version) && !isRestored;
+  return declarerOf(environment) !== null && labels[marks.version] === String(ownVersion) && !isRestored;
 }
 
 const descriptionStart = 'Declared in Kubernetes by ';

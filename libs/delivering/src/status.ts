@@ -34,7 +34,7 @@ export interface Outcome {
 }
 
 /** Objects are applied in any order, so these failures often end by themselves. `Stalled` would fail a deployment at once. */
-const waitingReasons = new Set(['EnvironmentMissing', 'SourceMissing']);
+const waitingReasons = new Set(['EnvironmentMissing', 'SourceMissing', 'LinkPending']);
 
 /** The next status. The same outcome gives an equal status at any time, so an object at rest needs no write. */
 export function nextStatus(previous: EnvironmentStatus, outcome: Outcome, generation: number, now: string): EnvironmentStatus {

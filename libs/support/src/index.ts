@@ -5,6 +5,7 @@ export { ByteReader, ByteWriter, compareBytes, equalBytes, hexOf, integerMax, va
 export { durationUnitsMs, parseDurationMs } from './duration.ts';
 export { envFileProblem } from './env-file.ts';
 export { EvictingMap } from './evicting-map.ts';
+export { expiryForms, parseExpiryMs } from './expiry.ts';
 export { isKeyFilePrivate } from './key-file.ts';
 export { HmacSha256, hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';

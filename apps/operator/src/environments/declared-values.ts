@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 
 import { type DeclaredValue, type DeclaredValues, fails } from '@env-cli/delivering';
+import { expiryForms, parseExpiryMs } from '@env-cli/support';
 
 import type { Kube } from '../kube/kube.ts';
 import type { EnvironmentObject } from './environment-object.ts';
@@ -16,7 +17,8 @@ const sopsPrefix = 'ENC[AES256_GCM,';
 export async function declaredValuesOf(kube: Kube, { metadata, spec }: EnvironmentObject): Promise<DeclaredValues> {
   const sources = new Map<string, Secret | null>();
   const values = new Map<string, DeclaredValue | null>();
-  for (const { name, value, secret, valueFrom } of spec.variables ?? []) {
+  for (const { name, value, secret, valueFrom, template, generate, expires } of spec.variables ?? []) {
+    const expiry = expiryOf(name, expires);
     if (valueFrom !== undefined) {
       const { name: source, key } = valueFrom.secretKeyRef;
       if (!sources.has(source)) sources.set(source, await kube.get(secrets, { namespace: metadata.namespace, name: source }));
@@ -26,7 +28,15 @@ export async function declaredValuesOf(kube: Kube, { metadata, spec }: Environme
       const bytes = Buffer.from(encoded, 'base64');
       if (!isUtf8(bytes))
         throw new Obstacle(fails('SourceNotText', `${where}, which is not UTF-8. Convert it, or store it as base64.`));
-      values.set(name, { value: bytes.toString(), secret: true });
+      values.set(name, { value: bytes.toString(), secret: true, ...expiry });
+    } else if (generate !== undefined) {
+      values.set(name, { generate, ...expiry });
+    } else if (template !== undefined) {
+      if ([sealedPrefix, sopsPrefix].some((prefix) => template.startsWith(prefix)))
+        throw new Obstacle(
+          fails('Refused', `${name} has an encrypted template. Put the secret into a variable, and refer to it.`),
+        );
+      values.set(name, { template, ...expiry });
     } else if (value === undefined) {
       values.set(name, null);
     } else if (value.startsWith(sopsPrefix)) {
@@ -36,8 +46,15 @@ export async function declaredValuesOf(kube: Kube, { metadata, spec }: Environme
       // The ciphertext would otherwise replace the secret, and workloads would restart with it.
       if (isSealed && secret === false)
         throw new Obstacle(fails('Refused', `${name} has a sealed value, which is always a secret. Remove 'secret: false'.`));
-      values.set(name, isSealed ? { sealed: value } : { value, secret: false });
+      values.set(name, isSealed ? { sealed: value, ...expiry } : { value, secret: false, ...expiry });
     }
   }
   return values;
+}
+
+function expiryOf(name: string, expires: string | undefined): Pick<DeclaredValue, 'expireMs'> {
+  if (expires === undefined) return {};
+  const expireMs = parseExpiryMs(expires);
+  if (expireMs === null) throw new Obstacle(fails('Refused', `The field expires of ${name} must be ${expiryForms}.`));
+  return { expireMs };
 }

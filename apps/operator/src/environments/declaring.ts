@@ -1,11 +1,13 @@
-import type { Environment, Operation } from '@env-cli/client';
+import type { Environment } from '@env-cli/client';
 import {
   type Declaration,
+  type DeclarationPlan,
   type DeclarationRecord,
   type DeclarationWrite,
   type DeclaredValues,
   driftFinding,
   holds,
+  linkRecordOf,
   marks,
   type Outcome,
   planDeclaration,
@@ -19,10 +21,12 @@ import { KubeError } from '../kube/kube-error.ts';
 import type { Kube } from '../kube/kube.ts';
 import { keyOf } from '../kube/resource.ts';
 import type { Actor } from './actor.ts';
+import { operationsOf } from './declaration-write.ts';
 import { declaredValuesOf } from './declared-values.ts';
 import { type EnvironmentObject, environments } from './environment-object.ts';
 import type { Installation } from './installation.ts';
-import { findingOf } from './obstacle.ts';
+import { declarationFindingOf } from './obstacle.ts';
+import { withOwnVersion } from './own-version.ts';
 
 interface Declaring {
   readonly kube: Kube;
@@ -41,7 +45,7 @@ interface Declared extends Pick<Outcome, 'declared' | 'drifted' | 'record'> {
 export async function declare(declaring: Declaring, before: Environment | null): Promise<Declared> {
   const { actor, object } = declaring;
   const { metadata, spec, status } = object;
-  const declares = Boolean(spec.variables?.length || spec.syncPolicy?.providers?.length);
+  const declares = [spec.variables, spec.parents, spec.linkGrants, spec.syncPolicy?.providers].some((list) => list?.length);
   const isMarked = before?.labels[marks.object] === metadata.name && before.labels[marks.namespace] === metadata.namespace;
   if (!declares && !isMarked) return { environment: before, record: null };
   const place = `${actor.clusterId}/${actor.environment}`;
@@ -49,7 +53,9 @@ export async function declare(declaring: Declaring, before: Environment | null):
   try {
     const declaration = await declarationOf(declaring);
     const record = last && (await withEqualSecrets(actor, last, declaration.values, before));
-    const plan = planDeclaration(declaration, before, record);
+    const plan = await (before === null
+      ? planCreation(actor, declaration, record)
+      : planChange(actor, declaration, before, record));
     const environment = plan.kind === 'write' ? await actor.read(await write(declaring, plan, before)) : before;
     if (!declares) return { environment, record: null };
     if (plan.kind === 'refused') return { environment, declared: plan.finding };
@@ -57,8 +63,9 @@ export async function declare(declaring: Declaring, before: Environment | null):
     const variables = recordsAfter(
       { values, stored: environment?.variables ?? [], records: record?.variables ?? [] },
       plan.drifted,
+      plan.kind === 'write' ? plan.set : undefined,
     );
-    const next = { place, generation, providers, variables };
+    const next = { place, generation, providers, variables, ...linkRecordOf(declaration) };
     // A withdrawal needs the label with the revision of the creation, so a second write adds it before the object is ready.
     if (before === null && environment !== null && declaration.definition !== null) {
       const recorded = { ...object, status: { ...status, declared: next } };
@@ -71,7 +78,7 @@ export async function declare(declaring: Declaring, before: Environment | null):
       record: next,
     };
   } catch (error) {
-    return { environment: before, declared: findingOf(error, 'write') };
+    return { environment: before, declared: declarationFindingOf(error, actor.principal === null ? metadata.namespace : null) };
   }
 }
 
@@ -82,12 +89,47 @@ async function declarationOf({ kube, installation, actor, object, target }: Decl
     environment: actor.environment,
     generation: metadata.generation ?? 0,
     values: await declaredValuesOf(kube, object),
+    ...(spec.parents && { parents: spec.parents }),
+    linkGrants: (spec.linkGrants ?? []).map(({ scope, variables = [] }) => ({ scope: scope === '*' ? '' : scope, variables })),
     providers: [...new Set(spec.syncPolicy?.providers)],
     drift: spec.drift ?? 'report',
     definition: spec.withdrawal === 'delete' ? await installation.definitionUid() : null,
     principal: actor.principal,
     deliveredKeys: [...target.keys].filter(([, key]) => key.managers === 'own').map(([name]) => name),
   };
+}
+
+/** A delivered key is not lost if the new environment inherits it. */
+async function planCreation(
+  { client, environment }: Actor,
+  declaration: Declaration,
+  record: DeclarationRecord | null,
+): Promise<DeclarationPlan> {
+  const plan = planDeclaration(declaration, null, record);
+  if (plan.kind !== 'refused' || !declaration.parents?.length) return plan;
+  const unguarded = planDeclaration({ ...declaration, deliveredKeys: [] }, null, record);
+  if (unguarded.kind !== 'write') return plan;
+  const { preview } = await client.environments.write(
+    { operations: operationsOf(environment, unguarded, null) },
+    { dryRun: true },
+  );
+  const variables = preview?.changes.find((change) => change.environment === environment)?.variables ?? [];
+  const inherited = new Set(variables.filter(({ after }) => after?.origin !== undefined).map(({ name }) => name));
+  // A name without a value stands for an own value, which the inherited one would replace.
+  const deliveredKeys = declaration.deliveredKeys.filter((key) => !inherited.has(key) || declaration.values.has(key));
+  return planDeclaration({ ...declaration, deliveredKeys }, null, record);
+}
+
+/** Reads the history only if the plan depends on the authors. */
+async function planChange(
+  { client }: Actor,
+  declaration: Declaration,
+  before: Environment,
+  record: DeclarationRecord | null,
+): Promise<DeclarationPlan> {
+  const plan = planDeclaration(declaration, before, record);
+  if (before.links === undefined || (plan.kind !== 'write' && declaration.definition === null)) return plan;
+  return planDeclaration(declaration, await withOwnVersion(client, before), record);
 }
 
 /** A new revision of a secret need not be drift: its comment can have changed, or its value can have returned. */
@@ -112,14 +154,9 @@ async function write({ kube, actor, object }: Declaring, plan: DeclarationWrite,
   if ((await kube.get(environments, metadata))?.metadata.resourceVersion !== metadata.resourceVersion)
     throw new KubeError(`declaration of ${keyOf(metadata)}`, 409, { reason: 'Conflict' });
   const { client, environment } = actor;
-  const { unset, labels, removedLabels, description } = plan;
-  const operations: Operation[] = [];
-  if (before === null) operations.push({ kind: 'create', environment });
-  if (unset.length > 0) operations.push({ kind: 'unset', environment, names: unset });
-  if (plan.set.size > 0) operations.push({ kind: 'set', environment, variables: Object.fromEntries(plan.set) });
-  if (Object.keys(labels).length + removedLabels.length > 0)
-    operations.push({ kind: 'label', environment, set: labels, remove: removedLabels });
-  if (description !== null) operations.push({ kind: 'describe', environment, description });
+  const operations = operationsOf(environment, plan, before);
   const conditions = [{ kind: 'at-revision', environment, revision: before?.modifyRevision ?? 0 }] as const;
-  return (await client.environments.write({ operations, conditions }, { reason: `kubernetes ${keyOf(metadata)}` })).revision;
+  // As with `env-cli link revoke`, a dependent cannot prevent the loss of its grant.
+  const options = { reason: `kubernetes ${keyOf(metadata)}`, ...(plan.links.narrows && { freezeDependents: true }) };
+  return (await client.environments.write({ operations, conditions }, options)).revision;
 }

@@ -5,7 +5,7 @@ import { parseDurationMs } from '@env-cli/support';
 import { keyOf, nameOfKey } from '../kube/resource.ts';
 import { backoffMs } from '../running/backoff.ts';
 import { WorkQueue } from '../running/work-queue.ts';
-import { type EnvironmentObject, environments, referencesOf } from './environment-object.ts';
+import { type EnvironmentObject, environments, referencesOf, sourcesOf } from './environment-object.ts';
 import { Interests } from './interests.ts';
 import type { StoreLinks } from './store-links.ts';
 import { Turn, type TurnContext } from './turn.ts';
@@ -39,6 +39,8 @@ export class Deliveries {
   readonly #byStore = new Interests();
   readonly #byEnvironment = new Interests();
   readonly #bySecret = new Interests();
+  /** Only objects that are not ready. A change of a source reaches the others as a change of their own environment. */
+  readonly #bySource = new Interests();
 
   constructor(context: TurnContext, links: StoreLinks) {
     this.#context = context;
@@ -62,7 +64,8 @@ export class Deliveries {
   }
 
   onEnvironment(store: string, environment: string): void {
-    for (const key of this.#byEnvironment.keysOf(`${store}/${environment}`)) this.#wake(key, null);
+    for (const interests of [this.#byEnvironment, this.#bySource])
+      for (const key of interests.keysOf(`${store}/${environment}`)) this.#wake(key, null);
   }
 
   onStore(store: string, which: 'all' | 'not-ready'): void {
@@ -93,7 +96,7 @@ export class Deliveries {
   async #reconcile(key: string): Promise<number | null> {
     const entry = this.#entries.get(key);
     if (entry === undefined) {
-      for (const interests of [this.#byStore, this.#byEnvironment, this.#bySecret]) interests.delete(key);
+      for (const interests of [this.#byStore, this.#byEnvironment, this.#bySecret, this.#bySource]) interests.delete(key);
       return null;
     }
     // The event for an own write can arrive before its response, so events are compared here.
@@ -122,11 +125,13 @@ export class Deliveries {
     this.#byStore.set(key, references.store);
     this.#byEnvironment.set(key, `${references.store}/${references.environment}`);
     this.#bySecret.set(key, keyOf(references.target));
+    this.#bySource.set(key, ...sourcesOf(object).map((source) => `${references.store}/${source}`));
     const store = this.#links.stateOf(references.store);
     if (store === null || object.metadata.deletionTimestamp !== undefined) return resyncMs;
     const turn = new Turn(this.#context, object, references);
     entry.phase = (await turn.run(store)).phase;
     entry.handled = turn.versions;
+    if (entry.phase === 'Running') this.#bySource.delete(key);
     entry.failures = entry.phase === 'Running' ? 0 : entry.failures + 1;
     // The link reports when the cluster is back.
     if (!('client' in store)) return resyncMs;

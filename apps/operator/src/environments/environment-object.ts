@@ -1,3 +1,4 @@
+import type { GenerateOptions } from '@env-cli/client';
 import type { EnvironmentStatus } from '@env-cli/delivering';
 
 import { keyOf, type KubeObject, type ObjectName, type Resource } from '../kube/resource.ts';
@@ -7,6 +8,9 @@ interface VariableSpec {
   readonly name: string;
   readonly value?: string;
   readonly secret?: boolean;
+  readonly template?: string;
+  readonly generate?: GenerateOptions;
+  readonly expires?: string;
   readonly valueFrom?: { readonly secretKeyRef: { readonly name: string; readonly key: string } };
 }
 
@@ -18,6 +22,8 @@ export interface EnvironmentObject extends KubeObject {
     readonly target?: { readonly name?: string };
     readonly serviceAccountName?: string;
     readonly variables?: readonly VariableSpec[];
+    readonly parents?: readonly string[];
+    readonly linkGrants?: readonly { readonly scope: string; readonly variables?: readonly string[] }[];
     readonly syncPolicy?: { readonly providers?: readonly string[]; readonly syncInterval?: string };
     readonly backupPolicy?: { readonly interval?: string; readonly keepCount?: number };
     readonly drift?: 'report' | 'overwrite';
@@ -49,4 +55,13 @@ export function referencesOf({ metadata, spec }: EnvironmentObject, options: Ope
     target: { namespace, name: spec.target?.name ?? name },
     account: { namespace, name: spec.serviceAccountName ?? 'default' },
   };
+}
+
+/** The limit of the cluster. */
+const sourcesMax = 32;
+
+/** The environments whose change can end the wait of an object. The list is only a hint: members parse templates and check grants. */
+export function sourcesOf({ spec: { parents = [], variables = [] } }: EnvironmentObject): readonly string[] {
+  const referenced = variables.flatMap(({ template = '' }) => template.match(/(?<=\$\{)[a-z0-9._/-]{1,256}(?=:)/g) ?? []);
+  return [...new Set([...parents, ...referenced])].slice(0, sourcesMax);
 }

@@ -1,22 +1,22 @@
-/** Finds the objects that depend on a subject, such as a Secret. Each object has one subject. */
+/** Finds the objects that depend on a subject, such as a Secret. */
 export class Interests {
-  readonly #subjects = new Map<string, string>();
+  readonly #subjects = new Map<string, readonly string[]>();
   readonly #keys = new Map<string, Set<string>>();
 
-  set(key: string, subject: string): void {
-    if (this.#subjects.get(key) === subject) return;
+  /** Replaces the subjects of an object. */
+  set(key: string, ...subjects: readonly string[]): void {
     this.delete(key);
-    this.#subjects.set(key, subject);
-    this.#keys.set(subject, (this.#keys.get(subject) ?? new Set<string>()).add(key));
+    if (subjects.length > 0) this.#subjects.set(key, subjects);
+    for (const subject of subjects) this.#keys.set(subject, (this.#keys.get(subject) ?? new Set<string>()).add(key));
   }
 
   delete(key: string): void {
-    const subject = this.#subjects.get(key);
-    if (subject === undefined) return;
+    for (const subject of this.#subjects.get(key) ?? []) {
+      const keys = this.#keys.get(subject);
+      keys?.delete(key);
+      if (keys?.size === 0) this.#keys.delete(subject);
+    }
     this.#subjects.delete(key);
-    const keys = this.#keys.get(subject)!;
-    keys.delete(key);
-    if (keys.size === 0) this.#keys.delete(subject);
   }
 
   keysOf(subject: string): Iterable<string> {

@@ -59,13 +59,10 @@ export class Turn {
   async #report(status: EnvironmentStatus): Promise<void> {
     const { kube } = this.#context;
     const { metadata, status: previous } = this.#object;
+    // A merge patch keeps the fields that it omits.
+    const declared = status.declared ? { parents: null, grantedScopes: null, ...status.declared } : null;
     const patch = ({ resourceVersion }: ObjectMeta, fields: object): Promise<EnvironmentObject> =>
-      kube.patch(
-        environments,
-        metadata,
-        { metadata: { resourceVersion }, status: { declared: status.declared ?? null, ...fields } },
-        'status',
-      );
+      kube.patch(environments, metadata, { metadata: { resourceVersion }, status: { ...fields, declared } }, 'status');
     try {
       this.versions.push((await patch(metadata, { replicationStatus: null, ...status })).metadata.resourceVersion);
     } catch (error) {

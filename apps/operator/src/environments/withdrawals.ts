@@ -1,4 +1,4 @@
-import { EnvCliError, type Environment } from '@env-cli/client';
+import { type Client, EnvCliError, type Environment } from '@env-cli/client';
 import {
   brakeAllows,
   declarerOf,
@@ -18,6 +18,7 @@ import { WorkQueue } from '../running/work-queue.ts';
 import { stores } from '../stores/store-access.ts';
 import { environments } from './environment-object.ts';
 import type { Installation } from './installation.ts';
+import { withOwnVersion } from './own-version.ts';
 import type { OpenStore } from './store-link.ts';
 import type { StoreLinks } from './store-links.ts';
 import { brakeAnnotation, ledgerAnnotation } from './store-settings.ts';
@@ -42,7 +43,7 @@ export class Withdrawals {
     this.#queue = new WorkQueue(context, 'withdrawals', (key) => this.#reconcile(key));
     this.#held = new Gauge({
       name: 'env_cli_operator_withdrawals_held',
-      help: 'Environments without an object that the delete brake or a missing right keeps.',
+      help: 'Environments without an object that the delete brake, a missing right or a dependent keeps.',
       labelNames: ['namespace', 'store'],
       registers: [context.metrics.registry],
     });
@@ -62,7 +63,7 @@ export class Withdrawals {
     }
     // Environments are listed before objects, so a new pair never looks like an environment without its object.
     const declared = await this.#declared(store);
-    const withdrawn = await this.#withdrawn(declared);
+    const withdrawn = await this.#withdrawn(store, declared);
     const deleted =
       withdrawn.length === 0 ? 0 : await this.#delete(key, store, await this.#permitted(store, withdrawn), declared.length);
     this.#held.set({ namespace, store: name }, withdrawn.length - deleted);
@@ -81,7 +82,7 @@ export class Withdrawals {
     return declared;
   }
 
-  async #withdrawn(declared: readonly Environment[]): Promise<Environment[]> {
+  async #withdrawn({ client }: OpenStore, declared: readonly Environment[]): Promise<Environment[]> {
     if (!declared.some(({ labels }) => labels[marks.withdrawal] === 'delete')) return [];
     const { kube, options } = this.#context;
     const objects = new Set<string>();
@@ -92,7 +93,14 @@ export class Withdrawals {
     }
     // The CRD is read last, so its deletion cannot have shortened the list unnoticed.
     const definition = await this.#installation.definitionUid();
-    return declared.filter((environment) => isWithdrawn(environment, objects, definition));
+    const withdrawn: Environment[] = [];
+    for (const environment of declared) {
+      // The history is read only if the authors decide.
+      const unchanged = { ...environment, ownVersion: Number(environment.labels[marks.version]) };
+      if (!isWithdrawn(unchanged, objects, definition)) continue;
+      if (isWithdrawn(await withOwnVersion(client, environment), objects, definition)) withdrawn.push(environment);
+    }
+    return withdrawn;
   }
 
   /** A ServiceAccount vanishes with its namespace. So the operator deletes, after it has checked the present rights of that account. */
@@ -131,19 +139,37 @@ export class Withdrawals {
       );
       return 0;
     }
+    const left = new Set(withdrawn);
     let deleted = 0;
     try {
-      for (const { name, labels, modifyRevision } of withdrawn) {
-        const reason = `kubernetes ${labels[marks.namespace]}/${labels[marks.object]}`;
-        await client.environments.delete(name, { ifRevision: modifyRevision, reason });
-        deleted++;
-        log.info({ store: key, environment: name }, 'deleted an environment whose object is gone');
+      // Each round can delete the sources of the dependents that the previous one deleted.
+      for (let before = Infinity; left.size < before;) {
+        before = left.size;
+        for (const environment of left) {
+          if (!(await deleteUnlessUsed(client, environment))) continue;
+          left.delete(environment);
+          deleted++;
+          log.info({ store: key, environment: environment.name }, 'deleted an environment whose object is gone');
+        }
       }
+      for (const { name } of left)
+        log.warn({ store: key, environment: name }, 'the environment stays, because it has dependents');
     } finally {
       const annotations = { [ledgerAnnotation]: withDeletions(ledger, deleted, Date.now()) };
       if (deleted > 0) await kube.patch(stores, store.metadata, { metadata: { annotations } });
     }
     return deleted;
+  }
+}
+
+async function deleteUnlessUsed(client: Client, { name, labels, modifyRevision }: Environment): Promise<boolean> {
+  const reason = `kubernetes ${labels[marks.namespace]}/${labels[marks.object]}`;
+  try {
+    await client.environments.delete(name, { ifRevision: modifyRevision, reason });
+    return true;
+  } catch (error) {
+    if (error instanceof EnvCliError && error.reason === 'SOURCE_IN_USE') return false;
+    throw error;
   }
 }
 

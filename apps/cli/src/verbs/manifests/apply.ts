@@ -1,14 +1,16 @@
-import { exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { withNothingWritten } from './located-error.ts';
 import { makePlan } from './make-plan.ts';
 import type { Manifest } from './manifest.ts';
 import { labelPartRule } from './name-rules.ts';
-import { PlanWriter, type WriteFlags } from './plan-writer.ts';
-import { itemsOf, type PlanFlags, type PlanItem } from './plan.ts';
+import { noPreview, previewPlan } from './plan-preview.ts';
+import { PlanWriter } from './plan-writer.ts';
+import { type Effect, itemsOf, type PlanFlags, type PlanItem, type WriteFlags } from './plan.ts';
 import { readManifests } from './read-manifests.ts';
 
 export interface ManifestFlags extends PlanFlags {
@@ -37,19 +39,34 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
   await withClient(invocation, async (client) => {
     const plan = await makePlan(client, manifests, flags, io.now());
     const items = itemsOf(plan);
-    await printTable(invocation, items).catch(ignoreClosedPipe);
+    // The plan is printed also if its preview is refused.
+    const preview = dryRun && plan.brake === null ? previewPlan(client, plan, flags, io.now()) : Promise.resolve(noPreview);
+    const { previewed, notes, effects: inherited } = await preview.catch(() => noPreview);
+    const effects = [...plan.schemas.flatMap((step) => step.effects), ...inherited];
+    await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
     const writer = new PlanWriter(client, flags, io.now);
     try {
       if (plan.brake !== null) throw refusedError(`${plan.brake}. Nothing was written.`);
+      await preview.catch((error: unknown) => {
+        throw error instanceof CliError ? withNothingWritten(error) : error;
+      });
       if (!dryRun) await writer.write(plan);
     } finally {
-      await printAsData(invocation, { items, dryRun, revisions: writer.revisions, mirrors: writer.mirrors }).catch(
-        ignoreClosedPipe,
-      );
+      const { revisions, mirrors, schemas, dependents } = writer;
+      await printAsData(invocation, {
+        items,
+        dryRun,
+        revisions,
+        mirrors,
+        ...(previewed && { previewed }),
+        ...(effects.length > 0 && { effects }),
+        ...(schemas.length > 0 && { schemas }),
+        ...(Object.values(dependents).some(Boolean) && { dependents }),
+      }).catch(ignoreClosedPipe);
     }
     const isPending = dryRun && items.length > 0;
     const outcome = isPending ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.` : outcomeOf(writer);
-    if (invocation.output === 'table') await printMessage(io, outcome);
+    if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     writer.wait.assertMirrored();
   });
 }
@@ -58,9 +75,11 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
 export async function diffManifests(invocation: Invocation, flags: ManifestFlags): Promise<number> {
   const { io } = invocation;
   const manifests = await manifestsOf(invocation, flags);
-  const items = itemsOf(await withClient(invocation, (client) => makePlan(client, manifests, flags, io.now())));
-  await printAsData(invocation, { items }).catch(ignoreClosedPipe);
-  await printTable(invocation, items).catch(ignoreClosedPipe);
+  const plan = await withClient(invocation, (client) => makePlan(client, manifests, flags, io.now()));
+  const items = itemsOf(plan);
+  const effects = plan.schemas.flatMap((step) => step.effects);
+  await printAsData(invocation, { items, ...(effects.length > 0 && { effects }) }).catch(ignoreClosedPipe);
+  await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
   if (invocation.output === 'table') await printMessage(io, items.length === 0 ? noDifference : `${countsOf(items)}.`);
   return items.length === 0 ? exitCodes.ok : exitCodes.refused;
 }
@@ -80,7 +99,7 @@ async function manifestsOf(
   );
 }
 
-async function printTable(invocation: Invocation, items: readonly PlanItem[]): Promise<void> {
+async function printTable(invocation: Invocation, items: readonly (PlanItem | Effect)[]): Promise<void> {
   if (invocation.output !== 'table' || items.length === 0) return;
   const rows = items.map(({ kind, name, key, action, note }) => [kind, cell(name), cell(key), action, cell(note)]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
@@ -97,10 +116,17 @@ function countsOf(items: readonly PlanItem[]): string {
   return unknown === 0 ? known : `${known}, and ${formatCount(unknown, 'secret')} that you have no right to compare`;
 }
 
-function outcomeOf({ revisions, mirrors }: PlanWriter): string {
+function outcomeOf({ schemas, revisions, mirrors, dependents }: PlanWriter): string {
   const parts: string[] = [];
+  if (schemas.length > 0) parts.push(formatCount(schemas.length, 'schema'));
   if (revisions.length === 1) parts.push(`the environments at revision ${revisions[0]}`);
   if (revisions.length > 1) parts.push(`the environments in ${revisions.length} writes, up to revision ${revisions.at(-1)}`);
   if (mirrors.length > 0) parts.push(formatCount(mirrors.length, 'mirror'));
-  return parts.length === 0 ? noDifference : `Applied ${parts.join(', and ')}.`;
+  if (parts.length === 0) return noDifference;
+  const sentences = [`Applied ${parts.join(', and ')}.`];
+  if (dependents.changed > 0) sentences.push(`${formatCount(dependents.changed, 'dependent')} changed too.`);
+  if (dependents.pending) sentences.push('Further dependents follow in later revisions.');
+  if (dependents.frozen > 0)
+    sentences.push(`The write froze ${formatCount(dependents.frozen, 'dependent')}. See 'env-cli check'.`);
+  return sentences.join(' ');
 }

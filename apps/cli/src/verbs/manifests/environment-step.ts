@@ -1,28 +1,11 @@
-import type { Environment, Operation, SecretCandidates, SecretComparison, Variable } from '@env-cli/client';
+import type { Environment, Operation, SecretComparison } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import {
-  type DeclaredVariable,
-  declaresNothing,
-  type EnvironmentManifest,
-  providerLabelPrefix,
-  refusedAt,
-  setLabel,
-} from './manifest.ts';
+import { linkStepOf } from './link-step.ts';
+import { declaresNothing, type EnvironmentManifest, formatScope, providerLabelPrefix, refusedAt, setLabel } from './manifest.ts';
 import { isDeclaredByOperator } from './owner-labels.ts';
-import type { EnvironmentStep, PlanFlags, PlanItem } from './plan.ts';
-
-type Change = Pick<PlanItem, 'key' | 'action' | 'note'>;
-
-/** The values that only a member can compare or check. */
-export function candidatesOf({ variables }: EnvironmentManifest, current: Environment | null): SecretCandidates {
-  const secrets = new Set(current?.variables.filter(({ secret }) => secret).map(({ name }) => name));
-  return Object.fromEntries(
-    (variables ?? []).flatMap(({ name, update }) =>
-      update !== null && ('sealed' in update || secrets.has(name)) ? [[name, update]] : [],
-    ),
-  );
-}
+import type { Difference, EnvironmentStep, PlanFlags } from './plan.ts';
+import { ownVariables, variableStepOf } from './variable-step.ts';
 
 /** The step that gives an environment the content of its manifest. Null if there is no difference. */
 export function environmentStepOf(
@@ -41,16 +24,18 @@ export function environmentStepOf(
   const stored = new Map(current?.variables.map((variable) => [variable.name, variable]));
   const compared = new Map(comparisons.map((comparison) => [comparison.name, comparison]));
   const written = (variables ?? []).flatMap((variable) => {
-    const change = changeOf(variable, stored.get(variable.name), compared.get(variable.name));
-    return change === null ? [] : [{ change, entry: [variable.name, variable.update!] as const }];
+    const step = variableStepOf(variable, stored.get(variable.name), compared.get(variable.name));
+    return step === null ? [] : [{ change: step.change, entry: [variable.name, step.update] as const }];
   });
   const wanted = new Map(providers.map((provider) => [providerLabelPrefix + provider, 'true']));
   if (flags.set !== undefined) wanted.set(setLabel, flags.set);
   const labels = [...wanted].filter(([key, value]) => current?.labels[key] !== value);
   const surplus = surplusOf(manifest, current, flags);
+  const links = linkStepOf(manifest, current, surplus.scopes);
 
   const operations: Operation[] = current === null ? [{ kind: 'create', environment }] : [];
   if (surplus.variables.length > 0) operations.push({ kind: 'unset', environment, names: surplus.variables });
+  operations.push(...links.operations);
   if (written.length > 0)
     operations.push({ kind: 'set', environment, variables: Object.fromEntries(written.map(({ entry }) => entry)) });
   if (labels.length + surplus.labels.length > 0) {
@@ -59,16 +44,17 @@ export function environmentStepOf(
   if (operations.length === 0) return null;
   if (current !== null) refuseOtherOwner(manifest, current, flags);
 
-  const changes: readonly Change[] = [
+  const changes: readonly Difference[] = [
     ...(current === null ? [{ key: '', action: 'create', note: '' } as const] : []),
+    ...links.changes,
     ...written.map(({ change }) => change),
-    ...surplus.variables.map((key): Change => ({ key, action: 'delete', note: '' })),
-    ...labels.map(([key, note]): Change => ({
+    ...surplus.variables.map((key): Difference => ({ key, action: 'delete', note: '' })),
+    ...labels.map(([key, note]): Difference => ({
       key: `label ${key}`,
       action: current?.labels[key] === undefined ? 'create' : 'update',
       note,
     })),
-    ...surplus.labels.map((key): Change => ({ key: `label ${key}`, action: 'delete', note: '' })),
+    ...surplus.labels.map((key): Difference => ({ key: `label ${key}`, action: 'delete', note: '' })),
   ];
   return {
     manifest,
@@ -78,37 +64,24 @@ export function environmentStepOf(
   };
 }
 
-function changeOf(
-  { name: key, source, update }: DeclaredVariable,
-  stored?: Variable,
-  comparison?: SecretComparison,
-): Change | null {
-  if (update === null) return null;
-  if (comparison?.match === 'invalid') {
-    throw refusedAt(source, `the sealed value of ${key} does not open: ${comparison.problem}. Seal it again with 'env-cli seal'`);
-  }
-  const secret = 'sealed' in update || (update.secret ?? stored?.secret ?? false);
-  if (stored === undefined) return { key, action: 'create', note: secret ? 'secret' : '' };
-  if (stored.secret !== secret) return { key, action: 'update', note: secret ? 'marked as secret' : 'no longer a secret' };
-  if (comparison?.match === 'hidden') return { key, action: 'unknown', note: 'a comparison needs the right reveal' };
-  const isEqual = secret ? comparison?.match === 'equal' : 'value' in update && update.value === stored.value;
-  return isEqual ? null : { key, action: 'update', note: secret ? 'secret' : '' };
-}
-
 /** What `--prune` removes from an environment that stays. */
 function surplusOf(
-  { name, source, variables: declared, providers }: EnvironmentManifest,
+  { name, source, variables: declared, providers, linkGrants }: EnvironmentManifest,
   current: Environment | null,
   { prune = false, set }: PlanFlags,
-): { readonly variables: readonly string[]; readonly labels: readonly string[] } {
-  if (!prune || current === null) return { variables: [], labels: [] };
+): { readonly variables: readonly string[]; readonly labels: readonly string[]; readonly scopes: readonly string[] } {
+  if (!prune || current === null) return { variables: [], labels: [], scopes: [] };
   const kept = new Set((declared ?? current.variables).map((variable) => variable.name));
-  const variables = current.variables.map((variable) => variable.name).filter((variable) => !kept.has(variable));
+  const variables = ownVariables(current)
+    .map((variable) => variable.name)
+    .filter((variable) => !kept.has(variable));
   const labels = providersOf(current).flatMap((provider) =>
     providers.includes(provider) ? [] : [providerLabelPrefix + provider],
   );
-  const [first] = [...variables, ...labels];
-  if (first === undefined || current.labels[setLabel] === set) return { variables, labels };
+  const granted = current.links?.grants.map(({ scope }) => scope) ?? [];
+  const scopes = granted.filter((scope) => linkGrants?.every((grant) => grant.scope !== scope));
+  const [first] = [...variables, ...labels, ...scopes.map((scope) => `a link grant for ${formatScope(scope)}`)];
+  if (first === undefined || current.labels[setLabel] === set) return { variables, labels, scopes };
   throw refusedAt(
     source,
     `${name} is not in the set ${set} yet, and has ${first}, which the file lacks. Add it, or apply once without --prune`,

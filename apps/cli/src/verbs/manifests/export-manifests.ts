@@ -8,6 +8,7 @@ import { formatJson } from '../../output/json.ts';
 import { summarizeNames } from '../import/import-folder.ts';
 import { exportedObjectOf, looksEncrypted } from './exported-object.ts';
 import { type KeyFlags, publicKeyOf } from './public-key.ts';
+import { ownVariables } from './variable-step.ts';
 
 /** `env-cli export --manifest ENVIRONMENT`, or with a prefix that ends with `/`. Prints all objects, or none if there is an error. */
 export async function exportManifests(
@@ -27,7 +28,14 @@ export async function exportManifests(
   // Each document has its marker, so that the output can be appended to a file.
   if (output === 'yaml') await printData(io, items.map((item) => `---\n${writeYaml(item)}`).join(''));
   else await printData(io, formatJson(selection.endsWith('/') ? { apiVersion: 'v1', kind: 'List', items } : items[0]));
-  const omitted = environments.flatMap(({ variables }) => variables.filter(looksEncrypted).map(({ name }) => name));
+  const own = environments.flatMap(ownVariables);
+  const hidden = own.filter(({ template }) => template?.secret).map(({ name }) => name);
+  if (hidden.length > 0)
+    await printMessage(
+      io,
+      `The template of ${summarizeNames(hidden)} is marked as secret and cannot be sealed, so the manifest contains only its name.`,
+    );
+  const omitted = own.filter(looksEncrypted).map(({ name }) => name);
   if (omitted.length === 0) return;
   await printMessage(
     io,
@@ -64,6 +72,6 @@ async function selected({ environments }: Client, invocation: Invocation, select
   return masked.map((environment) => byName.get(environment.name) ?? environment);
 }
 
-function hasSecrets({ variables }: Environment): boolean {
-  return variables.some(({ secret }) => secret);
+function hasSecrets(environment: Environment): boolean {
+  return ownVariables(environment).some(({ secret }) => secret);
 }

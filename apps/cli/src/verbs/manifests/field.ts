@@ -4,7 +4,7 @@ import { isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
 import type { CliError } from '../../errors/cli-error.ts';
 import { similarWord } from '../access/similar-word.ts';
 import { refusedAt, type Source } from './manifest.ts';
-import type { NameRule } from './name-rules.ts';
+import { type NameRule, scopeRule } from './name-rules.ts';
 
 /** A node of a YAML document with its place. No message quotes the file, because even a key can be a part of a secret. */
 export class Field {
@@ -25,6 +25,10 @@ export class Field {
   get isBlank(): boolean {
     const node = this.#node;
     return node === null || (isScalar(node) && node.type === 'PLAIN' && node.source === '');
+  }
+
+  get isMapping(): boolean {
+    return isMap(this.#node);
   }
 
   get isEmptyMapping(): boolean {
@@ -54,6 +58,30 @@ export class Field {
       throw refusedAt(source, `unknown field${this.#path === '' ? '' : ` in ${this.#path}`}. ${next}`);
     }
     return this;
+  }
+
+  /** The entries of a mapping whose keys are names. */
+  named({ pattern, allowed }: NameRule): readonly (readonly [string, Field])[] {
+    const entries = [...this.#entries()];
+    const wrong = entries.find(([key]) => !pattern.test(key));
+    if (wrong !== undefined) throw refusedAt(wrong[1].source, `a key of ${this.#path} must be ${allowed}`);
+    return entries;
+  }
+
+  /** The items of a list without duplicates. */
+  distinct(read: (item: Field) => string): readonly string[] {
+    const values = new Set<string>();
+    for (const item of this.items()) {
+      const value = read(item);
+      if (values.has(value)) throw item.refused('repeats an earlier item. Remove one of them');
+      values.add(value);
+    }
+    return [...values];
+  }
+
+  /** A scope as the API takes it. An empty string is refused, because a template with an unset variable writes one. */
+  scope(): string {
+    return this.string() === '*' ? '' : this.name(scopeRule);
   }
 
   items(): readonly Field[] {

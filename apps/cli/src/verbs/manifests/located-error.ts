@@ -1,8 +1,9 @@
 import { EnvCliError } from '@env-cli/client';
 
-import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Attempt, failureOf } from '../../errors/failure.ts';
-import { formatSource, type Source } from './manifest.ts';
+import { formatCount } from '../../output/text.ts';
+import { formatSource, type SchemaManifest, type Source } from './manifest.ts';
 import type { EnvironmentStep } from './plan.ts';
 
 /** Adds the place in the input to a refusal of the cluster. */
@@ -18,18 +19,29 @@ export function locatedWriteError(error: unknown, steps: readonly EnvironmentSte
   const { metadata, violations } = error.details;
   if (error.reason === 'CONDITION_FAILED') return changedSincePlan(metadata['environment'] ?? 'an environment');
   const field = violations[0]?.field ?? metadata['field'] ?? '';
-  const [, operationAt, variableAt] = /^operations\[(\d+)\](?:\.variables\[(\d+)\])?/.exec(field) ?? [];
+  const [, operationAt, variableAt] = /^(?:write\.)?operations\[(\d+)\](?:\.variables\[(\d+)\])?/.exec(field) ?? [];
   const operation = steps.flatMap(({ operations }) => operations)[Number(operationAt)];
   const environment = operation?.environment ?? metadata['environment'];
-  const manifest = steps.find(({ condition }) => condition.environment === environment)?.manifest;
+  const manifestOf = (name?: string) => steps.find(({ condition }) => condition.environment === name)?.manifest;
+  const manifest = manifestOf(environment);
   const name = operation?.kind === 'set' ? Object.keys(operation.variables)[Number(variableAt)] : undefined;
-  const variable = manifest?.variables?.find((each) => each.name === name);
+  const variable = manifest?.variables?.find((each) => each.name === (name ?? metadata['variable']));
   return locatedError(
     error,
-    (variable ?? manifest)?.source,
+    (variable ?? manifest ?? manifestOf(metadata['source']))?.source,
     now,
-    name === undefined ? {} : { fields: { value: `the value of ${name}` } },
+    name === undefined ? {} : { fields: { value: `the value of ${name}`, template: `the template of ${name}` } },
   );
+}
+
+/** Finds the rule that a refusal of a schema concerns. */
+export function locatedSchemaError(error: unknown, { source, ruleSources }: SchemaManifest, now: Date): CliError {
+  const field = error instanceof EnvCliError ? error.details.violations[0]?.field : undefined;
+  const [, at, part = ''] = /\.variables\[(\d+)\](?:\.(\w+))?/.exec(field ?? '') ?? [];
+  const rule = ruleSources[Number(at)];
+  if (rule === undefined) return locatedError(error, source, now);
+  const name = { '': 'rule', allowed: 'enum', max_age: 'maxAge' }[part] ?? part;
+  return locatedError(error, rule.source, now, { fields: { [part]: `the ${name} of ${rule.variable}` } });
 }
 
 export function changedSincePlan(what: string): CliError {
@@ -37,4 +49,16 @@ export function changedSincePlan(what: string): CliError {
     exitCodes.conflict,
     `another client changed ${what} after the plan was made. For a new plan, run the command again.`,
   );
+}
+
+export function needsSplit({ length }: readonly EnvironmentStep[]): CliError {
+  return refusedError(
+    `the changes of ${formatCount(length, 'environment')} do not fit into one atomic write. To allow several writes, add --split.`,
+  );
+}
+
+export function withNothingWritten(error: CliError): CliError {
+  // The outcome of a write without a response is unknown.
+  if (error.exitCode === exitCodes.unavailable || error.message.includes('Nothing was written')) return error;
+  return new CliError(error.exitCode, `${error.message} Nothing was written.`);
 }

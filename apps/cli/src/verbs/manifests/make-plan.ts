@@ -1,23 +1,34 @@
 import type { Client, Environment } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
-import { candidatesOf, environmentStepOf } from './environment-step.ts';
-import { locatedError } from './located-error.ts';
+import { environmentStepOf } from './environment-step.ts';
+import { locatedError, locatedSchemaError } from './located-error.ts';
 import { type EnvironmentManifest, type Manifest, type MirrorManifest, setLabel } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
 import { isDeclaredByOperator } from './owner-labels.ts';
-import type { MirrorStep, Plan, PlanFlags } from './plan.ts';
+import type { MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
 import { brakeOf, deletionOf } from './prune.ts';
+import { ifPermitted } from './rights.ts';
+import { schemaStepOf } from './schema-step.ts';
+import { inLinkOrder } from './step-order.ts';
+import { candidatesOf, ownVariables } from './variable-step.ts';
 
 /** Number of environments whose secrets are compared at the same time. */
 const comparisonsMax = 8;
 const strong = { consistency: 'strong', view: 'masked' } as const;
 
-/** Compares manifests with the cluster. Reads no secret and writes nothing. */
+/** Compares manifests with the cluster. Writes nothing, and reads no secrets except declared templates. */
 export async function makePlan(client: Client, manifests: readonly Manifest[], flags: PlanFlags, now: Date): Promise<Plan> {
   const declared = manifests.filter((manifest) => manifest.kind === 'Environment');
   const mirrors = manifests.filter((manifest) => manifest.kind === 'Mirror');
-  return { ...(await planEnvironments(client, declared, flags, now)), mirrors: await planMirrors(client, mirrors, now) };
+  const schemas: SchemaStep[] = [];
+  for (const manifest of manifests.filter((each) => each.kind === 'Schema')) {
+    const step = await schemaStepOf(client, manifest).catch((error: unknown) => {
+      throw locatedSchemaError(error, manifest, now);
+    });
+    if (step !== null) schemas.push(step);
+  }
+  return { schemas, ...(await planEnvironments(client, declared, flags, now)), mirrors: await planMirrors(client, mirrors, now) };
 }
 
 async function planEnvironments(
@@ -25,12 +36,13 @@ async function planEnvironments(
   manifests: readonly EnvironmentManifest[],
   flags: PlanFlags,
   now: Date,
-): Promise<Omit<Plan, 'mirrors'>> {
+): Promise<Pick<Plan, 'environments' | 'brake'>> {
   const names = new Set(manifests.map(({ name }) => name));
   const found = names.size === 0 ? [] : (await client.environments.batchGet([...names], strong)).environments;
   const byName = new Map(found.map((environment) => [environment.name, requireHeld(environment)]));
   const stepOf = async (manifest: EnvironmentManifest) => {
-    const current = byName.get(manifest.name) ?? null;
+    const masked = byName.get(manifest.name);
+    const current = masked === undefined ? null : await withTemplates(client, manifest, masked);
     const candidates = candidatesOf(manifest, current);
     if (Object.keys(candidates).length === 0) return environmentStepOf(manifest, current, [], flags);
     const { results } = await client.environments.compareSecrets(manifest.name, candidates).catch((error: unknown) => {
@@ -42,12 +54,39 @@ async function planEnvironments(
   for (let at = 0; at < manifests.length; at += comparisonsMax) {
     steps.push(...(await Promise.all(manifests.slice(at, at + comparisonsMax).map(stepOf))).filter((step) => step !== null));
   }
-  if (flags.prune !== true || flags.set === undefined) return { environments: steps, brake: null };
+  if (flags.prune !== true || flags.set === undefined) return { environments: inLinkOrder(steps, manifests, found), brake: null };
 
   const owned = await environmentsOfSet(client, flags.set);
-  const environments = [...steps, ...owned.filter(({ name }) => !names.has(name)).map(deletionOf)];
-  const variables = owned.reduce((sum, { name }) => sum + (byName.get(name)?.variables.length ?? 0), 0);
+  const surplus = owned.filter(({ name }) => !names.has(name));
+  // A list of names does not show the sources of templates.
+  const deleted =
+    flags.split === true && surplus.length > 1
+      ? (
+          await client.environments.batchGet(
+            surplus.map(({ name }) => name),
+            strong,
+          )
+        ).environments
+      : [];
+  const environments = inLinkOrder([...steps, ...surplus.map(deletionOf)], manifests, [...found, ...deleted]);
+  const variables = owned.reduce((sum, { name }) => sum + ownVariables(byName.get(name)).length, 0);
   return { environments, brake: brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake) };
+}
+
+/** The masked view hides the string of a template whose result is secret. */
+async function withTemplates(client: Client, manifest: EnvironmentManifest, masked: Environment): Promise<Environment> {
+  const declared = new Set(
+    manifest.variables?.filter(({ update }) => update !== null && 'template' in update).map(({ name }) => name),
+  );
+  const variables = ownVariables(masked)
+    .filter(({ name, template }) => template?.text === null && declared.has(name))
+    .map(({ name }) => name);
+  if (variables.length === 0) return masked;
+  const response = await ifPermitted(client, 'reveal', masked.name, () =>
+    client.environments.get(masked.name, { ...strong, view: 'full', variables }),
+  );
+  const revealed = new Map(response?.environment.variables.map((variable) => [variable.name, variable]));
+  return { ...masked, variables: masked.variables.map((variable) => revealed.get(variable.name) ?? variable) };
 }
 
 /** An environment that has moved to Kubernetes keeps the label of its set, but no longer belongs to it. */

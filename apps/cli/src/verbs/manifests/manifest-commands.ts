@@ -14,12 +14,12 @@ export function fileOption(): Option {
 }
 
 export function addApplyVerb(program: Command, state: ProgramState): void {
-  const apply = program.command('apply').description('Create and change environments and mirrors from manifests');
+  const apply = program.command('apply').description('Create and change environments, schemas and mirrors from manifests');
   addOutputOption(addWaitOption(apply))
     .addOption(fileOption().makeOptionMandatory())
-    .option('--dry-run', 'only show the plan')
+    .option('--dry-run', 'only show the plan, its effect on dependents, and a refusal')
     .option('--set <name>', 'mark the environments as parts of this set')
-    .option('--prune', 'delete the environments and variables of the set that the files lack')
+    .option('--prune', 'delete the environments, variables and link grants of the set that the files lack')
     .option('--delete-brake <percent>', 'maximum share of the set that --prune deletes (default: 50)', percentArgument)
     .option('--split', 'use several writes if the changes do not fit into one')
     .option('--reason <text>', 'reason for the change, shown in the history');
@@ -31,7 +31,8 @@ export function addApplyVerb(program: Command, state: ProgramState): void {
       'sops -d payments.yaml | env-cli apply -f -',
     ],
     `All environments change in one revision, and only if no other client changed them since the plan.
-Mirrors follow one by one. A plan shows no values. 'env-cli export --manifest' prints a manifest.`,
+Schemas are written before them, and mirrors after them. A plan shows no values.
+'env-cli export --manifest' prints a manifest.`,
   );
   setAction<ApplyFlags>(apply, state, async (invocation, _operands, flags) =>
     (await import('./apply.ts')).apply(invocation, flags),

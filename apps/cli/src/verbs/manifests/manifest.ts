@@ -1,4 +1,4 @@
-import type { MirrorDefinition } from '@env-cli/client';
+import type { GenerateOptions, LinkGrant, MirrorDefinition, Schema } from '@env-cli/client';
 
 import { type CliError, refusedError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
@@ -23,7 +23,14 @@ export interface DeclaredVariable {
   readonly name: string;
   readonly source: Source;
   /** Null: the variable stays as it is. */
-  readonly update: { readonly value: string; readonly secret?: boolean } | { readonly sealed: string } | null;
+  readonly update:
+    | { readonly value: string; readonly secret?: boolean }
+    | { readonly sealed: string }
+    | { readonly template: string; readonly secret?: boolean }
+    | { readonly generate: GenerateOptions }
+    | null;
+  /** Milliseconds since 1970, or 0 for never. If absent, the manifest leaves the expiry to the cluster. */
+  readonly expireMs?: number;
 }
 
 export interface EnvironmentManifest {
@@ -33,6 +40,10 @@ export interface EnvironmentManifest {
   /** Null: the object does not declare variables. */
   readonly variables: readonly DeclaredVariable[] | null;
   readonly providers: readonly string[];
+  /** Null: the parents stay as they are. */
+  readonly parents: readonly string[] | null;
+  /** Null: the grants stay as they are, also with `--prune`. */
+  readonly linkGrants: readonly LinkGrant[] | null;
 }
 
 export interface MirrorManifest {
@@ -42,11 +53,28 @@ export interface MirrorManifest {
   readonly definition: MirrorDefinition;
 }
 
-export type Manifest = EnvironmentManifest | MirrorManifest;
+export interface SchemaManifest {
+  readonly kind: 'Schema';
+  readonly name: string;
+  readonly source: Source;
+  readonly schema: Schema;
+  /** In the order of the rules. */
+  readonly ruleSources: readonly { readonly variable: string; readonly source: Source }[];
+}
+
+export type Manifest = EnvironmentManifest | MirrorManifest | SchemaManifest;
 
 /** Whether the object only asks the operator for a Secret. */
 export function declaresNothing(manifest: Manifest): boolean {
-  return manifest.kind === 'Environment' && manifest.variables === null && manifest.providers.length === 0;
+  return (
+    manifest.kind === 'Environment' &&
+    (manifest.variables ?? manifest.parents ?? manifest.linkGrants) === null &&
+    manifest.providers.length === 0
+  );
+}
+
+export function formatScope(scope: string): string {
+  return scope === '' ? '*' : scope;
 }
 
 export function formatSource({ file, line }: Source): string {

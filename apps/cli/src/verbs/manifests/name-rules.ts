@@ -10,11 +10,17 @@ export const environmentRule: NameRule = {
   allowed: 'up to 8 segments of a-z, 0-9, ., _ and -, separated by /, for example payments/prod',
 };
 
+export const scopeRule: NameRule = {
+  pattern: /^(?=.{1,256}$)[a-z0-9][a-z0-9._-]*(?:\/[a-z0-9][a-z0-9._-]*){0,7}\/?$/,
+  allowed: "an environment, a prefix such as payments/, or '*' for all environments",
+};
+
 export const variableRule: NameRule = {
   pattern: /^[A-Za-z_][\w.-]{0,255}$/,
   allowed: 'up to 256 letters, digits, _, . and -, with a letter or _ at the start',
 };
 
+/** Also the rule for schemas. */
 export const mirrorRule: NameRule = {
   pattern: /^[a-z0-9][a-z0-9._-]{0,63}$/,
   allowed: 'up to 64 characters of a-z, 0-9, ., _ and -, with a letter or digit at the start',

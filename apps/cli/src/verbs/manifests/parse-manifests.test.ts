@@ -1,15 +1,18 @@
 import { readFileSync } from 'node:fs';
 
+import { writeYaml } from '@env-cli/formats/yaml';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
 import { run } from '../../testing/run-program.ts';
 import { parseManifests } from './parse-manifests.ts';
+import { schemaObjectOf } from './schema-object.ts';
 
 const head = 'apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: a, namespace: shop }\n';
 /** The variable is in line 6. */
 const declaring = (variable: string): string => `${head}spec:\n  variables:\n  - ${variable}\n`;
 const mirror = (target: string): string => `${head.replace('Environment', 'Mirror')}spec:\n  target: ${target}\n`;
+const schema = (rules: string): string => `${head.replace('Environment', 'Schema')}spec: { scope: a/, variables: ${rules} }\n`;
 
 test.each([
   [declaring('{ name: A, value: pass,hunter2 }'), 'line 6: unknown field in spec.variables[0]. The fields are name, value'],
@@ -26,6 +29,20 @@ test.each([
   [declaring('{ name: A, value: "sealed:v1:x", secret: false }'), 'always a secret'],
   [declaring('{ name: A, value: "ENC[AES256_GCM,data:x]" }'), 'sops -d'],
   [declaring('{ name: A, valueFrom: {} }'), 'needs the operator'],
+  [declaring('{ name: A, value: hunter2, template: x }'), 'has value and template'],
+  [declaring('{ name: A, template: "sealed:v1:x" }'), 'sealed template'],
+  [declaring('{ name: A, generate: true }'), 'generate must be {}'],
+  [declaring('{ name: A, generate: { bytes: hunter2 } }'), 'has 12 to 1024 bytes'],
+  [declaring('{ name: A, generate: {}, secret: false }'), 'always a secret'],
+  [declaring('{ name: A, value: x, expires: 90d }'), 'expires must be a date'],
+  [declaring('{ name: A, expires: never }'), 'expires needs value'],
+  [`${head}spec: { parents: [a, a] }`, 'parents[1] repeats'],
+  [`${head}spec: { linkGrants: [{ scope: '' }] }`, "'*' for all"],
+  [`${head}spec: { linkGrants: [{ scope: a, variables: [] }] }`, 'omit the list'],
+  [schema('{ A=hunter2: {} }'), 'a key of spec.variables must be'],
+  [schema('{ A: { enum: [] } }'), 'empty enum'],
+  [schema('{ A: { maxAge: 90 } }'), 'maxAge must be a duration'],
+  [schema('{}').replace('env-cli.io', 'envcli.io'), 'apiVersion must be'],
   [declaring('name: A\n  - name: A'), 'line 7: A is already declared in line 6'],
   [`${head}spec:\n  variables:\n`, 'line 5: spec.variables must be a list'],
   [
@@ -38,7 +55,7 @@ test.each([
   [mirror('{ provider: file, format: xml }'), 'line 5: spec.target.format must be one of'],
   [mirror('{ provider: file, region: x }'), 'The fields are provider, directory, format'],
   ['A=hunter2\n', 'line 1: the document must be a mapping'],
-  ['# nothing\n---\n', 'contains no Environment and no Mirror'],
+  ['# nothing\n---\n', 'contains no Environment, Schema or Mirror'],
 ])('wrong manifest %# is refused with its place and without its content', async (stdin, message) => {
   const { exitCode, stdout, stderr } = await run(['apply', '-f', '-'], { stdin });
   expect(stderr).toContain(message);
@@ -96,4 +113,18 @@ test('apply knows exactly the fields of the CRD', async () => {
     const { stderr } = await run(['apply', '-f', '-'], { stdin });
     expect(/The fields are ([^.]+)/.exec(stderr)?.[1]?.split(', ').toSorted()).toEqual(Object.keys(expected).toSorted());
   }
+});
+
+test('a Schema of another program is skipped', () => {
+  expect(parseManifests('f', schema('{}').replace('env-cli.io', 'kafka.example'))).toEqual([]);
+});
+
+test('a printed schema is read as the same schema', () => {
+  const variables = {
+    A: { required: true, secret: true, local: true, pattern: String.raw`sk_\w{2,}`, maxAgeMs: 5_400_000, description: 'a: b' },
+    B: { type: 'number', min: '0', max: '1.10', enum: ['1', '', 'null'] },
+    C: {},
+  } as const;
+  const given = { name: 'a', scope: '', partial: ['a/'], closed: true, variables };
+  expect(parseManifests('f', writeYaml(schemaObjectOf(given)))).toMatchObject([{ schema: given }]);
 });

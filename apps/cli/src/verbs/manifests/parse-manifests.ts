@@ -5,6 +5,7 @@ import { environmentManifestOf } from './environment-manifest.ts';
 import { Field } from './field.ts';
 import { apiVersion, type Manifest, refusedAt } from './manifest.ts';
 import { mirrorManifestOf } from './mirror-manifest.ts';
+import { schemaManifestOf } from './schema-manifest.ts';
 
 /** `cat` of files from Windows leaves their byte order marks at the starts of lines. */
 const innerByteOrderMark = /(?<=[\r\n])\uFEFF/g;
@@ -29,10 +30,11 @@ function manifestsOf(object: Field): readonly Manifest[] {
   if (isForeign(object)) return [];
   const sops = object.optional('sops');
   if (sops !== undefined) throw refusedAt(sops.source, "the file is encrypted by SOPS. Run 'sops -d FILE | env-cli apply -f -'");
-  const kind = object.required('kind').oneOf('Environment', 'Mirror', 'Store', 'List');
+  const kind = object.required('kind').oneOf('Environment', 'Mirror', 'Schema', 'Store', 'List');
   if (kind === 'List') return object.required('items').items().flatMap(manifestsOf);
   object.only('apiVersion', 'kind', 'metadata', 'spec', 'status').required('apiVersion').oneOf(apiVersion);
   if (kind === 'Store') return [];
+  if (kind === 'Schema') return [schemaManifestOf(object)];
   return [kind === 'Mirror' ? mirrorManifestOf(object) : environmentManifestOf(object)];
 }
 
@@ -41,5 +43,7 @@ function isForeign(object: Field): boolean {
   const version = object.optional('apiVersion')?.string();
   const kind = object.optional('kind')?.string();
   if (version === undefined || kind === undefined) return false;
+  // Other programs have a kind Schema too, and schemas are never pruned.
+  if (kind === 'Schema' && /^env.?cli/i.test(version)) return false;
   return !/^(?:env-cli\.io|ENC\[)/i.test(version) && !/^(?:Environment|Mirror|List)$/i.test(kind);
 }

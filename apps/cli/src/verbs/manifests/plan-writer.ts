@@ -1,24 +1,27 @@
-import { type Client, EnvCliError } from '@env-cli/client';
+import { isDeepStrictEqual } from 'node:util';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import type { Client } from '@env-cli/client';
+
+import { CliError } from '../../errors/cli-error.ts';
 import { formatCount } from '../../output/text.ts';
-import { MirrorWait, type WaitFlags } from '../environments/mirror-wait.ts';
-import { changedSincePlan, locatedError, locatedWriteError } from './located-error.ts';
+import { MirrorWait } from '../environments/mirror-wait.ts';
+import { changedSincePlan, locatedError, locatedWriteError, needsSplit, withNothingWritten } from './located-error.ts';
 import { mirrorDifferences } from './mirror-step.ts';
-import type { EnvironmentStep, MirrorStep, Plan } from './plan.ts';
+import { previewPlan } from './plan-preview.ts';
+import type { EnvironmentStep, MirrorStep, Plan, SchemaStep, WriteFlags } from './plan.ts';
+import { storedSchema } from './schema-step.ts';
+import { exceedsOneWrite, writeSteps } from './step-write.ts';
 
-export interface WriteFlags extends WaitFlags {
-  /** Allows several writes for environments that do not fit into one. */
-  readonly split?: boolean;
-  readonly reason?: string;
-}
-
-/** Executes a plan: all environments in one write, then one mirror after another. */
+/** Executes a plan: the schemas, then all environments in one write, then one mirror after another. */
 export class PlanWriter {
   /** The revisions of the writes that changed environments. */
   readonly revisions: number[] = [];
   /** The names of the mirrors that were created or changed. */
   readonly mirrors: string[] = [];
+  /** The names of the schemas that were created or changed. */
+  readonly schemas: string[] = [];
+  /** The effects of all writes on environments that they did not name. */
+  readonly dependents = { changed: 0, frozen: 0, pending: false };
   readonly wait: MirrorWait;
   readonly #client: Client;
   readonly #flags: WriteFlags;
@@ -33,50 +36,57 @@ export class PlanWriter {
   }
 
   /** The message of a failure says how much of the plan was written. */
-  async write({ environments, mirrors }: Plan): Promise<void> {
+  async write(plan: Plan): Promise<void> {
+    const { schemas, environments, mirrors } = plan;
     try {
+      // A wrong link in the files must not leave a changed schema.
+      if (schemas.length > 0) await previewPlan(this.#client, plan, this.#flags, this.#now());
+      for (const step of schemas) await this.#writeSchema(step);
       if (environments.length > 0) await this.#writeEnvironments(environments);
       for (const step of mirrors) await this.#writeMirror(step);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       if (this.#writtenObjects > 0) {
-        const part = `${this.#writtenObjects} of ${formatCount(environments.length + mirrors.length, 'object')}`;
+        const part = `${this.#writtenObjects} of ${formatCount(schemas.length + environments.length + mirrors.length, 'object')}`;
         throw new CliError(
           error.exitCode,
-          `${error.message} The plan was applied in part: the first ${part}. The next run continues.`,
+          `${error.message.replace(' Nothing was written.', '')} The plan was applied in part: the first ${part}. The next run continues.`,
         );
       }
-      // The outcome of a write without a response is unknown.
-      throw error.exitCode === exitCodes.unavailable
-        ? error
-        : new CliError(error.exitCode, `${error.message} Nothing was written.`);
+      throw withNothingWritten(error);
     }
   }
 
   /** The capacity of a write depends on the state and on the mirrors, so only the cluster can say whether the steps fit. */
   async #writeEnvironments(steps: readonly EnvironmentStep[]): Promise<void> {
-    const { split = false, reason = 'env-cli apply' } = this.#flags;
-    const request = {
-      operations: steps.flatMap(({ operations }) => operations),
-      conditions: steps.map(({ condition }) => condition),
-    };
     try {
-      const { changed, revision } = await this.wait.write((wait) =>
-        this.#client.environments.write(request, { reason, ...wait }),
+      const { changed, revision, dependents } = await this.wait.write((wait) =>
+        writeSteps(this.#client, steps, { reason: this.#flags.reason ?? 'env-cli apply', ...wait }),
       );
       if (changed) this.revisions.push(revision);
+      this.dependents.changed += dependents?.changed ?? 0;
+      this.dependents.frozen += dependents?.frozen ?? 0;
+      this.dependents.pending ||= dependents?.pending ?? false;
       this.#writtenObjects += steps.length;
     } catch (error) {
       if (steps.length === 1 || !exceedsOneWrite(error)) throw locatedWriteError(error, steps, this.#now());
-      if (!split) {
-        throw refusedError(
-          `the changes of ${formatCount(steps.length, 'environment')} do not fit into one atomic write. To allow several writes, add --split.`,
-        );
-      }
+      if (this.#flags.split !== true) throw needsSplit(steps);
       const half = Math.ceil(steps.length / 2);
       await this.#writeEnvironments(steps.slice(0, half));
       await this.#writeEnvironments(steps.slice(half));
     }
+  }
+
+  async #writeSchema({ manifest: { name, source, schema }, current }: SchemaStep): Promise<void> {
+    try {
+      // As for a mirror, a change between these two calls is overwritten.
+      if (!isDeepStrictEqual(await storedSchema(this.#client, name), current)) throw changedSincePlan(`schema ${name}`);
+      await this.#client.schemas.put(schema);
+    } catch (error) {
+      throw locatedError(error, source, this.#now());
+    }
+    this.schemas.push(name);
+    this.#writtenObjects++;
   }
 
   async #writeMirror({ manifest: { name, source, definition }, current }: MirrorStep): Promise<void> {
@@ -95,11 +105,4 @@ export class PlanWriter {
     this.mirrors.push(name);
     this.#writtenObjects++;
   }
-}
-
-/** Whether a refusal concerns the size of the whole write, and not one of its parts. */
-function exceedsOneWrite(error: unknown): boolean {
-  if (!(error instanceof EnvCliError)) return false;
-  const field = error.details.violations[0]?.field;
-  return field === undefined ? error.reason.endsWith('TOO_LARGE') : field === 'operations' || field === 'conditions';
 }

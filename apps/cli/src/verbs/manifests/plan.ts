@@ -1,16 +1,32 @@
-import type { Condition, Mirror, Operation } from '@env-cli/client';
+import type { Condition, Mirror, Operation, Schema } from '@env-cli/client';
 
-import type { EnvironmentManifest, MirrorManifest } from './manifest.ts';
+import type { WaitFlags } from '../environments/mirror-wait.ts';
+import type { EnvironmentManifest, MirrorManifest, SchemaManifest } from './manifest.ts';
 
 /** A line of a plan. It has no value of any variable, because the output of `sops -d` does not show which ones were encrypted. */
 export interface PlanItem {
-  readonly kind: 'Environment' | 'Mirror';
+  readonly kind: 'Environment' | 'Mirror' | 'Schema';
   readonly name: string;
-  /** A variable, `label KEY` or a field of a mirror. Empty for the whole object. */
+  /** A variable, `label KEY`, `link parents`, `link grant SCOPE` or a field. Empty for the whole object. */
   readonly key: string;
   /** `unknown`: the caller has no right to compare the secret. */
   readonly action: 'create' | 'update' | 'delete' | 'unknown';
   readonly note: string;
+}
+
+export type Difference = Pick<PlanItem, 'key' | 'action' | 'note'>;
+
+/** A consequence of a plan that is no difference from the files. `violation`: the present content violates a changed schema. */
+export interface Effect extends Omit<PlanItem, 'action'> {
+  readonly action: 'follow' | 'freeze' | 'violation' | 'unchecked';
+}
+
+export interface SchemaStep {
+  readonly manifest: SchemaManifest;
+  readonly items: readonly PlanItem[];
+  readonly effects: readonly Effect[];
+  /** The schema as the plan saw it. */
+  readonly current: Schema | null;
 }
 
 /** The change of one environment. It is never divided among writes. */
@@ -20,7 +36,7 @@ export interface EnvironmentStep {
   readonly items: readonly PlanItem[];
   readonly operations: readonly Operation[];
   /** Holds while the environment is as the plan saw it. */
-  readonly condition: Condition;
+  readonly condition: Extract<Condition, { kind: 'at-revision' }>;
 }
 
 export interface MirrorStep {
@@ -32,6 +48,7 @@ export interface MirrorStep {
 
 /** Contains only the objects that differ. */
 export interface Plan {
+  readonly schemas: readonly SchemaStep[];
   readonly environments: readonly EnvironmentStep[];
   readonly mirrors: readonly MirrorStep[];
   /** Why the delete brake stops the plan, or null. */
@@ -41,10 +58,16 @@ export interface Plan {
 export interface PlanFlags {
   readonly set?: string;
   readonly prune?: boolean;
+  /** Allows several writes for environments that do not fit into one. */
+  readonly split?: boolean;
   /** In percent. */
   readonly deleteBrake?: number;
 }
 
-export function itemsOf({ environments, mirrors }: Plan): readonly PlanItem[] {
-  return [...environments, ...mirrors].flatMap(({ items }) => items);
+export interface WriteFlags extends WaitFlags, Pick<PlanFlags, 'split'> {
+  readonly reason?: string;
+}
+
+export function itemsOf({ schemas, environments, mirrors }: Plan): readonly PlanItem[] {
+  return [...schemas, ...environments, ...mirrors].flatMap(({ items }) => items);
 }

@@ -39,7 +39,7 @@ export async function readManifests(
     if (!isEmpty) continue;
     const next =
       path === '-' ? 'Check the program that writes to it' : "To create one, run 'env-cli export --manifest ENVIRONMENT'";
-    throw refusedError(`${from} contains no Environment and no Mirror. ${next}. Nothing was written.`);
+    throw refusedError(`${from} contains no Environment, Schema or Mirror. ${next}. Nothing was written.`);
   }
   return [...manifests.values()];
 }
