@@ -46,8 +46,8 @@ export class GuardedApi {
       const path = join(folder, 'master.key');
       writeFileSync(path, `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
       const file = masterKeyFile(path);
-      const keys = await file.keys();
-      const keyring = await Keyring.open(member, { masterKeys: { ...file, keys: () => Promise.resolve(keys) }, log });
+      const keys = file.keys();
+      const keyring = await Keyring.open(member, { masterKeys: { ...file, keys: () => keys }, log });
       await switchAccessOn(member, grants);
       const seen: Seen = { events: [], faults: [] };
       const calls = await InProcessApi.of(member, {
