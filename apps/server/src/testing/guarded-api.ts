@@ -47,7 +47,12 @@ export class GuardedApi {
       writeFileSync(path, `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
       const file = masterKeyFile(path);
       const keys = file.keys();
-      const keyring = await Keyring.open(member, { masterKeys: { ...file, keys: () => keys }, log });
+      const keyring = await Keyring.open(member, {
+        masterKeys: { ...file, keys: () => keys },
+        activationDelayMs: 0,
+        dataKeyAgeMaxMs: Number.MAX_SAFE_INTEGER,
+        log,
+      });
       await switchAccessOn(member, grants);
       const seen: Seen = { events: [], faults: [] };
       const calls = await InProcessApi.of(member, {

@@ -37,13 +37,17 @@ export function setDetailed(
   } else {
     if (input.type !== null && input.type !== 'none') return { code: 'invalid-value', problem: templateTypeProblem };
     if (seals && input.value?.kind === 'plain') return { code: 'secret-not-sealed' };
-    const secret = input.secret ?? present?.details?.template?.secret ?? present?.secret ?? false;
+    const secret = input.secret ?? (isOwn ? present?.details?.template?.secret : undefined) ?? present?.secret ?? false;
     const { value, hash } = input.value === null ? present! : input;
     variable = { name: input.name, value: value!, secret, hash, type: null, comment: input.comment ?? present?.comment ?? none };
     template = { secret, references, parts: [] };
     if (!hasLinks(draft.properties)) draft.properties = withParents(draft.properties, []);
   }
-  const isKept = present !== null && (input.value === null || input.facts?.isKept === true || isSameValue(variable, present));
+  const isKept =
+    present !== null &&
+    (input.value === null ||
+      input.facts?.isKept === true ||
+      (isSameValue(variable, present) && JSON.stringify(references) === JSON.stringify(present.details?.template?.references)));
   const expireMs = input.expireMs ?? (isKept ? (present.details?.expireMs ?? 0) : 0);
   const details = { expireMs, origin: template === null ? '' : draft.name, template };
   draft.setVariable(template === null && expireMs === 0 ? variable : { ...variable, details });

@@ -14,6 +14,7 @@ import { LinkIndex } from '../links/link-index.ts';
 import { hasLinkGrants, hasLinks } from '../links/link-properties.ts';
 import { subjectOfList } from '../links/link-rows.ts';
 import type { LinkedCommand } from '../links/linked-changes.ts';
+import { markOverrides } from '../links/override-marks.ts';
 import { Propagation } from '../links/propagation.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
 import { SharedWrites } from '../regions/shared/shared-writes.ts';
@@ -59,6 +60,9 @@ export class WriteApplier {
     settings: WriteSettings,
     work: WorkMeter,
   ): CommandResult {
+    const read = (name: string): EnvironmentDraft => this.#transaction.draft(command.namespace, name, this.#stampOf(command));
+    const limitRefusal = markOverrides(drafts, body.operations, { read, work });
+    if (limitRefusal !== null) return { kind: 'refused', refusal: limitRefusal };
     const propagation = new Propagation(this.#linkedCommand(command, body.options?.checks ?? [], settings, work), drafts);
     const refusal = propagation.prepareWrite(body, work) ?? work.refusalOf(propagation.rows);
     work.spendRest(propagation.rows);

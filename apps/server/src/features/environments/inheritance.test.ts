@@ -69,6 +69,19 @@ test('an override with the inherited value is an own secret, and the inherited o
   expect(await variable('app/prod', 'KEY')).toMatchObject({ value: 'new', origin: 'app/base' });
 });
 
+test('an override of a secret is secret, also as a template and in the write that sets the parents', async () => {
+  const overrides = { KEY: 'own', URL: { template: 'pg://u:own@${HOST}' }, HOST: 'own' };
+  await root.write([set('app/prod', overrides), set('app/new', overrides), child('app/new', 'app/base')]);
+  for (const name of ['app/prod', 'app/new'])
+    expect((await root.get(name, View.MASKED)).variables.map(({ value }) => value)).toEqual(['own', undefined, undefined]);
+});
+
+test('a template with other references loses its expiry', async () => {
+  await root.write([set('app/prod', { A: { template: '${HOST}', expireTime: timestampFromMs(2e12) } })]);
+  await root.write([set('app/prod', { A: { template: '${KEY}' } })]);
+  expect((await variable('app/prod', 'A')).expireTime).toBeUndefined();
+});
+
 test('a revocation freezes the dependents, which stay listed as uses and get no later value until a new grant', async () => {
   expect((await root.write([revoke('db', 'app/')])).dependents).toMatchObject({ frozen: 2 });
   await root.write([set('db', { PASSWORD: 'later' }), grant('db', 'other')]);
