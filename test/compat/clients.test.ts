@@ -6,6 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import * as presentSdk from '@env-cli/client';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
@@ -110,6 +111,37 @@ describe.each(pairs)('$title', ({ build, released }) => {
     await Promise.all([watch.return(), live.close()]);
   });
 
+  if (released === 'clients') {
+    test('the SDK follows a dependent through changes of its base, and cannot replace its links', async () => {
+      const present = await presentSdk.connect(cluster.addresses);
+      try {
+        await present.environments.create('base', { variables: { KEY: { value: 'a', secret: true }, OLD: '1' } });
+        await present.links.grant('base', { scope: 'child' });
+        await present.environments.create('child', { parents: ['base'], variables: { URL: { template: 'x:${KEY|url}' } } });
+      } finally {
+        await present.close();
+      }
+      const { environments } = client;
+      const live = await client.live('child').ready;
+      const changed = new Promise((done) => live.onChange(() => live.get('OLD') === undefined && done(live.get('URL'))));
+      const { revision } = await environments.set('base', { KEY: 'b/c' });
+      await environments.unset('base', ['OLD']);
+      const resolved = [
+        { name: 'KEY', value: 'b/c', secret: true },
+        { name: 'URL', value: 'x:b%2Fc', secret: true },
+      ];
+      const watch = environments.watch({ name: 'child', startRevision: revision, view: 'full' });
+      const { changes } = (await watch.next()).value as { readonly changes: readonly presentSdk.Change[] };
+      expect(changes[0]).toMatchObject({ revision, variables: resolved.map((after) => ({ after })) });
+      expect(await changed).toBe('x:b%2Fc');
+      await expect(environments.replace('child', { KEY: 'flat' })).rejects.toMatchObject({
+        details: { metadata: { reason: 'DEFINITION_REQUIRED' } },
+      });
+      expect((await environments.get('child', { view: 'full' })).environment.variables).toMatchObject(resolved);
+      await Promise.all([watch.return(), live.close()]);
+    });
+  }
+
   test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {
     const target = { provider: 'file', directory: join(folder, 'mirrored'), format: 'dotenv' } as const;
     await client.mirrors.create({ name: 'files', target, prefix: 'mirrored/' });
@@ -141,16 +173,30 @@ describe.each(pairs)('$title', ({ build, released }) => {
   }, 120_000);
 });
 
-test.each(releasedBuilds())('a member of %s refuses a dry run, and does not execute it', async (build) => {
-  const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-  const cluster = await LocalCluster.start({ memberCount: 1, program: () => unpackBuild(build, folder) });
-  const client = await presentSdk.connect(cluster.addresses, { timeoutMs: 60_000 });
-  try {
-    await expect(client.environments.create('dry', { dryRun: true })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
-    expect(await all(client.environments.list())).toEqual([]);
-  } finally {
-    await client.close();
-    await cluster.close();
-    rmSync(folder, { recursive: true, force: true });
-  }
-});
+test.each(releasedBuilds())(
+  'a member of %s executes no dry run, and stores no template, expiry or kept value wrongly',
+  async (build) => {
+    const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+    const cluster = await LocalCluster.start({ memberCount: 1, program: () => unpackBuild(build, folder) });
+    const client = await presentSdk.connect(cluster.addresses, { timeoutMs: 60_000 });
+    try {
+      await expect(client.environments.create('dry', { dryRun: true })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+      expect(await all(client.environments.list())).toEqual([]);
+      const { revision } = await client.environments.create('old', { variables: { A: '1' } });
+      for (const A of [{ template: 'x' }, { value: '2', expireTime: new Date() }, { keepValue: true }] as const)
+        await expect(client.environments.set('old', { A })).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+      const env = { ENV_CLI_ENDPOINT: cluster.addresses, XDG_CONFIG_HOME: folder };
+      for (const [condition, exitCode] of [
+        [revision, 0],
+        [revision + 1, 4],
+      ])
+        expect(await run(`rollback old ${revision} --dry-run --if-revision ${condition}`.split(' '), { env })).toMatchObject({
+          exitCode,
+        });
+    } finally {
+      await client.close();
+      await cluster.close();
+      rmSync(folder, { recursive: true, force: true });
+    }
+  },
+);

@@ -670,7 +670,7 @@ describe('arguments and requests', () => {
     expect(fakeMember.calls).toEqual([]);
     const ran = await run(['import', root, 'web/', '--create']);
     expect(ran.stderr).toContain(`Not imported, because the file contains no variables: ${local}.\n`);
-    expect(fakeMember.calls).toMatchObject([{ request: { operations: [{ environment: 'web', set: {} }] } }]);
+    expect(fakeMember.writes).toMatchObject([{ request: { operations: [{ environment: 'web', set: {} }] } }]);
     await writeFile(join(root, '.env'), '');
     expect(await run(['import', root, 'web/'])).toMatchObject({
       exitCode: 1,
@@ -688,7 +688,7 @@ describe('arguments and requests', () => {
     expect(ran).toMatchObject({ exitCode: 0, stdout: '' });
     expect(ran.stderr).toContain('100 %  2 of 2 environments\r\u001B[2K');
     expect(ran.stderr).toMatch(/Imported 2 environments from .*; 2 of them changed\.\n$/);
-    const sent = fakeMember.calls.map(({ request }) => (request as { operations: object[] }).operations[0]);
+    const sent = fakeMember.writes.map(({ request }) => (request as { operations: object[] }).operations[0]);
     expect(sent).toEqual([
       {
         environment: 'shop/eu/prod',
@@ -721,7 +721,7 @@ describe('arguments and requests', () => {
     expect((await run(['import', path, 'payments/dev', '-o', 'json'])).stderr).toContain(warning);
     const resolving = await run(['import', path, 'payments/dev', '-o', 'json', '--resolve-references']);
     expect(resolving).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('were not replaced') });
-    expect(fakeMember.calls.map(({ request }) => (request as { operations: object[] }).operations[0])).toMatchObject([
+    expect(fakeMember.writes.map(({ request }) => (request as { operations: object[] }).operations[0])).toMatchObject([
       { set: { variables: [{ name: 'HOST' }, { name: 'URL', value: 'http://${HOST}/' }] } },
       { set: { variables: [{ name: 'HOST' }, { name: 'URL', value: 'http://db/' }] } },
     ]);
@@ -766,7 +766,7 @@ describe('arguments and requests', () => {
     await writeFile(path, 'A=1\nexport B="two\nlines"\n');
     const ran = await run(['import', path, 'payments/dev', '--create', '--secret-names', 'B']);
     expect(ran).toMatchObject({ exitCode: 0, stdout: '', stderr: expect.stringContaining('payments/dev has the values of') });
-    expect(fakeMember.calls).toEqual([
+    expect(fakeMember.writes).toEqual([
       {
         method: 'Environments.Write',
         request: {
@@ -789,7 +789,7 @@ describe('arguments and requests', () => {
     await run(['import', '-', 'payments/dev', '--format', 'json', '--replace', '--secret'], {
       stdin: '{"N": 12345678901234567890, "T": true}',
     });
-    expect(fakeMember.calls[1]?.request).toMatchObject({
+    expect(fakeMember.writes[1]?.request).toMatchObject({
       operations: [
         {
           replace: {
@@ -1334,7 +1334,7 @@ describe('errors', () => {
     });
     expect(fakeMember.requests).toEqual([]);
     expect((await run([...args, '--allow-empty'], { stdin })).exitCode).toBe(0);
-    expect(fakeMember.calls[0]?.request).toMatchObject({ operations: [{ environment: 'payments/dev', replace: {} }] });
+    expect(fakeMember.writes[0]?.request).toMatchObject({ operations: [{ environment: 'payments/dev', replace: {} }] });
   });
 
   test('an error in a JSON file does not quote the file, because it may contain a secret', async () => {

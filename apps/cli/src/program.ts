@@ -51,7 +51,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
     // The reader has closed the pipe, as in `env-cli list | head`.
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') return exitCodes.ok;
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
-    const failure = failureOf(error, state.invocation?.attempt ?? {}, io.now());
+    const failure = failureOf(error, { ...state.invocation?.attempt, namespace: state.invocation?.settings.namespace }, io.now());
     await printMessage(io, `${styleFor(io.stderr, io, state.color).red('env-cli:')} ${failure.message}`).catch(() => undefined);
     // A message that contains a command already says what to do next.
     const isHelpUseful = failure.exitCode === exitCodes.usage && state.verb !== '' && !failure.message.includes("'env-cli ");

@@ -18,7 +18,8 @@ export function warning({ name, line }: FileVariable, problem: string): FileWarn
 const joinAdvice = 'To join such lines as sh and systemd do, add --format systemd.';
 
 const problems = {
-  reference: 'references such as ${NAME} were not replaced. To replace them with their values, add --resolve-references.',
+  reference:
+    'references such as ${NAME} were not replaced. To replace them with their values, add --resolve-references. To keep them as links, add --templates.',
   'continued line': `a line ends with a backslash, which remains a part of the value. ${joinAdvice}`,
   'escape of properties': String.raw`the backslash of \: \= or \uXXXX remains a part of the value. For a file of Java, add --format properties.`,
 } as const;

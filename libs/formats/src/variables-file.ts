@@ -12,6 +12,7 @@ import { LineError } from './line-error.ts';
 import { parseProperties } from './properties.ts';
 import { resolveReferences } from './references.ts';
 import { parseSystemd } from './systemd.ts';
+import { templatesOf } from './templates.ts';
 import { decodeText, detectUtf16 } from './text-file.ts';
 import { Assignments, type FileVariable } from './variable-limits.ts';
 
@@ -26,6 +27,8 @@ export type ImportFormat = 'dotenv' | 'json' | 'yaml' | 'env-file' | 'properties
 
 export interface FileVariables {
   readonly values: Readonly<Record<string, string>>;
+  /** With the option `templates`: the variables of a dotenv file that have references, in the syntax of templates. */
+  readonly templates?: Readonly<Record<string, string>>;
   /** Values that the author of the file probably meant in another way. */
   readonly warnings: readonly FileWarning[];
 }
@@ -35,6 +38,7 @@ export interface FileOptions {
   readonly format: ImportFormat | null;
   /** Whether references in a dotenv file are replaced by the values of earlier lines. */
   readonly resolveReferences: boolean;
+  readonly templates?: boolean;
 }
 
 /** Returns the format for the ending of a file name, or null. */
@@ -51,10 +55,11 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
   const format = named === null || named === 'jsonl' ? (/^\s*\{/.test(text) ? 'json' : 'dotenv') : named;
   try {
-    const { variables, warnings = [] } = await parse(text, format, options.resolveReferences);
+    const { variables, warnings = [], templates } = await parse(text, format, options);
     if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
     return {
       values: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
+      ...(templates && { templates }),
       warnings: [...warnings, ...variables.flatMap(warningIfEncrypted)],
     };
   } catch (error) {
@@ -80,16 +85,21 @@ function warningIfEncrypted(variable: FileVariable): readonly FileWarning[] {
   ];
 }
 
-interface Parsed {
+interface Parsed extends Pick<FileVariables, 'templates'> {
   readonly variables: readonly FileVariable[];
   readonly warnings?: readonly FileWarning[];
 }
 
-async function parse(text: string, format: ImportFormat, resolved: boolean): Promise<Parsed> {
+async function parse(text: string, format: ImportFormat, options: FileOptions): Promise<Parsed> {
   switch (format) {
     case 'dotenv': {
-      const variables = resolved ? resolveReferences(parseDotenv(text)) : parseDotenv(text);
-      return { variables, warnings: dotenvWarnings(variables) };
+      const variables = options.resolveReferences ? resolveReferences(parseDotenv(text)) : parseDotenv(text);
+      if (options.templates !== true) return { variables, warnings: dotenvWarnings(variables) };
+      return {
+        variables,
+        templates: templatesOf(variables),
+        warnings: dotenvWarnings(variables.map((each) => ({ ...each, dollars: [] }))),
+      };
     }
     case 'json':
       return { variables: parseJsonFile(text) };

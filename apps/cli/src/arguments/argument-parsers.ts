@@ -102,3 +102,28 @@ export function portArgument(text: string): number {
   if (!/^\d+$/.test(text) || port < 1 || port > 65_535) throw new InvalidArgumentError('Write a port from 1 to 65535.');
   return port;
 }
+
+/** Adds names to those of earlier options. An empty list, as from an unset variable of a script, must not mean "all". */
+export function filledNamesArgument(text: string, before: readonly string[] = []): readonly string[] {
+  const names = namesArgument(text.replace(/\s/g, ','));
+  if (names.length === 0) throw new InvalidArgumentError('Write at least one name.');
+  return [...before, ...names];
+}
+
+/** The scope of a link grant or a schema. The whole namespace must be written as `/` or `*`, and becomes the empty string. */
+export function scopeArgument(text: string): string {
+  if (text === '/' || text === '*') return '';
+  if (/^[a-z0-9][a-z0-9._/-]*$/.test(text)) return text;
+  throw new InvalidArgumentError('Write payments/prod for one environment, payments/ for all below it, or / for all.');
+}
+
+/** A time, the time after now (`90d`), or `never`, which gives null. */
+export function expiryArgument(text: string): (now: Date) => Date | null {
+  if (text === 'never') return () => null;
+  const afterMs = parseDurationMs(text);
+  if (afterMs !== null) return (now) => new Date(now.getTime() + afterMs);
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
+  // `Date` would read 30 February as a day in March.
+  if (day !== undefined && Date.parse(text) > 0 && new Date(day).toJSON()?.startsWith(day)) return () => new Date(text);
+  throw new InvalidArgumentError('Write a date such as 2027-03-01, the time after now such as 90d, or never.');
+}

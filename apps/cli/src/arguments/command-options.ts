@@ -43,10 +43,13 @@ export function addDryRunOption(command: Command): Command {
   return command.option('--dry-run', 'show the changes, and write nothing');
 }
 
-/** Adds the option of a verb that changes environments. */
+/** Adds the options of a verb that changes environments. */
 export function addWaitOption(command: Command): Command {
-  const text = 'wait until all mirrors have delivered the change; stop after 30 s, or when a mirror needs an operator';
-  return command.addOption(new Option('--wait <for>', text).choices(['mirrored']));
+  const text = 'wait until all mirrors have delivered the change (at most 30 s), or until all dependents are resolved (60 s)';
+  return command
+    .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved']))
+    .option('--freeze', 'freeze the dependents that would refuse the change')
+    .option('--atomic', 'write only if all dependents change in the same revision');
 }
 
 /** Adds the option for the output format. `first` is the default. Every verb also supports JSON and YAML. */

@@ -5,9 +5,9 @@ export const exitCodes = { ok: 0, refused: 1, usage: 2, notFound: 3, conflict: 4
 export const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   ok: 'Success.',
   refused:
-    'Refused: a value, name, limit or file is invalid (nothing was changed), a mirror needs an operator, or a check found a difference.',
+    'Refused: a value, name, limit or file is invalid (nothing was changed), a mirror needs an operator, or a check found a difference or a problem.',
   usage: 'Usage error: the command line is invalid. No request was sent to the cluster.',
-  notFound: 'Not found: the environment, variable, mirror or context does not exist.',
+  notFound: 'Not found: the environment, variable, link grant, schema, mirror or context does not exist.',
   conflict: 'Conflict: the name already exists, or another client has changed the environment. Nothing was changed.',
   unavailable:
     'Unavailable: no member or mirror was ready in time, or the outcome of a write is unknown. The message says which.',

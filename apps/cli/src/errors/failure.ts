@@ -4,6 +4,7 @@ import { shellWord } from '@env-cli/support';
 import { formatAge, oneLine } from '../output/text.ts';
 import { smallestRoles } from '../verbs/access/roles.ts';
 import { CliError, exitCodes } from './cli-error.ts';
+import { linkAdvice } from './link-advice.ts';
 
 const exitCodeByStatus: Partial<Record<StatusName, number>> = {
   NOT_FOUND: exitCodes.notFound,
@@ -24,6 +25,7 @@ const exitCodeByReason: Partial<Record<Reason, number>> = {
 
 /** The request that a verb made. Error messages use it. */
 export interface Attempt {
+  readonly namespace?: string | undefined;
   readonly environment?: string;
   /** The second environment of a comparison. */
   readonly otherEnvironment?: string;
@@ -68,7 +70,9 @@ function messageOf(error: EnvCliError, attempt: Attempt, now: Date): string {
   const formatMessage = messageFormatters[error.reason];
   if (formatMessage !== undefined) return formatMessage(error, attempt, now);
   // The message of a member already contains the next step.
-  return isFromMember(error) ? sentences(error.message) : sentences(error.message, error.next);
+  return isFromMember(error)
+    ? sentences(error.message, ...linkAdvice(error, attempt.namespace))
+    : sentences(error.message, error.next);
 }
 
 function isFromMember({ details }: EnvCliError): boolean {
@@ -82,6 +86,8 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   INVALID_FIELD: fieldMessage,
   TOO_LARGE: fieldMessage,
   CONDITION_FAILED: conditionMessage,
+  DEFINITION_REQUIRED: (error, attempt) =>
+    `${environmentOf(error, attempt)} has parents or templates, which this write would replace by values. Import it from a file of its own, or use 'env-cli apply'.`,
   ENVIRONMENT_NOT_FOUND: (error, attempt) => {
     const { atRevision = 0 } = attempt;
     if (atRevision > 0) {

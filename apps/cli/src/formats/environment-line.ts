@@ -8,6 +8,8 @@ export interface EnvironmentLine {
   readonly labels: Readonly<Record<string, string>>;
   /** Empty if the line has none. */
   readonly description: string;
+  /** Present if the line shows parents, templates or link grants, which `variables` lacks. */
+  readonly hasLinks?: true;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -22,6 +24,7 @@ const environmentFields: Readonly<Record<string, boolean>> = {
   createRevision: false,
   modifyRevision: false,
   version: false,
+  links: false,
 };
 const variableFields: Readonly<Record<string, boolean>> = {
   name: true,
@@ -29,6 +32,9 @@ const variableFields: Readonly<Record<string, boolean>> = {
   secret: true,
   type: true,
   comment: true,
+  expireTime: true,
+  origin: false,
+  template: false,
   valueBytes: false,
   valueHash: false,
   modifyRevision: false,
@@ -98,7 +104,13 @@ function environmentOf(fields: Fields): EnvironmentLine {
   if (!isObject(labels) || Array.isArray(labels) || Object.values(labels).some((value) => typeof value !== 'string'))
     throw problem('the field labels must be an object with strings');
   if (typeof description !== 'string') throw problem('the field description must be a string');
-  return { name, variables: updatesOf(variables), labels: labels as Readonly<Record<string, string>>, description };
+  return {
+    name,
+    variables: updatesOf(variables),
+    labels: labels as Readonly<Record<string, string>>,
+    description,
+    ...('links' in fields && { hasLinks: true }),
+  };
 }
 
 function updatesOf(variables: Fields | readonly unknown[]): Updates {
@@ -120,20 +132,24 @@ function updatesOf(variables: Fields | readonly unknown[]): Updates {
 function updateOf(name: string, given: unknown): VariableUpdate | string {
   if (!isObject(given)) return valueOf(name, given);
   checkFields(given, variableFields, `${name}: `);
-  const { secret = false, type = null, comment = '' } = given;
+  const { secret = false, type = null, comment = '', expireTime } = given;
+  if (typeof given['template'] === 'string') throw problem(`${name}: JSON Lines cannot define a template. Use 'env-cli apply'`);
   if (given['value'] === null && secret === true)
     throw problem(`the value of the secret ${name} is missing. To export secrets, use 'env-cli list --reveal -o jsonl'`);
   const value = valueOf(name, given['value']);
   if (typeof secret !== 'boolean') throw problem(`${name}: secret must be true or false`);
   if (type !== null && !types.has(type)) throw problem(`${name}: type must be one of ${[...types].join(', ')}`);
   if (typeof comment !== 'string') throw problem(`${name}: comment must be a string`);
-  if (!secret && type === null && comment === '') return value;
+  if (expireTime !== undefined && !(typeof expireTime === 'string' && /^\d{4}-/.test(expireTime) && Date.parse(expireTime) > 0))
+    throw problem(`${name}: expireTime must be a time such as 2027-03-01T00:00:00Z`);
+  if (!secret && type === null && comment === '' && expireTime === undefined) return value;
   return {
     value,
     // An import does not remove secret marks, and the cluster encrypts values unless `secret` is false.
     ...(secret ? { secret } : {}),
     ...(type === null ? {} : { type: type as VariableType }),
     ...(comment === '' ? {} : { comment }),
+    ...(expireTime === undefined ? {} : { expireTime: new Date(expireTime) }),
   };
 }
 

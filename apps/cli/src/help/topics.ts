@@ -72,6 +72,12 @@ function valuesHelp(): string {
   --secret NAME  asks for the value on a terminal, and does not show it
   --literal      @ and - have no special meaning
 
+With --template 'NAME=text', the text can contain references. Other values are never parsed.
+  \${NAME}              a variable of the same environment
+  \${ENVIRONMENT:NAME}  a variable of another one, which needs a link grant
+  \${NAME|url}          the value with percent-encoding
+  $\${                  the characters \${
+
 Keys and certificates that end with a line such as -----END OPENSSH PRIVATE KEY----- keep the line break,
 because OpenSSH does not read a private key without it.
 

@@ -31,6 +31,13 @@ const verbsOfOneName: ReadonlySet<string> = new Set([
   'create',
   'delete',
   'edit',
+  'explain',
+  'uses',
+  'link grant',
+  'link revoke',
+  'link parents',
+  'link detach',
+  'link show',
 ]);
 
 /** Runs a verb in one region of `--region-contexts`. It is never repeated in another one. */

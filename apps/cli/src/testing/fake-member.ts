@@ -103,6 +103,10 @@ export class FakeMember {
     return this.requests.filter(({ method }) => !method.startsWith('Sessions.'));
   }
 
+  get writes(): readonly RecordedRequest[] {
+    return this.requests.filter(({ method }) => method === 'Environments.Write');
+  }
+
   #respond<D extends DescMessage>(method: string, desc: D, request: MessageShape<D>): FakeResponse {
     const json = toJson(desc, request) as Record<string, unknown>;
     delete json['session'];

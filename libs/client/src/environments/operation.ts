@@ -18,7 +18,7 @@ export interface VariableUpdate {
 
 /**
  * A value with references. Needs the right `reveal` and feature level 4. Other writes can overtake the first write of a client with a
- * template or an expiry, so await writes that depend on each other.
+ * template, an expiry or `keepValue`, so await writes that depend on each other.
  */
 export interface TemplateUpdate extends Pick<VariableUpdate, 'secret' | 'comment' | 'expireTime'> {
   /** Can contain `${NAME}` and `${ENVIRONMENT:NAME}`. `${NAME|url}` percent-encodes the value, and `$${` is a literal `${`. */

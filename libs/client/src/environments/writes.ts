@@ -76,7 +76,7 @@ export class Writes {
     const timeoutMs = options.awaitResolved?.timeoutMs ?? resolvedWaitMsDefault;
     const pending = await untilResolved(this.#calls, sources, { ...options, timeoutMs }).then(
       () => false,
-      ({ reason }: EnvCliError) => reason !== 'EARLIER_VERSION',
+      ({ reason }: EnvCliError) => answer.dependents !== undefined || reason !== 'EARLIER_VERSION',
     );
     return pending || answer.dependents
       ? { ...answer, dependents: { changed: 0, frozen: 0, ...answer.dependents, pending } }
@@ -111,7 +111,11 @@ function hasIgnorableField(operation: Operation): boolean {
   if (!('variables' in operation)) return false;
   for (const name in operation.variables) {
     const update = operation.variables[name];
-    if (typeof update === 'object' && (isTemplateUpdate(update) || update.expireTime)) return true;
+    if (
+      typeof update === 'object' &&
+      (isTemplateUpdate(update) || update.expireTime || ('keepValue' in update && update.keepValue))
+    )
+      return true;
   }
   return false;
 }

@@ -10,6 +10,7 @@ import { PrefixJournal } from './prefix-journal.ts';
 
 const key = randomBytes(32);
 const addresses = ['a:1'];
+const variables: readonly object[] = [{ expireTime: new Date(1) }];
 let folder: string;
 let all: Map<string, Environment>;
 
@@ -28,7 +29,7 @@ async function save(
   descriptions: Readonly<Record<string, string>>,
   removed: readonly string[] = [],
 ): Promise<number> {
-  const changed = Object.entries(descriptions).map(([name, description]) => ({ name, description }) as Environment);
+  const changed = Object.entries(descriptions).map(([name, description]) => ({ name, description, variables }) as Environment);
   for (const environment of changed) all.set(environment.name, environment);
   for (const name of removed) all.delete(name);
   journal.save(all, { changed, removed }, { history: 'h', addresses, confirmedMs: 1 });
@@ -84,4 +85,9 @@ test('a journal needs its key and one of its addresses, and its removal includes
   journal.remove();
   await journal.flush();
   expect(readdirSync(folder)).toEqual([]);
+});
+
+test('a loaded variable has its expiry as a date', async () => {
+  await save(opened(), { a: '1' });
+  expect((await opened().load(addresses))?.environments.get('a')?.variables).toEqual(variables);
 });

@@ -16,6 +16,7 @@ export interface NameSource {
   readonly environments: (prefix: string) => Promise<readonly string[]>;
   readonly variables: (environment: string) => Promise<readonly string[]>;
   readonly mirrors: () => Promise<readonly string[]>;
+  readonly schemas: () => Promise<readonly string[]>;
   readonly contexts: () => readonly string[];
 }
 
@@ -138,6 +139,8 @@ async function completeOptionValue({ argChoices, long }: Option, current: string
     case '--public-key':
       return { kind: 'files' };
     case '--prefix':
+    case '--parents':
+    case '--scope':
       return filterNamesByPrefix(await names.environments(current), current);
     case undefined:
     default:
@@ -167,7 +170,11 @@ async function completeOperand(
     case 'prefix':
     case 'scope':
     case 'others':
+    case 'parents':
       return filterNamesByPrefix(await names.environments(current), current, 'environment');
+    case 'schema':
+      return filterNamesByPrefix(await names.schemas(), current, 'schema');
+    case 'variable':
     case 'names':
       return filterNamesByPrefix(await names.variables(operands[0] ?? ''), current, 'variable');
     case 'assignments': {

@@ -56,6 +56,11 @@ function namesFor(invocation: Invocation, words: readonly string[]): NameSource 
       }),
     variables: (name) => fetchNames(async ({ environments }) => namesOf((await environments.get(name)).environment.variables)),
     mirrors: () => fetchNames(async ({ mirrors }) => namesOf((await mirrors.list()).mirrors)),
+    schemas: () =>
+      fetchNames(async ({ schemas }) => {
+        for await (const { items } of schemas.list().pages()) return namesOf(items);
+        return [];
+      }),
     contexts: () => {
       try {
         return Object.keys(readContexts(invocation.io.env).contexts);

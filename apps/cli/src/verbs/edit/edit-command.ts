@@ -14,7 +14,7 @@ export function addEditVerb(program: Command, state: ProgramState): void {
   const edit = program.command('edit <environment>').description('Change an environment in your editor');
   addOutputOption(addWaitOption(addRevealOption(edit)))
     .addOption(
-      new Option('--format <format>', 'dotenv: only the variables; yaml: also labels, description, types and comments')
+      new Option('--format <format>', 'dotenv: only the variables; yaml: also labels, description, templates, types and comments')
         .choices(['dotenv', 'yaml'])
         .default('dotenv'),
     )

@@ -2,6 +2,7 @@ import type { Environment, Operation, Updates, Variable, VariableType, VariableU
 import { LineError, parseDotenv, quotedDotenvAssignment } from '@env-cli/formats';
 import { parseYaml, writeYaml, type YamlEntry } from '@env-cli/formats/yaml';
 
+import { formatOrigin } from '../../output/link-text.ts';
 import { formatCount, isLengthConcealed, oneLine } from '../../output/text.ts';
 
 export type EditFormat = 'dotenv' | 'yaml';
@@ -18,10 +19,12 @@ export class EditError extends Error {
   }
 }
 
+type EditedVariable = Partial<VariableUpdate> & { readonly template?: string };
+
 /** An environment after the edit. */
 export interface EditedEnvironment {
   /** A missing value does not change, because the editor did not show it. */
-  readonly variables: ReadonlyMap<string, Partial<VariableUpdate>>;
+  readonly variables: ReadonlyMap<string, EditedVariable>;
   /** Null: the format does not contain labels. */
   readonly labels: Readonly<Record<string, string>> | null;
   readonly description: string | null;
@@ -42,8 +45,21 @@ export function formatEditDocument(name: string, environment: Environment | null
   ];
   const hidden = environment?.variables.some(({ value }) => value === null) === true;
   if (hidden) head.splice(-1, 0, "# Secrets are hidden. --reveal shows them, 'env-cli unset' removes them.");
-  const body = format === 'dotenv' ? dotenvBody(environment) : yamlBody(environment);
+  const all = environment?.variables ?? [];
+  const notes = all.filter((each) => !isEditable(each, format) || each.template?.text === null).map(derivedLine);
+  if (notes.length > 0) head.push('# These variables keep their links, unless you give them a value below:', ...notes, '');
+  const editable = environment && { ...environment, variables: all.filter((each) => isEditable(each, format)) };
+  const body = format === 'dotenv' ? dotenvBody(editable) : yamlBody(editable);
   return `${head.join('\n')}\n${body}`;
+}
+
+/** The editor shows the definition. A dotenv file cannot declare a template. */
+function isEditable({ origin, template }: Variable, format: EditFormat): boolean {
+  return origin === undefined && (template === undefined || format === 'yaml');
+}
+
+function derivedLine(variable: Variable): string {
+  return oneLine(`# ${variable.name} (${formatOrigin(variable)}): ${variable.template?.text ?? variable.value ?? 'a secret'}`);
 }
 
 function dotenvBody(environment: Environment | null): string {
@@ -65,7 +81,13 @@ function yamlBody(environment: Environment | null): string {
   return writeYaml(whole);
 }
 
-function yamlEntry({ value, secret, type, comment }: Variable): string | Record<string, string | boolean> {
+function yamlEntry({ value, secret, type, comment, template }: Variable): string | Record<string, string | boolean> {
+  if (template !== undefined)
+    return {
+      ...(template.text !== null && { template: template.text }),
+      ...(template.secret && { secret: true }),
+      ...(comment !== '' && { comment }),
+    };
   if (value !== null && !secret && type === null && comment === '') return value;
   return {
     ...(value === null ? {} : { value }),
@@ -115,7 +137,7 @@ function fromDotenv(text: string): EditedEnvironment {
 }
 
 function fromYaml(entries: readonly YamlEntry[]): EditedEnvironment {
-  let variables: ReadonlyMap<string, Partial<VariableUpdate>> = new Map();
+  let variables: ReadonlyMap<string, EditedVariable> = new Map();
   let labels: EditedEnvironment['labels'] = {};
   let description = '';
   for (const { name, line, value } of entries) {
@@ -141,28 +163,31 @@ function stringValueOf({ name, line, value }: YamlEntry): string {
   throw new EditError(line, `${name} is a mapping, not a string`);
 }
 
-function updateOf(entry: YamlEntry): Partial<VariableUpdate> {
+function updateOf(entry: YamlEntry): EditedVariable {
   const { name, value } = entry;
   if (typeof value === 'string') return { value };
-  const update: { -readonly [Key in keyof VariableUpdate]?: VariableUpdate[Key] } = {};
+  const update: { -readonly [Key in keyof EditedVariable]: EditedVariable[Key] } = {};
   for (const part of value) {
     const text = stringValueOf(part);
-    if (part.name === 'value' || part.name === 'comment') update[part.name] = text;
+    if (part.name === 'value' || part.name === 'template' || part.name === 'comment') update[part.name] = text;
     else if (part.name === 'type') update.type = text as VariableType;
     else if (part.name === 'secret' && /^(true|false)$/.test(text)) update.secret = text === 'true';
     else
       throw new EditError(
         part.line,
-        `${name}: invalid field '${part.name}'. Fields are value, secret (true or false), type and comment`,
+        `${name}: invalid field '${part.name}'. Fields are value, template, secret (true or false), type and comment`,
       );
   }
+  if (update.template !== undefined && (update.value ?? update.type) !== undefined)
+    throw new EditError(entry.line, `${name}: a template has no value and no type`);
   return update;
 }
 
 /** Returns the operations that apply the edit in one write, or none if nothing was changed. */
 export function editOperations(name: string, before: Environment | null, edited: EditedEnvironment): readonly Operation[] {
   const set: Record<string, Updates[string]> = {};
-  const known = new Map((before?.variables ?? []).map((variable) => [variable.name, variable]));
+  const editable = (before?.variables ?? []).filter((each) => isEditable(each, edited.labels === null ? 'dotenv' : 'yaml'));
+  const known = new Map(editable.map((variable) => [variable.name, variable]));
   for (const [variable, update] of edited.variables) {
     const change = changeOf(variable, known.get(variable) ?? null, update);
     if (change !== null) set[variable] = change;
@@ -183,7 +208,8 @@ export function editOperations(name: string, before: Environment | null, edited:
 }
 
 /** Returns null if nothing changes. Fields that the update does not contain keep their values. */
-function changeOf(name: string, before: Variable | null, update: Partial<VariableUpdate>): Updates[string] | null {
+function changeOf(name: string, before: Variable | null, update: EditedVariable): Updates[string] | null {
+  if ((update.template ?? before?.template) !== undefined) return templateChangeOf(before, update);
   const { value = before?.value ?? undefined, ...marks } = update;
   const changed =
     before === null ||
@@ -197,6 +223,17 @@ function changeOf(name: string, before: Variable | null, update: Partial<Variabl
   // An unchanged type would need the right `reveal`.
   const { type, ...others } = marks;
   return { keepValue: true, ...others, ...(type === undefined || type === before.type ? {} : { type }) };
+}
+
+/** For a variable that is a template before or after the edit. */
+function templateChangeOf(before: Variable | null, { template, value, ...marks }: EditedVariable): Updates[string] | null {
+  if (value !== undefined) return { value, ...marks };
+  const { type, ...others } = marks;
+  if (template !== undefined && template !== before?.template?.text) return { template, ...others };
+  const { secret = before?.template?.secret, comment = before?.comment } = others;
+  return type === undefined && secret === before?.template?.secret && comment === before?.comment
+    ? null
+    : { keepValue: true, ...marks };
 }
 
 function labelOperations(

@@ -299,7 +299,7 @@ variables:
     ['variables:\n  A: [1]', 'line 3: A is a list or an alias, not a string. Quote a value'],
     [
       'variables:\n  A: {valeu: x}',
-      "line 3: A: invalid field 'valeu'. Fields are value, secret (true or false), type and comment.",
+      "line 3: A: invalid field 'valeu'. Fields are value, template, secret (true or false), type and comment.",
     ],
     ['variables:\n  A: {secret: true}', 'A needs a value: the variable is new.'],
     ['variables:\n  A: *hunter2', 'line 3: A is a list or an alias, not a string. Quote a value that starts with * or &.'],

@@ -15,7 +15,7 @@ import {
   withoutErrors,
   type EditFormat,
 } from './edit-document.ts';
-import { assertMirrored, writeModeOf, type WaitFlags } from '../environments/mirror-wait.ts';
+import { endWrite, type WaitFlags, writeModeOf } from '../environments/mirror-wait.ts';
 import { editInEditor } from './editor.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -64,7 +64,7 @@ export async function edit(invocation: Invocation, environment: string, flags: E
   if (response.preview !== undefined) return await printDryRun(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(invocation.io, `${environment} is at revision ${writtenRevision(response)}.${others}`);
-  assertMirrored(response);
+  await endWrite(invocation, response, flags);
 }
 
 /** Returns null if the environment does not exist and `mayBeAbsent` is set. */

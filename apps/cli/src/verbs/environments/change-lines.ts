@@ -1,7 +1,8 @@
-import type { Change, VariableChange } from '@env-cli/client';
+import type { Change, Variable, VariableChange } from '@env-cli/client';
 
+import { formatCauses, formatLinkGrant, formatOrigin } from '../../output/link-text.ts';
 import type { Style } from '../../output/style.ts';
-import { formatLabels, oneLine, formatValue } from '../../output/text.ts';
+import { formatLabels, formatTime, formatValue, oneLine } from '../../output/text.ts';
 
 /** Maximum number of variable names in a summary. */
 const namesMax = 6;
@@ -16,6 +17,8 @@ export function changeSummary(change: Change, style: Style): string {
   if (names.length > namesMax) shown.push(`and ${names.length - namesMax} more`);
   if (formatLabels(change.labelsBefore) !== formatLabels(change.labelsAfter) && change.kind !== 'deleted') shown.push('labels');
   if (change.description !== null) shown.push('description');
+  if (change.kind !== 'deleted' && linkLines(change, style) !== '') shown.push('links');
+  if (change.causes !== undefined) shown.push(oneLine(formatCauses(change)));
   return shown.join(' ');
 }
 
@@ -26,27 +29,44 @@ export function changeLines(
     labelsBefore,
     labelsAfter,
     description,
-  }: Pick<Change, 'variables' | 'labelsBefore' | 'labelsAfter' | 'description'>,
+    ...links
+  }: Pick<Change, 'linksBefore' | 'linksAfter' | 'variables' | 'labelsBefore' | 'labelsAfter' | 'description'>,
   style: Style,
 ): string {
   const lines = variables.map((variable) => variableLine(variable, style)).join('');
   const described = description === null ? '' : `${style.yellow('~ description')}: ${oneLine(description) || 'none'}\n`;
-  return lines + labelLines(labelsBefore, labelsAfter, style) + described;
+  return lines + labelLines(labelsBefore, labelsAfter, style) + described + linkLines(links, style);
+}
+
+function linkLines({ linksBefore, linksAfter }: Pick<Change, 'linksBefore' | 'linksAfter'>, style: Style): string {
+  const [from, to] = [linksBefore, linksAfter].map((links) => oneLine(links?.parents.join(', ') || 'none'));
+  const [before = [], after = []] = [linksBefore, linksAfter].map((links) => links?.grants.map(formatLinkGrant).map(oneLine));
+  return [
+    from === to ? '' : `${style.yellow('~ parents')}: ${from} → ${to}\n`,
+    ...before.filter((grant) => !after.includes(grant)).map((grant) => `${style.red('- link grant')} ${grant}\n`),
+    ...after.filter((grant) => !before.includes(grant)).map((grant) => `${style.green('+ link grant')} ${grant}\n`),
+  ].join('');
+}
+
+/** The origins of the sides of a change. Empty if all are own values. */
+function originNote(sides: readonly Variable[], style: Style): string {
+  const origins = [...new Set(sides.map(formatOrigin))];
+  return origins.join('') === '' ? '' : style.dim(`  (${oneLine(origins.map((each) => each || 'own value').join(' → '))})`);
 }
 
 /** Formats the change of a variable as a line of a diff. */
 export function variableLine({ name, before, after }: VariableChange, style: Style): string {
   const shownName = oneLine(name);
   if (before === null && after === null) return '';
-  if (before === null) return `${style.green(`+ ${shownName}`)}=${formatValue(after!, style)}\n`;
-  if (after === null) return `${style.red(`- ${shownName}`)}=${formatValue(before, style)}\n`;
+  if (before === null) return `${style.green(`+ ${shownName}`)}=${formatValue(after!, style)}${originNote([after!], style)}\n`;
+  if (after === null) return `${style.red(`- ${shownName}`)}=${formatValue(before, style)}${originNote([before], style)}\n`;
   const values = `${formatValue(before, style)} → ${formatValue(after, style)}`;
   const attributeChanges =
     before.value === after.value && before.valueHash === after.valueHash ? formatAttributeChanges(before, after) : '';
-  return `${style.yellow(`~ ${shownName}`)}: ${attributeChanges === '' ? values : attributeChanges}\n`;
+  return `${style.yellow(`~ ${shownName}`)}: ${attributeChanges === '' ? values : attributeChanges}${originNote([before, after], style)}\n`;
 }
 
-/** Formats changes of the secret mark, the type and the comment. */
+/** Formats changes of the properties of a variable whose value stays. */
 function formatAttributeChanges(
   before: NonNullable<VariableChange['before']>,
   after: NonNullable<VariableChange['after']>,
@@ -56,6 +76,10 @@ function formatAttributeChanges(
   if (before.type !== after.type) parts.push(`type ${before.type ?? 'none'} → ${after.type ?? 'none'}`);
   if (before.comment !== after.comment)
     parts.push(`comment ${oneLine(before.comment) || 'none'} → ${oneLine(after.comment) || 'none'}`);
+  const [expired, expires] = [before, after].map(({ expireTime = null }) => formatTime(expireTime) || 'never');
+  if (expired !== expires) parts.push(`expires ${expired} → ${expires}`);
+  const [from, to] = [before.template?.text, after.template?.text];
+  if (from && to && from !== to) parts.push(oneLine(`${from} → ${to}`));
   return parts.join(', ');
 }
 

@@ -1,4 +1,13 @@
-import type { Condition, Environment, EnvCliError, Operation, Updates, VariableUpdate } from '@env-cli/client';
+import type {
+  Condition,
+  EnvCliError,
+  Environment,
+  Operation,
+  TemplateUpdate,
+  Updates,
+  Variable,
+  VariableUpdate,
+} from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
@@ -12,6 +21,7 @@ import { confirm, type WriteFlags } from './write.ts';
 export interface CopyFlags extends WriteFlags {
   readonly replace?: boolean;
   readonly create?: boolean;
+  readonly flatten?: boolean;
 }
 
 /** `env-cli copy SOURCE TARGET`. Copies variables with all their attributes, labels and the description in one write. */
@@ -32,15 +42,34 @@ export async function copy(invocation: Invocation, source: string, target: strin
     const conditions: Condition[] = revision === undefined ? [] : [{ kind: 'at-revision', environment: target, revision }];
     const reason = flags.reason ?? `copy of ${source} at revision ${sourceEnvironment.modifyRevision}`;
     return await client.environments.write(
-      { operations: copyOperations(target, sourceEnvironment, before), conditions },
+      {
+        operations: copyOperations(target, flags.flatten ? flattened(sourceEnvironment) : sourceEnvironment, before),
+        conditions,
+      },
       { reason, ...writeModeOf(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
     );
   });
   await confirm(
     invocation,
     response,
+    flags,
     `${oneLine(target)} is a copy of ${oneLine(source)}, at revision ${writtenRevision(response)}`,
   );
+}
+
+function flattened({ links: _links, ...environment }: Environment): Environment {
+  return {
+    ...environment,
+    variables: environment.variables.map(({ origin: _origin, template: _template, ...variable }) => variable),
+  };
+}
+
+function ownVariables({ variables }: Environment): readonly Variable[] {
+  return variables.filter(({ origin }) => origin === undefined);
+}
+
+export function haveSameParents(one: Environment, other: Environment | null): boolean {
+  return (one.links?.parents ?? []).join() === (other?.links?.parents ?? []).join();
 }
 
 /** Returns the environment that will be replaced. Null: it does not exist, and `--create` is set. */
@@ -62,16 +91,20 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
   const labels = copiedLabels(sourceEnvironment, before);
   const secretsBefore = new Set(before?.variables.filter(({ secret }) => secret).map(({ name }) => name));
   const variables: Updates = Object.fromEntries(
-    sourceEnvironment.variables.map((variable) => [
+    ownVariables(sourceEnvironment).map((variable) => [
       variable.name,
       updateOf(sourceEnvironment, variable, secretsBefore.has(variable.name)),
     ]),
   );
-  if (before === null) return [{ kind: 'create', environment: target, variables, labels, description }];
-  const given = new Map(sourceEnvironment.variables.map((variable) => [variable.name, variable]));
+  const parents: Operation[] = haveSameParents(sourceEnvironment, before)
+    ? []
+    : [{ kind: 'set-parents', environment: target, parents: sourceEnvironment.links?.parents ?? [] }];
+  if (before === null) return [{ kind: 'create', environment: target, variables, labels, description }, ...parents];
+  const given = new Map(ownVariables(sourceEnvironment).map((variable) => [variable.name, variable]));
   // An update cannot remove the type of a variable, so the variable is removed and set again.
-  const removed = before.variables.filter(
-    ({ name, type }) => !given.has(name) || (type !== null && given.get(name)!.type === null),
+  const removed = ownVariables(before).filter(
+    ({ name, type, expireTime }) =>
+      !given.has(name) || (type !== null && given.get(name)!.type === null) || (expireTime && !given.get(name)!.expireTime),
   );
   return [
     { kind: 'unset', environment: target, names: removed.map(({ name }) => name) },
@@ -83,6 +116,7 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
       remove: Object.keys(before.labels).filter((key) => !Object.hasOwn(labels, key)),
     },
     { kind: 'describe', environment: target, description },
+    ...parents,
   ];
 }
 
@@ -92,10 +126,12 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
  */
 export function updateOf(
   environment: Environment,
-  { name, value, secret, type, comment }: Environment['variables'][number],
+  { name, value, secret, type, comment, template, expireTime }: Variable,
   wasSecret: boolean,
-): VariableUpdate {
+): VariableUpdate | TemplateUpdate {
   if (value === null)
     throw refusedError(`you have no access to the value of ${name} in ${environment.name}. Nothing was written.`);
-  return { value, comment, ...(secret || wasSecret ? { secret } : {}), ...(type === null ? {} : { type }) };
+  const mark = template?.secret ?? secret;
+  const properties = { comment, ...((mark || wasSecret) && { secret: mark }), ...(expireTime && { expireTime }) };
+  return template === undefined ? { value, ...properties, ...(type && { type }) } : { template: template.text!, ...properties };
 }

@@ -1,6 +1,7 @@
 import type { DiffAnswer, DiffOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { formatCauses } from '../../output/link-text.ts';
 import { changeLines, labelLines, variableLine } from './change-lines.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -82,14 +83,28 @@ async function lastChange(invocation: Invocation, { name, revision }: Side): Pro
     }
     throw neverExistedError(name, revision);
   });
-  const { variables, labelsBefore, labelsAfter, description, kind } = change;
+  const { variables, labelsBefore, labelsAfter, description, kind, linksBefore, linksAfter, causes } = change;
   const states = { leftExists: kind !== 'created', rightExists: kind !== 'deleted' };
-  const response = { header, variables, labelsBefore, labelsAfter, ...states, revision: change.revision, description };
+  const response = {
+    header,
+    variables,
+    labelsBefore,
+    labelsAfter,
+    ...states,
+    revision: change.revision,
+    description,
+    ...(linksBefore && { linksBefore }),
+    ...(linksAfter && { linksAfter }),
+    ...(causes && { causes }),
+  };
   if (await printAsData(invocation, response)) return;
   await printData(invocation.io, changeLines(change, invocation.style));
   const by = change.principal === '' ? '' : ` by ${oneLine(change.principal)}`;
   const when = change.time === null ? '' : `, ${formatAge(change.time, invocation.io.now())}`;
-  await printMessage(invocation.io, `${oneLine(name)} was ${kind} at revision ${change.revision}${by}${when}.`);
+  await printMessage(
+    invocation.io,
+    `${oneLine(name)} was ${kind} at revision ${change.revision}${by}${when}${causes ? `, ${formatCauses(change)}` : ''}.`,
+  );
 }
 
 /** Prints a comparison in the requested output format. */

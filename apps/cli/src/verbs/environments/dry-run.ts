@@ -3,6 +3,7 @@ import type { WriteAnswer } from '@env-cli/client';
 import type { Invocation } from '../../invocation.ts';
 import { formatDataLine, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { formatDependents } from '../../output/link-text.ts';
 import { changeLines } from './change-lines.ts';
 
 /** Prints the result of `--dry-run` for a single write. */
@@ -13,7 +14,7 @@ export async function printDryRun(invocation: Invocation, response: WriteAnswer)
 }
 
 /** Prints the changes of one write among several. As data, each change is a line or a document. */
-export async function printPreview({ io, output, style }: Invocation, { preview }: WriteAnswer): Promise<void> {
+export async function printPreview({ io, output, style }: Invocation, { preview, dependents }: WriteAnswer): Promise<void> {
   for (const change of preview?.changes ?? []) {
     await printData(
       io,
@@ -21,6 +22,8 @@ export async function printPreview({ io, output, style }: Invocation, { preview 
         `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style)}`,
     );
   }
+  const note = preview && dependents && formatDependents(dependents, { isDry: true });
+  if (note) await printMessage(io, preview.frozen === undefined ? note : `${note} Frozen: ${preview.frozen.join(', ')}.`);
   if (preview?.truncated)
     await printMessage(io, 'The changes are too large to show in full: variables or their earlier values are missing.');
 }

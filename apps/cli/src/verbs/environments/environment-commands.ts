@@ -3,9 +3,11 @@ import type { Command } from 'commander';
 import type { ProgramState } from '../../verb-action.ts';
 import { addEditVerb } from '../edit/edit-command.ts';
 import { addImportVerb } from '../import/import-command.ts';
+import { addExplainVerb, addLinkVerbs, addUsesVerb } from '../links/link-commands.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
 import { addRunVerb } from '../run/run-command.ts';
+import { addCheckVerb, addSchemaVerbs } from '../schemas/schema-commands.ts';
 import { addDiffVerb, addExportVerb, addGetVerb, addHistoryVerb, addListVerb, addWatchVerb } from './read-commands.ts';
 import {
   addCopyVerb,
@@ -25,6 +27,9 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addHistoryVerb,
     addDiffVerb,
     addCompareVerb,
+    addExplainVerb,
+    addUsesVerb,
+    addCheckVerb,
     addWatchVerb,
     addSetVerb,
     addMarkVerb,
@@ -40,6 +45,8 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addApplyVerb,
     addSealVerb,
     addRunVerb,
+    addLinkVerbs,
+    addSchemaVerbs,
   ];
   for (const addVerb of verbs) addVerb(program, state);
 }

@@ -5,6 +5,7 @@ import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { columnsOf, printData, printMessage } from '../../output/io.ts';
 import { formatData } from '../../output/data-output.ts';
+import { formatOrigin } from '../../output/link-text.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatValue, width } from '../../output/text.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -15,6 +16,8 @@ const columns: readonly Column[] = [
   { title: 'VALUE' },
   { title: 'TYPE', optional: true },
   { title: 'REVISION', align: 'right' },
+  { title: 'ORIGIN', optional: true },
+  { title: 'EXPIRES', optional: true },
   { title: 'COMMENT', optional: true, wraps: true },
 ];
 
@@ -44,6 +47,8 @@ export async function get(invocation: Invocation, environment: string, names: re
       formatValue(variable, invocation.style, valueMax),
       variable.type ?? '',
       String(variable.modifyRevision),
+      cell(formatOrigin(variable)),
+      expiryOf(variable),
       cell(variable.comment),
     ]);
     if (rows.length > 0) await printData(invocation.io, formatTable(columns, rows, invocation));
@@ -71,12 +76,19 @@ function valueCharactersMax({ io: { stdout } }: Invocation, variables: readonly 
   const lineWidth = columnsOf(stdout);
   if (lineWidth === null) return undefined;
   const revisions = Math.max('REVISION'.length, ...variables.map(({ modifyRevision }) => String(modifyRevision).length));
-  const types = widest(variables.map(({ type }) => (type === null ? 0 : Math.max(type.length, 'TYPE'.length) + 2)));
+  const optional = (title: string, textOf: (variable: Variable) => string): number =>
+    widest(variables.map(textOf).map((text) => (text === '' ? 0 : Math.max(text.length, title.length) + 2)));
+  const properties =
+    optional('TYPE', ({ type }) => type ?? '') + optional('ORIGIN', formatOrigin) + optional('EXPIRES', expiryOf);
   const comments = widest(variables.map(({ comment }) => (comment === '' ? 0 : Math.min(width(comment), commentPlaces) + 2)));
-  const others = widest(variables.map(({ name }) => width(name))) + 2 + types + revisions + 2 + comments;
+  const others = widest(variables.map(({ name }) => width(name))) + 2 + properties + revisions + 2 + comments;
   return Math.max(valueCharactersMin, lineWidth - others);
 }
 
 function widest(lengths: readonly number[]): number {
   return Math.max(0, ...lengths);
+}
+
+function expiryOf({ expireTime }: Variable): string {
+  return expireTime?.toISOString().split('T')[0] ?? '';
 }

@@ -6,7 +6,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from './dry-run.ts';
-import { assertMirrored } from './mirror-wait.ts';
+import { endWrite } from './mirror-wait.ts';
 import { assertOnlyNames, propertiesOf, setOptions, type PropertyFlags, type WriteFlags } from './write.ts';
 
 export type MarkFlags = PropertyFlags & WriteFlags;
@@ -22,8 +22,8 @@ export async function mark(
   flags: MarkFlags,
 ): Promise<void> {
   assertOnlyNames('mark', names);
-  const properties = propertiesOf(flags);
-  if (Object.keys(properties).length === 0) throw usageError('mark needs --secret, --no-secret, --comment or --type');
+  const properties = propertiesOf(flags, invocation.io.now());
+  if (Object.keys(properties).length === 0) throw usageError('mark needs --secret, --no-secret, --comment, --type or --expires');
   const variables: Updates = Object.fromEntries(names.map((name) => [name, { keepValue: true, ...properties }]));
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: Object.keys(variables) };
   const response = await withClient(invocation, ({ environments }) =>
@@ -36,5 +36,5 @@ export async function mark(
     else await printMessage(io, `${environment} is at revision ${writtenRevision(response)}.`);
     if (response.changed && flags.secret === true) await printMessage(io, earlierReaders);
   }
-  assertMirrored(response);
+  await endWrite(invocation, response, flags);
 }

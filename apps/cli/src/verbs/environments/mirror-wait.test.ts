@@ -17,6 +17,7 @@ beforeAll(async () => {
   member = await FakeMember.start({
     'Environments.Get': () => ({ environment: { name: 'a', modifyRevision: 3n } }),
     'Environments.BatchGet': () => ({}),
+    'Environments.Preview': () => ({}),
     'Environments.Write': ({ awaitMirrors }) => ({ revision: 4n, changed: true, mirrorsBehind: awaitMirrors ? ['files'] : [] }),
   });
 });

@@ -2,44 +2,64 @@ import type { WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { formatDependents } from '../../output/link-text.ts';
 import { formatStuckMirrors } from '../mirrors/stuck-mirrors.ts';
 
 export interface WaitFlags {
-  readonly wait?: 'mirrored';
+  readonly wait?: 'mirrored' | 'resolved';
   readonly dryRun?: boolean;
+  readonly freeze?: boolean;
+  readonly atomic?: boolean;
 }
 
-/** The options of a write for `--wait` and `--dry-run`. */
-export function writeModeOf({ wait, dryRun }: WaitFlags): Pick<WriteOptions, 'awaitMirrors' | 'dryRun'> {
-  if (dryRun === true) return { dryRun };
-  return wait === undefined ? {} : { awaitMirrors: {} };
+/** The options of a write for these flags. */
+export function writeModeOf({ wait, dryRun, freeze, atomic }: WaitFlags): WriteOptions {
+  const dependents = { ...(freeze && { freezeDependents: true }), ...(atomic && { atomic }) };
+  if (dryRun === true) return { ...dependents, dryRun };
+  return { ...dependents, ...(wait === 'mirrored' && { awaitMirrors: {} }), ...(wait === 'resolved' && { awaitResolved: {} }) };
 }
 
-/** Throws if a write waited for mirrors in vain. */
-export function assertMirrored({ mirrorsBehind, mirrorsStuck }: WriteAnswer): void {
-  if (mirrorsBehind.length === 0) return;
+/** Reports the dependents of a write. Throws if it waited in vain. */
+export async function endWrite({ io, output }: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
+  if (response.preview !== undefined) return;
+  const note = response.dependents && formatDependents(response.dependents);
+  if (note && output === 'table') await printMessage(io, note);
+  const error = waitErrorOf(response, flags);
+  if (error !== null) throw error;
+}
+
+function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, { wait }: WaitFlags): CliError | null {
+  if (wait === 'resolved' && dependents?.pending === true) {
+    const message =
+      "the change was written, but the wait for its dependents failed. To see their states, run 'env-cli uses SOURCE'.";
+    return new CliError(exitCodes.unavailable, message);
+  }
+  if (wait === undefined || mirrorsBehind.length === 0) return null;
   const problem = 'the change was written, but not delivered to all mirrors';
-  if (mirrorsStuck.length > 0) throw new CliError(exitCodes.refused, `${problem}. ${formatStuckMirrors(mirrorsStuck)}`);
+  if (mirrorsStuck.length > 0) return new CliError(exitCodes.refused, `${problem}. ${formatStuckMirrors(mirrorsStuck)}`);
   const commands = mirrorsBehind.map((name) => `'env-cli mirror status ${shellWord(name)}'`).join(' and ');
-  throw new CliError(exitCodes.unavailable, `${problem} within 30 s. To see the reason, run ${commands}.`);
+  return new CliError(exitCodes.unavailable, `${problem} within 30 s. To see the reason, run ${commands}.`);
 }
 
 /** `--wait` for a verb with several writes. After the first wait in vain, later writes do not wait, because each could take 30 s. */
 export class MirrorWait {
   readonly #flags: WaitFlags;
-  #undelivered: WriteAnswer | null = null;
+  #error: CliError | null = null;
 
   constructor(flags: WaitFlags) {
     this.#flags = flags;
   }
 
   async write(send: (options: WriteOptions) => Promise<WriteAnswer>): Promise<WriteAnswer> {
-    const response = await send(this.#undelivered === null ? writeModeOf(this.#flags) : {});
-    if (this.#flags.wait !== undefined && response.mirrorsBehind.length > 0) this.#undelivered ??= response;
+    const { wait: _wait, ...withoutWait } = this.#flags;
+    const response = await send(writeModeOf(this.#error === null ? this.#flags : withoutWait));
+    if (response.preview === undefined) this.#error ??= waitErrorOf(response, this.#flags);
     return response;
   }
 
   assertMirrored(): void {
-    if (this.#undelivered !== null) assertMirrored(this.#undelivered);
+    if (this.#error !== null) throw this.#error;
   }
 }

@@ -141,7 +141,7 @@ export function addExportVerb(program: Command, state: ProgramState): void {
 podman and kubectl --from-env-file. These programs do not support quotes, so a value with a line break is rejected.
 systemd is for EnvironmentFile=, and properties for Java. A warning names each value that a reader of dotenv would misread.
 
-The output contains names and values, but no secret marks, types, comments or labels. To copy an environment with
+The output contains names and resolved values, but no links, secret marks, types, comments or labels. To copy an environment with
 all of them, use 'env-cli copy'.`,
   );
   setAction<{ manifest?: boolean; publicKey?: string; firstKey?: boolean } & CodeVariableFlags>(

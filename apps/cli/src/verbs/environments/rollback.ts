@@ -1,11 +1,13 @@
-import type { Client } from '@env-cli/client';
+import type { DiffAnswer, EnvCliError, Environments, WriteAnswer } from '@env-cli/client';
 
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDiff } from './diff.ts';
-import { assertMirrored, writeModeOf, type WaitFlags } from './mirror-wait.ts';
+import { printDryRun } from './dry-run.ts';
+import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { markAdvice } from './secret-marks-hint.ts';
 
 export interface RollbackFlags extends WaitFlags {
@@ -22,50 +24,94 @@ export async function rollback(
 ): Promise<void> {
   const { dryRun = false, ifRevision, reason = `rollback to revision ${revision}` } = flags;
   invocation.attempt = { environment, ifRevision, atRevision: revision };
-  if (dryRun) {
-    const view = invocation.settings.reveal ? 'full' : 'masked';
-    const sides = { name: environment, revision: 0, otherName: environment, otherRevision: revision };
-    const response = await withClient(invocation, ({ environments }) =>
-      environments.diff(environment, { otherName: environment, otherRevision: revision, view }),
-    );
-    await printDiff(invocation, sides, response);
-    if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');
-    return;
-  }
-  const { response, unmarked } = await withClient(invocation, async ({ environments }) => {
-    const written = await environments.write(
+  const write = (environments: Environments): Promise<WriteAnswer> =>
+    environments.write(
       {
         operations: [{ kind: 'restore', environment, revision }],
         conditions: ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }],
       },
       { reason, ...writeModeOf(flags) },
     );
+  if (dryRun) return await showRollback(invocation, { environment, revision, ifRevision }, write);
+  const { response, unmarked, differing } = await withClient(invocation, async ({ environments }) => {
+    const written = await write(environments);
     // The rollback is done, so an error in the hint does not matter.
     return {
       response: written,
+      differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
       unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
     };
   });
+  const restored = differing.length === 0 ? 'state' : 'definition';
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
       response.changed
-        ? `${environment} has the state of revision ${revision} again. Its new revision is ${writtenRevision(response)}.`
-        : `${environment} already has the state of revision ${revision}. Nothing was changed.`,
+        ? `${environment} has the ${restored} of revision ${revision} again. Its new revision is ${writtenRevision(response)}.`
+        : `${environment} already has the ${restored} of revision ${revision}. Nothing was changed.`,
+    );
+  if (differing.length > 0)
+    await printMessage(
+      invocation.io,
+      `Because sources have changed, these variables still differ from revision ${revision}: ${differing.join(', ')}.`,
     );
   if (unmarked.length > 0) {
     const problem = `The rollback removed the secret mark of ${unmarked.join(', ')}, so every viewer can read the value.`;
     await printMessage(invocation.io, `${problem} ${markAdvice(invocation, environment, unmarked)}`);
   }
-  assertMirrored(response);
+  await endWrite(invocation, response, flags);
+}
+
+/** Prints a comparison, which also works for a viewer and at an earlier member. With links, only the preview shows the real effect. */
+async function showRollback(
+  invocation: Invocation,
+  {
+    environment,
+    revision,
+    ifRevision,
+  }: { readonly environment: string; readonly revision: number; readonly ifRevision: number | undefined },
+  preview: (environments: Environments) => Promise<WriteAnswer>,
+): Promise<void> {
+  const sides = { name: environment, revision: 0, otherName: environment, otherRevision: revision };
+  await withClient(invocation, async ({ environments }) => {
+    const view = invocation.settings.reveal ? 'full' : 'masked';
+    const difference = await environments.diff(environment, { otherName: environment, otherRevision: revision, view });
+    const tried = difference.rightExists ? await preview(environments).catch(nullIfUnavailable) : null;
+    if (tried === null && ifRevision !== undefined) {
+      const present = difference.leftExists
+        ? (await environments.get(environment, { home: false })).environment.modifyRevision
+        : 0;
+      if (present !== ifRevision)
+        throw new CliError(exitCodes.conflict, `${environment} is at revision ${present}, not ${ifRevision}.`);
+    }
+    const isDerived = derivedNamesOf(difference).length > 0;
+    if (
+      tried?.preview &&
+      (isDerived || tried.dependents || tried.preview.changes.some((each) => each.linksBefore ?? each.linksAfter))
+    ) {
+      if (!(await printAsData(invocation, { ...difference, ...tried }))) await printDryRun(invocation, tried);
+      return;
+    }
+    await printDiff(invocation, sides, difference);
+    if (isDerived)
+      await printMessage(invocation.io, 'This compares resolved values. A rollback keeps the present values of sources.');
+    if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');
+  });
+}
+
+function nullIfUnavailable(error: EnvCliError): null {
+  if (error.code === 'UNIMPLEMENTED' || error.code === 'PERMISSION_DENIED') return null;
+  throw error;
+}
+
+function derivedNamesOf({ variables }: DiffAnswer): readonly string[] {
+  return variables
+    .filter(({ before, after }) => [before, after].some((side) => side?.origin ?? side?.template))
+    .map(({ name }) => name);
 }
 
 /** The variables that stopped being secrets at a revision. */
-async function unmarkedBy(
-  environments: Client['environments'],
-  environment: string,
-  revision: number,
-): Promise<readonly string[]> {
+async function unmarkedBy(environments: Environments, environment: string, revision: number): Promise<readonly string[]> {
   for await (const { variables } of environments.history(environment, { revision, pageSize: 1 }))
     return variables.filter(({ before, after }) => before?.secret === true && after?.secret === false).map(({ name }) => name);
   return [];

@@ -1,6 +1,6 @@
 import type { Client, Environment, Updates } from '@env-cli/client';
-import { shellWord } from '@env-cli/support';
 
+import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
@@ -44,7 +44,8 @@ export class SecretMarksHint {
     if (this.#invocation.output !== 'table' || this.#hasMore || this.#examined++ >= examinedMax) return;
     const undeclared = Object.entries(variables).flatMap(([name, update]) => {
       if (typeof update === 'string') return [{ name, value: update }];
-      return update.secret === undefined && update.value !== undefined ? [{ name, value: update.value }] : [];
+      const value = 'template' in update ? update.template : update.value;
+      return update.secret === undefined && value !== undefined ? [{ name, value }] : [];
     });
     const suspects = new Set(undeclared.filter(({ name, value }) => looksLikeSecret(name, value)).map(({ name }) => name));
     if ((this.#comparesFolder ? undeclared.length : suspects.size) === 0) return;
@@ -63,7 +64,7 @@ export class SecretMarksHint {
     // A variable that was a secret before the write is still one.
     const stored = await environments.get(environment, { timeoutMs }).catch(() => null);
     const unmarked = (stored?.environment.variables ?? [])
-      .filter(({ name, secret }) => !secret && names.has(name))
+      .filter(({ name, secret, origin }) => !secret && origin === undefined && names.has(name))
       .map(({ name }) => name);
     if (unmarked.length === 0) return [];
     const model = this.#comparesFolder ? modelOf(unmarked, await folderOf({ environments }, environment)) : null;
@@ -86,8 +87,7 @@ export class SecretMarksHint {
 
 /** A sentence with the command that marks variables as secrets. */
 export function markAdvice({ settings: { namespace } }: Invocation, environment: string, names: readonly string[]): string {
-  const words = [environment, ...names, '--secret', ...(namespace === 'default' ? [] : ['--namespace', namespace])];
-  return `To mark ${names.length === 1 ? 'it' : 'them'}, run 'env-cli mark ${words.map(shellWord).join(' ')}'.`;
+  return `To mark ${names.length === 1 ? 'it' : 'them'}, run ${proposedCommand(namespace, 'mark', environment, ...names, '--secret')}.`;
 }
 
 async function folderOf({ environments }: Pick<Client, 'environments'>, environment: string): Promise<readonly Environment[]> {

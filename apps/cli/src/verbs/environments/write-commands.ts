@@ -1,6 +1,12 @@
 import { Option, type Command } from 'commander';
 
-import { labelArgument, requiredRevisionArgument } from '../../arguments/argument-parsers.ts';
+import {
+  expiryArgument,
+  filledNamesArgument,
+  labelArgument,
+  repeatedArgument,
+  requiredRevisionArgument,
+} from '../../arguments/argument-parsers.ts';
 import {
   addDryRunOption,
   addExamples,
@@ -15,7 +21,7 @@ import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
 import type { MarkFlags } from './mark.ts';
 import type { RollbackFlags } from './rollback.ts';
-import type { SetFlags, WriteFlags } from './write.ts';
+import type { CreateFlags, SetFlags, WriteFlags } from './write.ts';
 
 const typeNames = ['string', 'number', 'boolean', 'json', 'url', 'duration', 'bytes'];
 
@@ -35,7 +41,8 @@ export function addSetVerb(program: Command, state: ProgramState): void {
       'env-cli set payments/prod --secret API_KEY=@key.txt',
       'env-cli set payments/prod --secret API_KEY      # asks for the value',
       'pass show token | env-cli set payments/prod --secret TOKEN=-',
-      'env-cli set payments/prod --generate COOKIE_KEY',
+      'env-cli set payments/prod --generate COOKIE_KEY --expires 90d',
+      "env-cli set payments/prod --template 'DB_URL=postgres://${infra/db:HOST}/payments'",
       'env-cli set payments/prod RETRIES=3 --if-revision 12',
       'env-cli set payments/prod RETRIES=3 --wait mirrored',
     ],
@@ -49,7 +56,7 @@ export function addSetVerb(program: Command, state: ProgramState): void {
 export function addMarkVerb(program: Command, state: ProgramState): void {
   const mark = program
     .command('mark <environment> <names...>')
-    .description('Change the secret mark, comment or type of variables; their values do not change');
+    .description('Change the secret mark, comment, type or expiry of variables; their values do not change');
   addOutputOption(addWaitOption(addWriteOptions(addPropertyOptions(mark))));
   addExamples(
     addDryRunOption(mark),
@@ -84,19 +91,16 @@ export function addCreateVerb(program: Command, state: ProgramState): void {
   addOutputOption(addWaitOption(addValueOptions(create)))
     .option('--label <key=value>', 'label of the environment; can be repeated', labelArgument)
     .option('--description <text>', 'description of the environment')
+    .option('--parents <environments>', 'environments to inherit from; a later one wins: A,B', filledNamesArgument)
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
     addDryRunOption(create),
     ['env-cli create payments/prod --label team=payments --label tier=prod', 'env-cli create payments/dev DEBUG=1'],
     valuesHelp,
   );
-  setAction<SetFlags & { label?: Record<string, string>; description?: string }>(
-    create,
-    state,
-    async (invocation, { one, many }, flags) => {
-      await (await import('./write.ts')).create(invocation, one(0), many(1), flags);
-    },
-  );
+  setAction<CreateFlags>(create, state, async (invocation, { one, many }, flags) => {
+    await (await import('./write.ts')).create(invocation, one(0), many(1), flags);
+  });
 }
 
 export function addCopyVerb(program: Command, state: ProgramState): void {
@@ -107,6 +111,7 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
     .description('Copy an environment with its labels and description; secrets remain secrets');
   addOutputOption(addWaitOption(addWriteOptions(addReadOptions(copy))))
     .option('--replace', 'replace the target if it exists')
+    .option('--flatten', 'copy resolved values in place of parents and templates')
     .option('--create', 'with --replace: create the target if it does not exist');
   addExamples(
     addDryRunOption(copy),
@@ -116,7 +121,8 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
       'env-cli copy payments/prod payments/test --revision 12',
     ],
     `The copy has the same variables with their values, types, comments and secret marks. It is written as a whole or
-not at all. --if-revision applies to the target, and --revision to the source.`,
+not at all. --if-revision applies to the target, and --revision to the source.
+Parents and templates are copied, so their sources need link grants for the target. Link grants are not copied.`,
   );
   setAction<CopyFlags>(copy, state, async (invocation, { one }, flags) => {
     await (await import('./copy.ts')).copy(invocation, one(0), one(1), flags);
@@ -156,6 +162,7 @@ export function addDeleteVerb(program: Command, state: ProgramState): void {
 function addValueOptions(command: Command): Command {
   return addPropertyOptions(command)
     .option('--literal', 'give @ and - no special meaning in values')
+    .option('--template <assignment>', "set a value with references: 'URL=https://${HOST}/'; can be repeated", repeatedArgument)
     .option(
       '--generate <name>',
       'set a random secret: NAME or NAME:FORMAT:BYTES, such as KEY:hex:16; can be repeated',
@@ -168,5 +175,6 @@ function addPropertyOptions(command: Command): Command {
     .option('--secret', 'mark the variables as secrets')
     .option('--no-secret', 'remove the secret mark from the variables')
     .addOption(new Option('--type <type>', 'type that the values must match').choices(typeNames))
-    .option('--comment <text>', 'comment on the variables');
+    .option('--comment <text>', 'comment on the variables')
+    .option('--expires <time>', "when 'env-cli check' reports the values: 90d, 2027-03-01 or never", expiryArgument);
 }

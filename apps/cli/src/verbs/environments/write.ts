@@ -1,4 +1,12 @@
-import type { SetOptions, Updates, VariableType, VariableUpdate, WriteAnswer, WriteOptions } from '@env-cli/client';
+import type {
+  SetOptions,
+  TemplateUpdate,
+  Updates,
+  VariableType,
+  VariableUpdate,
+  WriteAnswer,
+  WriteOptions,
+} from '@env-cli/client';
 
 import { readAssignments } from '../../arguments/assignments.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -9,7 +17,7 @@ import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from './dry-run.ts';
 import { generatedValues } from './generated-values.ts';
-import { assertMirrored, writeModeOf, type WaitFlags } from './mirror-wait.ts';
+import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { SecretMarksHint } from './secret-marks-hint.ts';
 
 export interface WriteFlags extends WaitFlags {
@@ -21,12 +29,20 @@ export interface PropertyFlags {
   readonly secret?: boolean;
   readonly type?: VariableType;
   readonly comment?: string;
+  readonly expires?: (now: Date) => Date | null;
 }
 
 export interface SetFlags extends WriteFlags, PropertyFlags {
   readonly create?: boolean;
   readonly literal?: boolean;
   readonly generate?: readonly string[];
+  readonly template?: readonly string[];
+}
+
+export interface CreateFlags extends SetFlags {
+  readonly label?: Readonly<Record<string, string>>;
+  readonly description?: string;
+  readonly parents?: readonly string[];
 }
 
 /** `env-cli set ENVIRONMENT NAME=value…`. */
@@ -36,14 +52,17 @@ export async function set(
   assignments: readonly string[],
   flags: SetFlags,
 ): Promise<void> {
-  if (assignments.length === 0 && flags.generate === undefined) throw usageError('set needs NAME=value, or --generate NAME');
+  if (assignments.length === 0 && (flags.generate ?? flags.template) === undefined)
+    throw usageError('set needs NAME=value, or --generate NAME');
   const variables = await readUpdates(invocation, assignments, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(variables) };
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
     const response = await client.environments.set(environment, variables, setOptions(flags));
-    await confirm(invocation, response, `${environment} is at revision ${writtenRevision(response)}`, () => hint.print(client));
+    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`, () =>
+      hint.print(client),
+    );
   });
 }
 
@@ -57,7 +76,7 @@ export async function unset(
   assertOnlyNames('unset', names);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, variables: names };
   const response = await withClient(invocation, (client) => client.environments.unset(environment, names, setOptions(flags)));
-  await confirm(invocation, response, `${environment} is at revision ${writtenRevision(response)}`);
+  await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
 }
 
 /** The message does not contain the value, because it may be a secret. */
@@ -73,11 +92,11 @@ export async function create(
   invocation: Invocation,
   environment: string,
   assignments: readonly string[],
-  flags: SetFlags & { readonly label?: Readonly<Record<string, string>>; readonly description?: string },
+  flags: CreateFlags,
 ): Promise<void> {
   const variables = await readUpdates(invocation, assignments, flags);
   invocation.attempt = { environment, variables: Object.keys(variables) };
-  const { label: labels = {}, description = '', reason = '' } = flags;
+  const { label: labels = {}, description = '', reason = '', parents = [] } = flags;
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
@@ -85,10 +104,11 @@ export async function create(
       variables,
       labels,
       description,
+      parents,
       reason,
       ...writeModeOf(flags),
     });
-    await confirm(invocation, response, `${environment} was created at revision ${writtenRevision(response)}`, () =>
+    await confirm(invocation, response, flags, `${environment} was created at revision ${writtenRevision(response)}`, () =>
       hint.print(client),
     );
   });
@@ -101,27 +121,39 @@ export async function remove(invocation: Invocation, environment: string, flags:
   await confirm(
     invocation,
     response,
+    flags,
     `${environment} was deleted at revision ${writtenRevision(response)}. Its history remains until it is compacted`,
   );
 }
 
 async function readUpdates({ io }: Invocation, assignments: readonly string[], flags: SetFlags): Promise<Updates> {
-  const values = await readAssignments(assignments, io, { literal: flags.literal === true, secret: flags.secret === true });
+  const { template: templates = [] } = flags;
+  if (templates.length > 0 && flags.type !== undefined)
+    throw usageError('a template has no type. Remove --type, and use a schema');
+  const templateNames = new Set(templates.map((each) => each.split('=', 1)[0]));
+  const properties = propertiesOf(flags, io.now());
+  const values = await readAssignments([...assignments, ...templates], io, {
+    literal: flags.literal === true,
+    secret: flags.secret === true,
+  });
   const generated = generatedValues(flags.generate ?? [], Object.keys(values));
   if (generated.size > 0 && flags.secret === false) throw usageError('a generated value is a secret. Remove --no-secret');
   return Object.fromEntries(
     [...Object.entries(values), ...generated].map(([name, value]) => [
       name,
-      { value, ...propertiesOf(flags), ...(generated.has(name) && { secret: true }) },
+      templateNames.has(name)
+        ? ({ template: value, ...properties } as TemplateUpdate)
+        : { value, ...properties, ...(generated.has(name) && { secret: true }) },
     ]),
   );
 }
 
-export function propertiesOf({ secret, type, comment }: PropertyFlags): Omit<VariableUpdate, 'value'> {
+export function propertiesOf({ secret, type, comment, expires }: PropertyFlags, now: Date): Omit<VariableUpdate, 'value'> {
   return {
     ...(secret === undefined ? {} : { secret }),
     ...(type === undefined ? {} : { type }),
     ...(comment === undefined ? {} : { comment }),
+    ...(expires === undefined ? {} : { expireTime: expires(now) }),
   };
 }
 
@@ -135,10 +167,11 @@ export function setOptions(flags: WriteFlags & { readonly create?: boolean }): S
   };
 }
 
-/** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited for mirrors in vain. */
+/** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited in vain. */
 export async function confirm(
   invocation: Invocation,
   response: WriteAnswer,
+  flags: WaitFlags,
   sentence: string,
   printNotes?: () => Promise<void>,
 ): Promise<void> {
@@ -149,5 +182,5 @@ export async function confirm(
       response.changed ? `${sentence}.` : 'Nothing was changed, because the environment already has these values.',
     );
   await printNotes?.();
-  assertMirrored(response);
+  await endWrite(invocation, response, flags);
 }

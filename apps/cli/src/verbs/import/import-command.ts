@@ -39,7 +39,11 @@ export function addImportVerb(program: Command, state: ProgramState): void {
         'jsonl',
       ]),
     )
-    .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines');
+    .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
+    .addOption(
+      new Option('--templates', 'in a dotenv file, store values with references as templates').conflicts('resolveReferences'),
+    )
+    .option('--flatten', 'in JSON Lines, import the resolved values of environments with links');
   addExamples(
     addDryRunOption(importVerb),
     [
@@ -53,12 +57,13 @@ export function addImportVerb(program: Command, state: ProgramState): void {
     `Each file of a directory becomes an environment; .properties files need --format properties. The prefix / stands for no prefix.
 Without a known extension, a file that starts with { is JSON, and any other is dotenv. Encrypted and compressed files are refused.
 The verb names values that look like secrets. 'env-cli mark' marks them.
+Inherited variables and templates keep their links if the file has their present values.
 
 A dotenv file has lines of the form NAME=value:
   "…"         supports the escapes \\n \\r \\t \\\\ \\" \\$, and can contain line breaks
   '…'         has no escapes, and can contain line breaks
   #           starts a comment at the start of a line or after a space
-  \${NAME}     is kept as it is, unless --resolve-references is given
+  \${NAME}     is kept as it is, unless --resolve-references or --templates is given
 
 properties is the format of Java. systemd is the format of EnvironmentFile=, in which a backslash joins the next line.
 env-file is the format of docker run --env-file, which has no quotes. A file has at most 16 MiB and 4,096 variables.

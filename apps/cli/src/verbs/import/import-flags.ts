@@ -12,5 +12,9 @@ export interface ImportFlags extends WriteFlags {
   readonly format?: ImportFormat | 'jsonl';
   /** Replace references in dotenv files by the values of earlier lines. */
   readonly resolveReferences?: boolean;
+  /** Store values of dotenv files that have references as templates. */
+  readonly templates?: boolean;
+  /** Accept JSON Lines with links, and import their resolved values. */
+  readonly flatten?: boolean;
   readonly timeout?: string;
 }

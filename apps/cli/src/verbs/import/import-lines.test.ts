@@ -174,7 +174,7 @@ test('with --no-secret, only marked variables are secrets', async () => {
   fakeMember.requests.length = 0;
   const dotenv = await importLines(['-', 'a', '--no-secret', '--secret-names', 'K'], { stdin: 'A=1\nK=x\n' });
   expect(dotenv.exitCode).toBe(0);
-  expect(fakeMember.calls).toMatchObject([{ request: { operations: [{ set: { variables: [variables[0], variables[2]] } }] } }]);
+  expect(fakeMember.writes).toMatchObject([{ request: { operations: [{ set: { variables: [variables[0], variables[2]] } }] } }]);
 });
 
 test.each([

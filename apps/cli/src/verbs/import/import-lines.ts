@@ -27,6 +27,7 @@ import { LineWriter, type FailedLine } from './line-writer.ts';
 const writeTimeoutMs = 60_000;
 
 const canRepeat = 'You can import the same file again: equal values change nothing.';
+const keepLinks = "To keep them, use 'env-cli export --manifest' and 'env-cli apply'. To import resolved values, add --flatten";
 
 /**
  * `env-cli import FILE.jsonl [PREFIX]`. Writes the environment of each line while it reads the file, so that the file can have any size. `prefix`
@@ -53,6 +54,8 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
       for (const { line, text } of lines) {
         signal.throwIfAborted();
         const environment = parseEnvironmentLine(text, line);
+        if (environment.hasLinks && flags.flatten !== true)
+          throw new LineError(line, `${environment.name} has links. ${keepLinks}`);
         if (flags.replace === true && flags.allowEmpty !== true && Object.keys(environment.variables).length === 0)
           throw new LineError(line, `${environment.name} has no variables. To remove all its variables, add --allow-empty`);
         const variables = flags.secret === false ? declaredPlain(environment.variables) : environment.variables;
@@ -133,6 +136,7 @@ function checkFlags(flags: ImportFlags): void {
     ['--secret', flags.secret === true ? true : undefined, 'each line marks its own secrets'],
     ['--secret-names', flags.secretNames, 'each line marks its own secrets'],
     ['--resolve-references', flags.resolveReferences, 'it requires a dotenv file'],
+    ['--templates', flags.templates, 'it requires a dotenv file'],
   ] as const;
   for (const [name, value, reason] of unsupported)
     if (value !== undefined) throw usageError(`${name} cannot be used with JSON Lines, because ${reason}`);

@@ -23,6 +23,7 @@ import { endDryRuns, printPreview } from '../environments/dry-run.ts';
 import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
+import { writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { summarizeNames, readFolder } from './import-folder.ts';
 
@@ -80,6 +81,7 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const { file, format, environment } = source;
   if (flags.resolveReferences === true && format !== null && format !== 'dotenv')
     throw usageError('--resolve-references requires a dotenv file');
+  if (flags.templates === true && format !== null && format !== 'dotenv') throw usageError('--templates requires a dotenv file');
   const read = await parseImport(source, await readInput(io, file, inputLimits.variables), flags);
   const { from, variables } = read;
   const names = Object.keys(variables);
@@ -88,13 +90,13 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const response = await write(client, read, flags, writeModeOf(flags));
+    const response = await write(invocation, client, read, flags, writeModeOf(flags));
     const foreign = format === null ? foreignFormatOf(file) : null;
     if (foreign !== null)
       await printMessage(io, `${from} was read as dotenv, because env-cli does not read ${foreign}. Check the values.`);
     await printWarnings(invocation, [read]);
     const sentence = `${environment} has the values of ${from} (${formatCount(names.length, 'variable')}), at revision ${writtenRevision(response)}`;
-    await confirm(invocation, response, sentence, () => hint.print(client));
+    await confirm(invocation, response, flags, sentence, () => hint.print(client));
   });
 }
 
@@ -209,7 +211,7 @@ async function writeAll(
     for (const each of rest) {
       if (failed) return;
       try {
-        written.push(await wait.write((options) => write(client, each, flags, options)));
+        written.push(await wait.write((options) => write(invocation, client, each, flags, options)));
         progress.add(1);
       } catch (error) {
         if (!failed)
@@ -227,19 +229,25 @@ async function writeAll(
 
 async function parseImport({ file, format, environment }: VariablesFile, bytes: Uint8Array, flags: ImportFlags): Promise<Import> {
   const from = inputName(file);
-  const { values, warnings } = await parseVariables(from, bytes, {
+  const {
+    values,
+    warnings,
+    templates = {},
+  } = await parseVariables(from, bytes, {
     format,
     resolveReferences: flags.resolveReferences === true,
+    templates: flags.templates === true,
   });
   const { secretNames = [] } = flags;
   const unknown = secretNames.filter((name) => !Object.hasOwn(values, name));
   if (unknown.length > 0)
     throw refusedError(`--secret-names contains ${unknown.join(', ')}, but ${from} does not. Nothing was written.`);
   const variables: Updates = Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [
-      name,
-      secretNames.includes(name) ? { value, secret: true } : flags.secret === undefined ? value : { value, secret: flags.secret },
-    ]),
+    Object.entries(values).map(([name, value]) => {
+      const secret = secretNames.includes(name) || flags.secret;
+      if (Object.hasOwn(templates, name)) return [name, { template: templates[name]!, ...(secret !== undefined && { secret }) }];
+      return [name, secret === undefined ? value : { value, secret }];
+    }),
   );
   return { environment, from, variables, warnings };
 }
@@ -261,14 +269,19 @@ function assertMayBeEmpty(from: string, { replace, allowEmpty }: ImportFlags): v
   throw refusedError(`${from} contains no variables. Nothing was written. ${advice}`);
 }
 
-function write(
-  { environments }: Client,
+async function write(
+  { io }: Invocation,
+  client: Client,
   { environment, variables }: Import,
   { wait: _wait, ...flags }: ImportFlags,
   wait: WriteOptions,
 ): Promise<WriteAnswer> {
-  const options = { ...setOptions(flags), ...wait };
-  return flags.replace === true
-    ? environments.replace(environment, variables, options)
-    : environments.set(environment, variables, options);
+  const options = { ...setOptions(flags), ...wait, replace: flags.replace === true };
+  const { response, overridden } = await writeFileVariables(client, environment, variables, options);
+  if (overridden.length > 0)
+    await printMessage(
+      io,
+      `The file overrides inherited variables or templates of ${environment}: ${summarizeNames(overridden)}.`,
+    );
+  return response;
 }

@@ -1,4 +1,4 @@
-import type { Client, Environment, Operation, Variable } from '@env-cli/client';
+import type { Client, EnvCliError, Environment, Operation, Variable } from '@env-cli/client';
 import { planPromotion, planSelection, type PromotionStep } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
@@ -9,9 +9,9 @@ import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { variableLine } from '../environments/change-lines.ts';
-import { readTarget, updateOf } from '../environments/copy.ts';
+import { haveSameParents, readTarget, updateOf } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../environments/dry-run.ts';
-import { assertMirrored, writeModeOf } from '../environments/mirror-wait.ts';
+import { endWrite, writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { type LastPromotion, lastPromotion } from './last-promotion.ts';
 
@@ -33,6 +33,13 @@ interface Plan {
   readonly last: LastPromotion | null;
   readonly steps: readonly PromotionStep<Variable>[];
 }
+
+const reasonsToStay: Partial<Record<PromotionStep<Variable>['kind'], string>> = {
+  secret: 'a secret',
+  local: 'a local variable',
+  reference: 'a reference to another environment',
+  inherited: 'an inherited variable',
+};
 
 const byName = (environment: Environment | null): Map<string, Variable> =>
   new Map(environment?.variables.map((each) => [each.name, each]));
@@ -79,7 +86,7 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
           response.changed ? `${target} is at revision ${writtenRevision(response)}.` : 'Nothing was changed.',
         );
     }
-    assertMirrored(response);
+    await endWrite(invocation, response, flags);
   });
 }
 
@@ -97,17 +104,31 @@ async function planOf(
   const from = names.length > 0 && masked.variables.some(({ secret }) => secret) ? await readSource('full') : masked;
   invocation.attempt = { environment: target, mayCreate: true };
   const to = await readTarget(() => client.environments.get(target, { consistency: 'strong' }), flags);
-  const states = { source: byName(from), target: byName(to) };
+  const states = { source: byName(from), target: byName(to), sameParents: haveSameParents(from, to) };
   const unknown = names.filter((name) => !states.source.has(name) && !states.target.has(name));
   if (unknown.length > 0)
     throw new CliError(exitCodes.notFound, `neither ${source} nor ${target} has ${unknown.join(', ')}. Nothing was written.`);
   if (names.length > 0) return { from, to, last: null, steps: planSelection(states, names) };
   const last = await lastPromotion(client, from, to);
-  return { from, to, last, steps: planPromotion({ ...states, earlier: byName(last.earlier) }) };
+  const local = await localNames(client, [source, target]);
+  return { from, to, last, steps: planPromotion({ ...states, local, earlier: byName(last.earlier) }) };
+}
+
+async function localNames({ schemas }: Client, environments: readonly string[]): Promise<ReadonlySet<string>> {
+  const names = new Set<string>();
+  try {
+    for (const environment of environments) {
+      for await (const { variables } of schemas.list({ environment, consistency: 'strong' }))
+        for (const [name, { local }] of Object.entries(variables)) if (local) names.add(name);
+    }
+  } catch (error) {
+    if ((error as EnvCliError).code !== 'UNIMPLEMENTED') throw error;
+  }
+  return names;
 }
 
 function operationsOf(environment: string, { from, to, last, steps }: Plan): Operation[] {
-  const present = byName(to);
+  const present = new Map([...byName(to)].filter(([, { origin }]) => origin === undefined));
   // An update cannot remove the type of a variable, so the variable is removed and set again.
   const removed = steps.filter(
     (step) => step.kind === 'delete' || (step.kind === 'set' && step.variable.type === null && present.get(step.name)?.type),
@@ -132,20 +153,21 @@ async function printPlan(
   const lines = steps.map((step) => {
     const { name, kind } = step;
     const before = present.get(name) ?? null;
-    if (kind === 'secret')
-      return `${style.dim(`  ${name}: a secret, which stays ${before === null ? 'missing' : 'as it is'}`)}\n`;
+    const reason = kind === 'own' && before?.origin !== undefined ? reasonsToStay.inherited : reasonsToStay[kind];
+    if (reason !== undefined)
+      return `${style.dim(`  ${name}: ${reason}, which stays ${before === null ? 'missing' : 'as it is'}`)}\n`;
     if (kind === 'own')
       return `${style.dim(`  ${name}: ${before === null ? `stays deleted in ${target}` : `keeps the own value of ${target}`}`)}\n`;
     const after = step.kind === 'set' ? step.variable : null;
-    // A value that becomes a secret can be equal on both sides.
+    // A value that becomes a secret can be equal on both sides. A template has another result in the target.
     const shown = (side: Variable | null): Variable | null =>
-      side !== null && after?.secret === true ? { ...side, value: null } : side;
+      side && { ...side, value: after?.secret === true ? null : (side.template?.text ?? side.value) };
     return showsChanges ? variableLine({ name, before: shown(before), after: shown(after) }, style) : '';
   });
   await printData(io, lines.join(''));
   if (to !== null && last?.earlier === null)
     await printMessage(io, `No earlier promotion from ${from.name} is known, so only missing variables are added.`);
-  if (steps.some(({ kind }) => kind === 'own' || kind === 'secret')) {
+  if (steps.some(({ kind }) => !['set', 'delete', 'inherited'].includes(kind))) {
     const words = [from.name, target, 'NAME', ...(settings.namespace === 'default' ? [] : ['--namespace', settings.namespace])];
     await printMessage(io, `To promote a variable that stays, run 'env-cli promote ${words.map(shellWord).join(' ')}'.`);
   }

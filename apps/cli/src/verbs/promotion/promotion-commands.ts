@@ -46,7 +46,8 @@ export function addPromoteVerb(program: Command, state: ProgramState): void {
       'env-cli promote payments/staging payments/prod POOL_SIZE',
     ],
     `The first promotion only adds missing variables. Later ones also change and delete variables that the target has not
-changed itself. Secrets and own values change only if you name them. --if-revision applies to the target, and --revision
+changed itself. Secrets, own values, local variables and references to other environments change only if you name them.
+Parents never change. --if-revision applies to the target, and --revision
 to the source.`,
   );
   setAction<PromoteFlags>(promote, state, async (invocation, { one, many }, flags) => {

@@ -1,0 +1,36 @@
+import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { cell, type Column, formatTable } from '../../output/table.ts';
+import { formatAge, oneLine } from '../../output/text.ts';
+import { assertOnlyNames } from '../environments/write.ts';
+
+const columns: readonly Column[] = [
+  { title: 'NAME' },
+  { title: 'ORIGIN' },
+  { title: 'REVISION', align: 'right' },
+  { title: 'CHANGED', optional: true },
+  { title: 'NOTES', optional: true, wraps: true },
+];
+
+/** `env-cli explain ENVIRONMENT VARIABLE`. */
+export async function explain(invocation: Invocation, environment: string, name: string): Promise<void> {
+  const { io, settings } = invocation;
+  assertOnlyNames('explain', [name]);
+  invocation.attempt = { environment, atRevision: settings.revision };
+  const answer = await withClient(invocation, ({ links }) => links.explain(environment, name, readOptions(invocation)));
+  if (await printAsData(invocation, answer)) return;
+  const rows = answer.parts.map(({ depth, variable, origin, template, secret, revision, principal, time, overrides }) => [
+    '  '.repeat(depth) + cell(variable),
+    cell(origin),
+    revision === 0 ? '' : String(revision),
+    listOf(principal, time && formatAge(time, io.now())),
+    listOf(template && 'template', secret && 'secret', overrides.length > 0 && `overrides ${overrides.join(', ')}`),
+  ]);
+  await printData(io, formatTable(columns, rows, invocation));
+  if (answer.frozen !== '') await printMessage(io, `${environment} is frozen: ${oneLine(answer.frozen)}`);
+}
+
+function listOf(...parts: readonly (string | false | null)[]): string {
+  return cell(parts.filter(Boolean).join(', '));
+}

@@ -1,0 +1,105 @@
+import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
+import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
+import { cell, formatTable } from '../../output/table.ts';
+import { oneLine } from '../../output/text.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
+import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
+
+export interface GrantFlags extends WriteFlags {
+  readonly only?: readonly string[];
+  readonly replace?: boolean;
+}
+
+/** `env-cli link grant SOURCE SCOPE`. It narrows a grant only on request, because that freezes dependents. */
+export async function grant(invocation: Invocation, source: string, scope: string, flags: GrantFlags): Promise<void> {
+  const { only = [], replace = false, ifRevision } = flags;
+  assertOnlyNames('--only', only);
+  invocation.attempt = { environment: source, ifRevision, fields: { scope: `'${scope}'` } };
+  await withClient(invocation, async ({ environments, links }) => {
+    const present = only.length === 0 || replace ? null : (await environments.get(source)).environment;
+    const earlier = present?.links?.grants.find((each) => each.scope === scope)?.variables;
+    if (earlier?.length === 0)
+      throw refusedError(
+        `${formatLinkScope(scope)} can already use all variables of ${source}. To limit the grant, add --replace.`,
+      );
+    const given = { scope, variables: [...new Set([...(earlier ?? []), ...only])] };
+    const unchanged = present !== null &&
+      ifRevision === undefined && { ifRevision: present.modifyRevision, home: present.home ?? (false as const) };
+    const response = await links.grant(source, given, { ...setOptions(flags), ...unchanged });
+    await confirm(
+      invocation,
+      response,
+      flags,
+      `${source} is granted to ${formatLinkGrant(given)}, at revision ${writtenRevision(response)}`,
+    );
+  });
+}
+
+/** `env-cli link revoke SOURCE SCOPE`. A mistyped scope must not look like a success. */
+export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
+  invocation.attempt = { environment: source, ifRevision: flags.ifRevision };
+  const response = await withClient(invocation, ({ links }) => links.revoke(source, scope, setOptions(flags)));
+  const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
+  if (!response.changed) {
+    const command = proposedCommand(invocation.settings.namespace, 'link', 'show', source);
+    throw new CliError(exitCodes.notFound, `${source} has no ${named}. To list its link grants, run ${command}.`);
+  }
+  await confirm(invocation, response, flags, `The ${named} was removed from ${source} at revision ${writtenRevision(response)}`);
+}
+
+/** `env-cli link parents ENVIRONMENT PARENT…`. */
+export async function setParents(
+  invocation: Invocation,
+  environment: string,
+  parents: readonly string[],
+  flags: WriteFlags & { readonly none?: boolean },
+): Promise<void> {
+  if ((parents.length === 0) !== (flags.none === true)) throw usageError('link parents needs either the parents or --none');
+  invocation.attempt = { environment, ifRevision: flags.ifRevision };
+  const names = parents.flatMap((each) => each.split(','));
+  const response = await withClient(invocation, ({ links }) => links.setParents(environment, names, setOptions(flags)));
+  await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
+}
+
+/** `env-cli link detach ENVIRONMENT`. */
+export async function detach(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
+  invocation.attempt = { environment, ifRevision: flags.ifRevision };
+  const response = await withClient(invocation, ({ links }) => links.detach(environment, setOptions(flags)));
+  await confirm(invocation, response, flags, `${environment} has only own values, at revision ${writtenRevision(response)}`);
+}
+
+/** `env-cli link show ENVIRONMENT`. */
+export async function show(invocation: Invocation, name: string): Promise<void> {
+  invocation.attempt = { environment: name, atRevision: invocation.settings.revision };
+  const { header, environment } = await withClient(invocation, ({ environments }) =>
+    environments.get(name, readOptions(invocation)),
+  );
+  const { parents = [], grants = [] } = environment.links ?? {};
+  const templates = environment.variables.flatMap(({ name: variable, origin, template }) =>
+    template && origin === undefined ? [{ variable, ...template }] : [],
+  );
+  if (await printAsData(invocation, { header, parents, templates, grants })) return;
+  const rows = [
+    ...parents.map((parent) => ['parent', parent, '']),
+    ...templates.map(({ variable, text, sources }) => [
+      'template',
+      variable,
+      text ?? `(secret${sources.length === 0 ? '' : `, refers to ${sources.join(', ')}`})`,
+    ]),
+    ...grants.map(({ scope, variables }) => ['grant', formatLinkScope(scope), variables.join(', ') || 'all variables']),
+  ];
+  if (rows.length === 0) return await printMessage(invocation.io, `${name} has no parents, templates or link grants.`);
+  const columns = [{ title: 'KIND' }, { title: 'NAME' }, { title: 'CONTENT', optional: true, wraps: true }];
+  await printData(
+    invocation.io,
+    formatTable(
+      columns,
+      rows.map((row) => row.map(cell)),
+      invocation,
+    ),
+  );
+}

@@ -1,0 +1,50 @@
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { PagedOutput } from '../../output/paged-output.ts';
+import type { Column } from '../../output/table.ts';
+import { formatCount } from '../../output/text.ts';
+
+const columns: readonly Column[] = [
+  { title: 'ENVIRONMENT' },
+  { title: 'VARIABLE' },
+  { title: 'KIND' },
+  { title: 'SCHEMA' },
+  { title: 'PROBLEM', wraps: true },
+];
+
+/** `env-cli check [SCOPE]`. Returns the exit code. */
+export async function check(
+  invocation: Invocation,
+  scope: string,
+  { strict = false }: { readonly strict?: boolean },
+): Promise<number> {
+  const output = new PagedOutput(invocation, 'findings', columns);
+  const counts = { checked: 0, problems: 0, warnings: 0 };
+  await withClient(invocation, async ({ schemas }) => {
+    for await (const { items, checked } of schemas.check({ ...readOptions(invocation), scope }).pages()) {
+      counts.checked += checked;
+      for (const { kind } of items) counts[kind === 'expiring' || kind === 'age-unknown' ? 'warnings' : 'problems']++;
+      await output.print(items, ({ environment, variable, kind, policy, problem }) => [
+        environment,
+        variable,
+        kind,
+        policy,
+        problem,
+      ]);
+    }
+  });
+  await output.end(counts);
+  const { checked, problems, warnings } = counts;
+  // A mistyped scope or a missing right must not pass in CI.
+  if (checked === 0) {
+    const next = /[^/]$/.test(scope) ? `For a folder, write ${scope}/` : "To list all environments, run 'env-cli list'";
+    throw new CliError(exitCodes.notFound, `the scope has no environment that you can read. ${next}.`);
+  }
+  if (invocation.output === 'table')
+    await printMessage(
+      invocation.io,
+      `${formatCount(checked, 'environment')}: ${formatCount(problems, 'problem')}, ${formatCount(warnings, 'warning')}.`,
+    );
+  return problems > 0 || (strict && warnings > 0) ? exitCodes.refused : exitCodes.ok;
+}

@@ -1,0 +1,79 @@
+import type { Schema, VariableRule, VariableType } from '@env-cli/client';
+import { parseVariables } from '@env-cli/formats';
+
+import { refusedError, usageError } from '../../errors/cli-error.ts';
+import { inputLimits, inputName, readInput } from '../../formats/bounded-input.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { looksLikeSecret } from '../environments/secret-likeness.ts';
+import { schemaObjectOf } from '../manifests/schema-object.ts';
+
+export interface InitFlags {
+  readonly fromFile?: string;
+  readonly scope?: string;
+}
+
+const nameCharactersMax = 64;
+
+/** Only clear cases: `1.2` can be a version, and a long number an id. */
+const typeForms: readonly (readonly [VariableType, RegExp])[] = [
+  ['boolean', /^(?:true|false)$/],
+  ['number', /^-?(?:0|[1-9]\d{0,8})$/],
+  ['duration', /^\d{1,9}(?:ms|[shd])$/],
+  ['url', /^[a-z][a-z\d+]*:\/\/[\w.-]+(?::\d{1,5})?(?:\/\S*)?$/],
+];
+
+/** `env-cli schema init`. The result contains no value, and no comment of a file, where old secrets are common. */
+export async function init(
+  invocation: Invocation,
+  environment: string | undefined,
+  { fromFile, scope }: InitFlags,
+): Promise<void> {
+  if ((environment === undefined) === (fromFile === undefined))
+    throw usageError('schema init needs either an environment or --from-file');
+  const rules =
+    environment === undefined ? await ofFile(invocation, fromFile!, scope) : await ofEnvironment(invocation, environment, scope);
+  if (Object.keys(rules.variables).length === 0)
+    throw refusedError(`${environment ?? inputName(fromFile!)} contains no variables.`);
+  const name = rules.scope.replace(/\/$/, '').replaceAll('/', '-').slice(0, nameCharactersMax) || 'all';
+  await printAsData(invocation, schemaObjectOf({ name, ...rules }));
+}
+
+async function ofFile({ io }: Invocation, file: string, scope: string | undefined): Promise<Omit<Schema, 'name'>> {
+  if (scope === undefined) throw usageError('--from-file needs --scope, such as --scope payments/');
+  const bytes = await readInput(io, file, inputLimits.variables);
+  const { values } = await parseVariables(inputName(file), bytes, { format: null, resolveReferences: false });
+  // An example usually leaves its secrets empty.
+  const rules = Object.entries(values).map(([name, value]) => [
+    name,
+    ruleOf(looksLikeSecret(name, value || 'example') ? null : value),
+  ]);
+  return { scope, variables: Object.fromEntries(rules) };
+}
+
+async function ofEnvironment(
+  invocation: Invocation,
+  environment: string,
+  given: string | undefined,
+): Promise<Omit<Schema, 'name'>> {
+  invocation.attempt = { environment };
+  const { variables, links } = (await withClient(invocation, ({ environments }) => environments.get(environment))).environment;
+  const scope = given ?? environment.replace(/(?<=\/)[^/]+$/, '');
+  const sources = new Set([
+    ...(links?.parents ?? []),
+    ...variables.flatMap(({ origin, template }) => [origin ?? [], template?.sources ?? []].flat()),
+  ]);
+  const partial = [...sources].filter((source) => source !== environment && source.startsWith(scope));
+  const rules = variables.map(({ name, value, type, comment }) => [
+    name,
+    { ...ruleOf(value), ...(type && { type }), ...(comment && { description: comment }) },
+  ]);
+  return { scope, ...(partial.length > 0 && { partial }), variables: Object.fromEntries(rules) };
+}
+
+/** `value` is null for a secret. */
+function ruleOf(value: string | null): VariableRule {
+  if (value === null) return { required: true, secret: true };
+  const [type] = typeForms.find(([, form]) => form.test(value)) ?? [];
+  return { required: true, ...(type && { type }) };
+}
