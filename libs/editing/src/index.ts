@@ -1,5 +1,6 @@
 export { type CellRelation, type ComparedRow, compareRow, compareStages } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
+export { compareLinkedRow } from './linked-comparison.ts';
 export {
   type Edit,
   type EditStart,
