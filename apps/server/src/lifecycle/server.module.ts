@@ -5,7 +5,9 @@ import { AccessModule } from '../features/access/access.module.ts';
 import { AuditModule } from '../features/audit/audit.module.ts';
 import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
+import { LinksModule } from '../features/links/links.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
+import { PoliciesModule } from '../features/policies/policies.module.ts';
 import { RegionAdminModule } from '../features/regions/region-admin.module.ts';
 import { RegionsModule } from '../features/regions/regions.module.ts';
 import { GrpcModule } from '../transport/grpc/grpc.module.ts';
@@ -20,6 +22,8 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
     CallsModule,
     GrpcModule,
     EnvironmentsModule,
+    LinksModule,
+    PoliciesModule,
     MirrorsModule,
     ClusterModule,
     AccessModule,

@@ -1,8 +1,21 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type Role, roles } from '@env-cli/access';
-import { Access, AccessMode, Clouds, Cluster, Environments, Mirrors, Regions, Routes, Sessions, View } from '@env-cli/wire';
+import {
+  Access,
+  AccessMode,
+  Clouds,
+  Cluster,
+  Environments,
+  Mirrors,
+  Policies,
+  Regions,
+  Routes,
+  Sessions,
+  View,
+} from '@env-cli/wire';
 
 import type { InProcessApi } from './in-process-calls.ts';
+import { schemaPolicy } from './link-operations.ts';
 
 interface Place {
   readonly namespace: string;
@@ -39,6 +52,7 @@ const hasValue = ({ name }: Place): object[] => [
   },
 ];
 const nothing: Request = () => ({});
+const policyFor = (name: string) => schemaPolicy(name.replace('/', '-'), name, {});
 const mirror: Request = ({ namespace, name }) => ({
   mirror: { namespace, name: 'm', prefix: name, target: { provider: { case: 'file', value: { directory: '/tmp/x' } } } },
 });
@@ -70,11 +84,23 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['set', Environments.method.write, write(set)],
   ['if a value is equal', Environments.method.write, write(set, hasValue)],
   ['delete', Environments.method.write, write({ case: 'delete', value: {} })],
+  ['template', Environments.method.write, write({ case: 'set', value: { variables: [{ name: 'B', template: '${A}' }] } })],
+  ['parents', Environments.method.write, write({ case: 'setParents', value: { parents: ['payments/base'] } })],
+  ['give a link grant', Environments.method.write, write({ case: 'linkGrants', value: { give: [{ scope: 'a' }] } })],
+  ['revoke a link grant', Environments.method.write, write({ case: 'linkGrants', value: { revoke: ['a'] } })],
   ['set', Environments.method.preview, (place) => ({ write: write(set)(place) })],
   ['masked', Environments.method.history, read(View.MASKED)],
   ['masked', Environments.method.diff, ({ namespace, name }) => ({ namespace, name, otherName: name })],
   ['', Environments.method.sealingKey, nothing],
   ['', Environments.method.compareSecrets, ({ namespace, name }) => ({ namespace, name })],
+  ['', Environments.method.explain, (place) => ({ ...read(View.MASKED)(place), variable: 'A' })],
+  ['', Environments.method.uses, ({ namespace, name }) => ({ namespace, name })],
+  ['copies', Environments.method.uses, ({ namespace, name }) => ({ namespace, name, variable: 'A', copies: true })],
+  ['', Policies.method.put, ({ namespace, name }) => ({ namespace, policy: policyFor(name) })],
+  ['', Policies.method.delete, ({ namespace, name }) => ({ namespace, name: policyFor(name).name })],
+  ['', Policies.method.list, ({ namespace }) => ({ namespace })],
+  ['', Policies.method.check, ({ namespace, name }) => ({ namespace, scope: name })],
+  ['candidate', Policies.method.check, ({ namespace, name }) => ({ namespace, candidate: policyFor(name) })],
   ['', Routes.method.locate, ({ namespace, name }) => ({ namespace, name })],
   ['', Sessions.method.open, () => ({ sessionId: new Uint8Array(16).fill(1) })],
   ['', Sessions.method.keepAlive, () => ({ sessionId: new Uint8Array(16).fill(1) })],

@@ -1,5 +1,5 @@
 import type { DescMethod } from '@bufbuild/protobuf';
-import { Access, Clouds, Cluster, Environments, Mirrors, Regions, Routes, Sessions } from '@env-cli/wire';
+import { Access, Clouds, Cluster, Environments, Mirrors, Policies, Regions, Routes, Sessions } from '@env-cli/wire';
 
 import type { ApiCall, Backend } from '../backend.ts';
 import { deadlinePassed, Failure, refusal } from '../failure.ts';
@@ -12,7 +12,7 @@ import { binaryOf } from './json-request.ts';
 import { jsonOf } from './json-response.ts';
 
 const methodsByPath: ReadonlyMap<string, DescMethod> = new Map(
-  [Access, Clouds, Cluster, Environments, Mirrors, Regions, Routes, Sessions].flatMap(({ typeName, methods }) =>
+  [Access, Clouds, Cluster, Environments, Mirrors, Policies, Regions, Routes, Sessions].flatMap(({ typeName, methods }) =>
     methods.map((method) => [`/${typeName}/${method.name}`, method] as const),
   ),
 );
@@ -25,6 +25,8 @@ const largeReads: ReadonlySet<string> = new Set([
   'History',
   'Diff',
   'Preview',
+  'Uses',
+  'Check',
   'GetConflict',
   'Plan',
   'Show',

@@ -12,12 +12,14 @@ import {
   Clouds,
   Cluster,
   Mirrors,
+  Policies,
   Regions,
   View,
 } from '@env-cli/wire';
 
 import type { CallContext } from '../admission/call-context.ts';
 import { isRefusal, reasonOf } from '../errors/error-reason.ts';
+import { defaultNamespace } from '../requests/requested-names.ts';
 import { idOfToken } from '../rights/issuer-messages.ts';
 import type { Audit, AuditedEvent } from './audit.ts';
 import { callerIn } from './caller.ts';
@@ -148,6 +150,19 @@ const access: Recordings<typeof Access> = {
   loginOptions: null,
 };
 
+const policies: Recordings<typeof Policies> = {
+  put: { verb: 'grant', about: ({ namespace, policy }) => subjectOfPolicy('put', { namespace, ...policy }) },
+  delete: { verb: 'grant', about: (request) => subjectOfPolicy('delete', request) },
+  list: null,
+  check: null,
+};
+
+/** Failed requests are recorded too, and can have any size. */
+function subjectOfPolicy(change: string, { namespace = '', name = '', scope = '' }): Subject {
+  const [object, names] = [`${change} policy ${name}`, scope].map((text) => text.slice(0, requestedLengthMax).toWellFormed());
+  return { namespace: namespace || defaultNamespace, object: object!, environments: names ? [names] : [] };
+}
+
 const modeNames = new Map<AccessMode, string>([
   [AccessMode.OFF, 'off'],
   [AccessMode.DRY_RUN, 'dry-run'],
@@ -190,6 +205,7 @@ const recordings: ReadonlyMap<string, Recording<never>> = new Map([
   ...pathsOf(Mirrors, mirrors),
   ...pathsOf(Clouds, clouds),
   ...pathsOf(Access, access),
+  ...pathsOf(Policies, policies),
   ...pathsOf(Regions, regionRecordings),
 ]);
 

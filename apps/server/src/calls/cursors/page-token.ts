@@ -15,6 +15,9 @@ const pagedMethods = [
   'Access.Tokens',
   'Regions.ListConflicts',
   'Environments.Namespaces',
+  'Environments.Uses',
+  'Policies.List',
+  'Policies.Check',
 ] as const;
 
 export type PagedMethod = (typeof pagedMethods)[number];

@@ -40,6 +40,12 @@ export function namePrefix(prefix: string, field: string): string {
   return requireValid(prefix, validateSearchPrefix(prefix, defaultLimits), field);
 }
 
+/** Validates a scope: a name, a folder that ends in `/`, or empty for the namespace. */
+export function scopeNames(names: string, field: string): string {
+  if (names !== '') environmentName(names.endsWith('/') ? names.slice(0, -1) : names, field);
+  return names;
+}
+
 /** Validates the name of a variable. */
 export function variableName(name: string, field: string): string {
   return requireValid(name, validateVariableName(name, defaultLimits), field);

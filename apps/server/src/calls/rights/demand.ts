@@ -29,6 +29,16 @@ export function forAll(verb: Verb, namespace: string, prefix: string): Demand {
   return { verb, namespace, name: prefix, reach: 'all' };
 }
 
+/** Whether a scope is a prefix, and not one name. */
+export function isFolder(scope: string): boolean {
+  return scope === '' || scope.endsWith('/');
+}
+
+/** Demands a right for all names of a scope. */
+export function forScope(verb: Verb, namespace: string, scope: string): Demand {
+  return (isFolder(scope) ? forAll : forOne)(verb, namespace, scope);
+}
+
 /** Demands a right for the whole cluster. */
 export function forCluster(verb: Verb): readonly Demand[] {
   return [{ verb, namespace: everyNamespace, name: '', reach: 'all' }];

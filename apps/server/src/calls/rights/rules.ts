@@ -7,17 +7,19 @@ import {
   Cluster,
   Environments,
   Mirrors,
+  Policies,
   Regions,
   Routes,
   Sessions,
   View,
 } from '@env-cli/wire';
 
-import { environmentName, namePrefix, namespaceOf } from '../requests/requested-names.ts';
-import { type Demand, forAll, forCluster, forOne, forSome } from './demand.ts';
+import { environmentName, namePrefix, namespaceOf, scopeNames } from '../requests/requested-names.ts';
+import { type Demand, forAll, forCluster, forOne, forSome, isFolder } from './demand.ts';
 import { demandsOfPreview, demandsOfWrite, listVerbOf, readsMany, readsOne } from './environment-demands.ts';
 import { comparesStored, controlsMirrors, definesMirror, importsStored, readsMirrors } from './mirror-demands.ts';
 import type { MirrorSelections } from './mirror-selections.ts';
+import { definesPolicy } from './policy-demands.ts';
 
 /** The rule of one method of the API. It applies while access control is on. */
 interface Rule<Request> {
@@ -79,7 +81,10 @@ const environments = {
     },
   },
   preview: { requires: demandsOfPreview, fields: { write: 'checked' } },
-  explain: { requires: readsOne, fields: { ...named, variable: 'harmless', options: 'checked' } },
+  explain: {
+    requires: ({ namespace, name }) => readsOne({ namespace, name }),
+    fields: { ...named, variable: 'harmless', options: 'harmless' },
+  },
   uses: {
     requires: (request) => [
       forOne(request.copies ? 'reveal' : 'read', namespaceOf(request), environmentName(request.name, 'name')),
@@ -108,6 +113,23 @@ const environments = {
   // The handler compares values only for a caller with the right `reveal`.
   compareSecrets: { requires: readsOne, fields: { ...named, candidates: 'harmless' } },
 } as const satisfies Rules<typeof Environments>;
+
+/** The handlers also check the right for the present scope of the policy. */
+const policies = {
+  put: { requires: (request) => definesPolicy(request, request.policy), fields: { namespace: 'checked', policy: 'checked' } },
+  delete: { requires: (request) => [forSome('grant', namespaceOf(request), '')], fields: named },
+  list: {
+    requires: (request) => [forSome('read', namespaceOf(request), '')],
+    fields: { namespace: 'checked', name: 'harmless', environment: 'harmless', pageToken: 'harmless', options: 'harmless' },
+  },
+  check: {
+    requires: (request) => [
+      (isFolder(request.scope) ? forSome : forOne)('read', namespaceOf(request), scopeNames(request.scope, 'scope')),
+      ...(request.candidate === undefined ? [] : definesPolicy(request, request.candidate)),
+    ],
+    fields: { namespace: 'checked', scope: 'checked', candidate: 'checked', pageToken: 'harmless', options: 'harmless' },
+  },
+} as const satisfies Rules<typeof Policies>;
 
 const routes = {
   locate: {
@@ -333,6 +355,7 @@ const ruledServices = [
   ruled(Environments, environments),
   ruled(Sessions, sessions),
   ruled(Routes, routes),
+  ruled(Policies, policies),
   ruled(Mirrors, mirrors),
   ruled(Clouds, clouds),
   ruled(Cluster, cluster),

@@ -23,12 +23,12 @@ import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { headerOf, issuerOf, type Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural, pageSize } from '../../calls/requests/integers.ts';
-import { defaultNamespace, environmentName, namespaceOf } from '../../calls/requests/requested-names.ts';
+import { defaultNamespace, namespaceOf, scopeNames } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { CallerRights } from '../../calls/rights/caller-rights.ts';
-import { forAll, forCluster, forOne } from '../../calls/rights/demand.ts';
+import { forCluster, forScope } from '../../calls/rights/demand.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
@@ -72,9 +72,9 @@ export class AccessController {
   canI(request: AccessCanIRequest, context: CallContext): Promise<Encoded> {
     const verb = verbOf(request.verb);
     const namespace = request.namespace === '*' ? '*' : namespaceOf(request);
-    const name = scopeNames(request.environment);
+    const name = scopeNames(request.environment, 'environment');
     const subject = storedSubject(request.subject);
-    const demand = name === '' || name.endsWith('/') ? forAll(verb, namespace, name) : forOne(verb, namespace, name);
+    const demand = forScope(verb, namespace, name);
     const place = { namespace, name };
     return this.#read(context, 'strong', ({ header, rights }) => {
       const isSelf = subject === '' || subject === context.principal;
@@ -213,12 +213,6 @@ function canRemove(edit: AccessEdit, { grants }: AccessRules): boolean {
   return grants.some(
     (grant) => grant.subject === subject && grant.role === role && grant.namespace === namespace && grant.names === names,
   );
-}
-
-/** Validates a name, or a prefix that ends in `/`. The denials show it to administrators. */
-function scopeNames(names: string): string {
-  if (names !== '') environmentName(names.endsWith('/') ? names.slice(0, -1) : names, 'environment');
-  return names;
 }
 
 function verbOf(name: string): Verb {

@@ -1,0 +1,29 @@
+import { invalid } from '../errors/refusal.ts';
+import { namespaceOf, scopeNames } from '../requests/requested-names.ts';
+import type { CallerRights } from './caller-rights.ts';
+import { type Demand, forAll, forScope, isFolder } from './demand.ts';
+
+/** A rule tests the values in its scope, and findings show the result. Its author therefore needs `reveal`. */
+export function definesPolicy(
+  request: { readonly namespace: string },
+  policy: { readonly scope: string } | undefined,
+): readonly Demand[] {
+  if (policy === undefined) throw invalid('policy', 'is required');
+  const scope = scopeNames(policy.scope, 'policy.scope');
+  return [forScope('grant', namespaceOf(request), scope), forScope('reveal', namespaceOf(request), scope)];
+}
+
+/** Whether a scope contains a name that the caller may read. */
+export function seesScope(rights: CallerRights, namespace: string, scope: string): boolean {
+  const place = { namespace, name: scope };
+  return isFolder(scope) ? rights.rangesOf('read', place).length > 0 : rights.allows('read', place);
+}
+
+/** Throws `Refused` unless the caller may replace or delete a policy with this scope. Null: there is no policy. */
+export function requirePolicyControl(rights: CallerRights, namespace: string, scope: string | null): void {
+  if (scope === null) return;
+  // The refusal names the demand, so a hidden scope counts as the whole namespace.
+  rights.require(() => [
+    seesScope(rights, namespace, scope) ? forScope('grant', namespace, scope) : forAll('grant', namespace, ''),
+  ]);
+}
