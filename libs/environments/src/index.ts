@@ -90,6 +90,8 @@ export {
   takenKinds,
 } from './regions/region-bodies.ts';
 export { refusalOfHome } from './regions/region-rules.ts';
+export { linksOf } from './regions/placed-links.ts';
+export { problemOfScope } from './regions/placed-policies.ts';
 export { excessOf, rowsOfRegisters } from './regions/shared/shared-writes.ts';
 export { currentEnvironment } from './writes/conditions.ts';
 export { sealIdOf } from './secrets/reseal.ts';
@@ -97,7 +99,7 @@ export { definitionOf, isInherited } from './links/definition.ts';
 export type { LinkFailure, LinkRefusal } from './links/link-failure.ts';
 export { linkLimits } from './links/link-limits.ts';
 export { causesOf, hasLinkGrants, hasLinks, isInScope, linkGrantsOf, parentsOf } from './links/link-properties.ts';
-export { linkLists, nextDue, readDue, readFrozen, readLinkList, subjectOfList } from './links/link-rows.ts';
+export { linkLists, nextDue, readDue, readFrozen, readLinkList, readSources, subjectOfList } from './links/link-rows.ts';
 export { filledTemplate, parseTemplate, templateText } from './links/template-syntax.ts';
 export type { Policy, ValueRule, VariableRule } from './policies/policy.ts';
 export { refusalOfPolicy } from './policies/policy-rules.ts';

@@ -1,5 +1,5 @@
-import { defaultLimits, takenKinds } from '@env-cli/environments';
-import { labelLengthMax, variableTypes } from '@env-cli/keyspace';
+import { defaultLimits, linkLimits, takenKinds } from '@env-cli/environments';
+import { labelLengthMax, type Template, type VariableDetails, variableTypes } from '@env-cli/keyspace';
 import {
   boundShape,
   directoryShape,
@@ -21,10 +21,11 @@ import {
   writeIdFields,
   writerShape,
 } from '@env-cli/regions';
+import { MalformedBytes } from '@env-cli/support';
 
 // Regions are upgraded one by one, and a receiver ignores unknown fields. A field that must not be ignored needs a feature level.
 
-const { flag, list, natural, nullable, object, oneOf, text, variants } = shape;
+const { flag, list, natural, nullable, object, oneOf, optional, text, variants } = shape;
 const { knownPlacementsMax } = regionLimits;
 
 /** Changes or states in one message. */
@@ -32,7 +33,7 @@ const changesMax = 4096;
 
 const variableName = text(defaultLimits.variableNameBytesMax);
 
-const variableShape = object({
+const valueFields = {
   name: variableName,
   /** In plain text. The connection is encrypted. */
   value: text(defaultLimits.valueBytesMax),
@@ -41,6 +42,71 @@ const variableShape = object({
   isEncrypted: flag,
   type: nullable(oneOf(...variableTypes)),
   comment: text(defaultLimits.commentBytesMax),
+};
+
+/** For a template, `value` has the literal characters. */
+export type SentVariable = shape.Of<ReturnType<typeof object<typeof valueFields>>> & {
+  readonly details?: Omit<VariableDetails, 'template'> & {
+    readonly template: (Omit<Template, 'parts'> & { readonly parts: readonly SentVariable[] }) | null;
+  };
+};
+
+const referenceShape = object({ at: natural, environment: boundShape, variable: variableName, isUrl: flag });
+
+/** A variable with at most this many levels of templates. */
+function variableShapeOf(levels: number): shape.Shape<SentVariable> {
+  const template =
+    levels === 0
+      ? refuseTemplate
+      : object({
+          secret: flag,
+          references: list(referenceShape, linkLimits.templatePartsMax),
+          parts: list(variableShapeOf(levels - 1), linkLimits.templatePartsMax),
+        });
+  return object({
+    ...valueFields,
+    details: optional(object({ expireMs: natural, origin: boundShape, template: nullable(template) })),
+  });
+}
+
+function refuseTemplate(): never {
+  throw new MalformedBytes('a template with too many levels');
+}
+
+const variableShape = variableShapeOf(linkLimits.templateLevelsMax);
+
+const linksShape = object({
+  parents: nullable(list(boundShape, linkLimits.parentsMax)),
+  grants: list(
+    object({ scope: boundShape, variables: list(variableName, linkLimits.grantedVariablesMax) }),
+    linkLimits.linkGrantsMax,
+  ),
+  causes: list(object({ environment: boundShape, revision: natural }), defaultLimits.operationsMax),
+});
+
+const policyText = text(linkLimits.policyBytesMax);
+
+const ruleShape = object({
+  name: variableName,
+  required: flag,
+  secret: flag,
+  local: flag,
+  maxAgeMs: natural,
+  description: policyText,
+  type: valueFields.type,
+  min: policyText,
+  max: policyText,
+  pattern: policyText,
+  allowed: list(policyText, linkLimits.allowedValuesMax),
+});
+
+const policyShape = object({
+  kind: oneOf('schema'),
+  name: boundShape,
+  scope: boundShape,
+  partial: list(boundShape, linkLimits.partialScopesMax),
+  closed: flag,
+  variables: list(ruleShape, linkLimits.schemaRulesMax),
 });
 
 const changeShape = object({
@@ -56,6 +122,7 @@ const changeShape = object({
   description: text(defaultLimits.descriptionBytesMax),
   variables: list(variableShape, defaultLimits.variablesMax),
   removed: list(variableName, defaultLimits.variablesMax),
+  links: optional(linksShape),
   /** Approximate sizes: of this change, and of the whole environment. */
   bytes: natural,
   environmentBytes: natural,
@@ -75,7 +142,7 @@ const sharedWriteShape = object({
   reason: text(defaultLimits.reasonBytesMax),
   keys: list(variableName, registersMax),
   /** The other keys are tombstones. Null if the receiver has seen the write. */
-  values: nullable(list(variableShape, registersMax)),
+  values: nullable(list(variableShapeOf(0), registersMax)),
 });
 
 const stateShape = object({
@@ -101,6 +168,8 @@ const reportShape = object({
   hasConflicts: flag,
   /** Conflicts that all regions with the placement have. */
   hasSharedConflicts: flag,
+  /** The region does not have the policies that the home has announced. */
+  lacksPolicies: optional(flag),
   /** A former copy. Backups between these times contain it. `isErased`: no environment, history or conflict of it is left. */
   former: nullable(object({ fromMs: natural, untilMs: natural, isErased: flag })),
 });
@@ -184,6 +253,11 @@ export const methods = {
       states: { states: list(stateShape, sharedNamesMax), position: natural, reached: nullable(reachedShape) },
       stop: { problem: problemShape },
     }),
+  },
+  /** All policies that the region stores for a placement. */
+  policies: {
+    request: object({ ...envelope, id: natural }),
+    response: object({ mark: nullable(markShape), policies: list(policyShape, linkLimits.policiesMax) }),
   },
   gossip: { request: object(envelope), response: gossipShape },
 } as const;

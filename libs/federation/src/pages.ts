@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 
-import { list } from '@env-cli/environments';
-import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
+import { linksOf, list, PolicySet } from '@env-cli/environments';
+import { type EnvironmentReader, partsOf, type ReadTables, toRevision } from '@env-cli/keyspace';
 import {
   allNames,
   type Federation,
   isHead,
   isInRange,
+  isSlot,
   type KnownPlacement,
   type NameRange,
   originOf,
@@ -66,6 +67,13 @@ export async function hasEnvironments(local: LocalRegion, scope: Scope): Promise
   return false;
 }
 
+/** Whether own environments or policies keep this region from following a placement. */
+export async function hasOwnNames(local: LocalRegion, scope: Scope): Promise<boolean> {
+  const hasPolicies =
+    !isSlot(scope) && (await local.read('any', (_, tables) => new PolicySet(tables).overlapping(scope).length > 0));
+  return hasPolicies || hasEnvironments(local, scope);
+}
+
 /** A digest of names and marks. Marks find missing changes but not wrong content, so it includes the content of one environment. */
 export class RangeDigest {
   readonly #hash = createHash('sha256');
@@ -93,12 +101,18 @@ export class RangeDigest {
 
   #contentOf(environment: EnvironmentReader): string {
     const hash = createHash('sha256').update(environment.labelBytes).update(environment.description);
+    hash.update(JSON.stringify(linksOf(environment.properties) ?? null));
     for (const cursor = environment.variables(); cursor.next();) {
-      const value = this.#keys.open(
-        { namespace: environment.namespace, environment: environment.name, variable: cursor.name },
-        cursor,
-      );
-      hash.update(`${cursor.name} ${cursor.secret} ${cursor.type} ${value.length}\n`).update(value).update(cursor.comment);
+      for (const part of partsOf(cursor.variable())) {
+        const { name, secret, type, comment, details } = part;
+        const { origin, expireMs, template } = details ?? {};
+        const value = this.#keys.open(
+          { namespace: environment.namespace, environment: origin || environment.name, variable: name },
+          part,
+        );
+        hash.update(JSON.stringify([name, secret, type, value.length, origin, expireMs, template?.secret, template?.references]));
+        hash.update(value).update(comment);
+      }
     }
     return hash.digest('hex');
   }

@@ -1,5 +1,5 @@
 import type { CommandBody, CommandResult } from '@env-cli/environments';
-import type { ReadTables, Variable, VariableCursor } from '@env-cli/keyspace';
+import type { ReadTables, Variable } from '@env-cli/keyspace';
 import type { CopyProblem, Region, RegionIdentity, Scope } from '@env-cli/regions';
 
 /**
@@ -26,15 +26,15 @@ export interface ValuePlace {
   readonly variable: string;
 }
 
-/** Returns the stored form of a secret or encrypted value. */
-export type Sealer = (place: ValuePlace, bytes: Uint8Array) => Pick<Variable, 'value' | 'hash'>;
+/** Returns the stored form of a secret, an encrypted value or a template. A locked region accepts only what `canStayPlain`. */
+export type Sealer = (place: ValuePlace, bytes: Uint8Array, canStayPlain: boolean) => Pick<Variable, 'value' | 'hash'>;
 
 /** The keys of this region. No other region has them. */
 export interface RegionKeys {
   /** How this region stores secrets. It cannot store them if it is `locked`. */
   readonly mode: 'encrypted' | 'plain' | 'locked';
-  /** The plain value at the cursor. */
-  open(place: ValuePlace, cursor: VariableCursor): Uint8Array;
+  /** The plain value. `place` names its origin. */
+  open(place: ValuePlace, stored: Pick<Variable, 'value' | 'secret'>): Uint8Array;
   /** Reserves `count` encryptions. */
   sealer(count: number): Promise<Sealer>;
 }
@@ -94,6 +94,8 @@ export interface RegionPorts {
   readonly gossipIntervalMs: number;
   /** From 0 to 1, with at least 48 random bits. */
   random(): number;
+  /** Whether a schema of this region can have this pattern. */
+  isValidPattern(pattern: string): boolean;
   /** This region as its certificate, its options and its cluster describe it now. */
   describe(): Omit<Region, 'number' | 'version' | 'isRemoved'>;
   /** Throws to prevent a feed or fill that cannot be recorded. */

@@ -70,7 +70,9 @@ export { VariableFinder } from './variable-finder.ts';
 export {
   type Reference,
   type Variable,
+  type Template,
   type VariableContent,
+  type VariableDetails,
   type VariableType,
   variableTypes,
   type VariableValue,

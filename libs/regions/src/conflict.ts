@@ -52,6 +52,7 @@ export function storeConflict(table: CachedTable, conflict: Conflict): void {
 function encodeConflict({ namespace, name, revision, origin, principal, environment }: Conflict): Uint8Array {
   const writer = new ByteWriter(256).u8(format).text(namespace).text(name).varint(revision);
   writeOrigin(writer, origin).text(principal);
+  (environment?.properties ?? PropertySection.none).writeTo(writer);
   return (environment === null ? writer : writer.raw(environment.content)).take();
 }
 
@@ -65,10 +66,11 @@ export function decodeConflict(bytes: Uint8Array): Conflict {
     origin: readOrigin(reader),
     principal: reader.text(),
   };
+  const properties = PropertySection.read(reader);
   const content = bytes.subarray(reader.position);
   return {
     ...head,
-    environment: content.length === 0 ? null : new EnvironmentReader(head.namespace, head.name, PropertySection.none, content),
+    environment: content.length === 0 ? null : new EnvironmentReader(head.namespace, head.name, properties, content),
   };
 }
 

@@ -86,7 +86,17 @@ function merged(
 }
 
 function isLater(a: Tenure, b: Tenure): boolean {
-  return (a.epoch - b.epoch || a.home - b.home || Number(a.start !== null) - Number(b.start !== null)) > 0;
+  return (
+    (a.epoch - b.epoch ||
+      a.home - b.home ||
+      Number(a.start !== null) - Number(b.start !== null) ||
+      policyVersionOf(a) - policyVersionOf(b)) > 0
+  );
+}
+
+/** The policies with which a tenure begins can have the mark of an earlier home. */
+function policyVersionOf({ home, policies }: Tenure): number {
+  return policies?.region === home ? policies.revision : 0;
 }
 
 /** Only a region that may have the data can report wider settings. Otherwise, any region could give itself a copy. */

@@ -1,7 +1,7 @@
 import type { PropertySection } from '@env-cli/keyspace';
 
 import { type Holding, isInEffect } from './holding.ts';
-import { type Lineage, type Mark, type Origin, storedOrigin } from './mark.ts';
+import { isSameMark, type Lineage, type Mark, type Origin, storedOrigin } from './mark.ts';
 import { overlaps, type Placement, type Scope, slotIdOf } from './placement.ts';
 import type { Region } from './region.ts';
 import { slotIndexOf } from './spread/name-hash.ts';
@@ -20,6 +20,8 @@ export interface KnownPlacement extends Placement {
   readonly dropped?: Mark;
   /** The revisions of the last ended period in which this region held a slot, and its last state in the log of another region. */
   readonly exit?: { readonly from: number; readonly to: number; readonly next: Mark | null };
+  /** The value of `tenure.policies` whose policies this region stores. */
+  readonly heldPolicies?: Mark;
 }
 
 /** Everything that a region knows about its federation. The value is immutable. */
@@ -145,6 +147,21 @@ export function isHome(federation: Federation, { holding }: Placed): boolean {
 /** Whether this region decides about the settings of a placement. */
 export function manages({ number }: Federation, { placement, holding }: Placed): boolean {
   return holding.kind === 'shared' ? holding.phase === 'open' && placement.tenure.home === number : holding.kind === 'home';
+}
+
+/** Whether a name is shared, or reserved for a shared placement. */
+export function isSharedSoon({ placements, holdings }: Federation, namespace: string, name: string): boolean {
+  return placements.some((placement) => {
+    if (placement.settings.merge === null || placement.namespace !== namespace || !name.startsWith(placement.prefix))
+      return false;
+    const { kind } = holdings.get(placement.id)!;
+    return kind === 'shared' || kind === 'reserved';
+  });
+}
+
+/** Whether the home has announced other policies than this region stores. */
+export function lacksPolicies({ tenure, heldPolicies }: KnownPlacement): boolean {
+  return !isSameMark(tenure.policies ?? null, heldPolicies ?? null);
 }
 
 /** The last change of an environment in this region. */

@@ -7,7 +7,9 @@ export {
   type Federation,
   hasMovedSince,
   isHome,
+  isSharedSoon,
   type KnownPlacement,
+  lacksPolicies,
   manages,
   originOf,
   otherRegions,
@@ -74,6 +76,7 @@ export {
   selects,
   type Tenure,
 } from './placement.ts';
+export { ownerOfScope, withHeldPolicies, withNewPolicies } from './policies.ts';
 export {
   idShape,
   isLeaving,
@@ -131,6 +134,6 @@ export {
   writerShape,
 } from './shared/version-vector.ts';
 export { hasAllNames, stretchAfter } from './spread/log-stretch.ts';
-export { nameHash } from './spread/name-hash.ts';
+export { nameHash, slotIndexOf } from './spread/name-hash.ts';
 export { hasNamesIn, isHead, isSlot, placedAround, slotsOf } from './spread/slots.ts';
 export { isAtTarget, targetOf, type Targets, targetsOf } from './spread/targets.ts';

@@ -85,6 +85,7 @@ function handedOver(
     start: null,
     lineage: extendLineage(holding.lineage, { region: federation.number, revision }),
     previous: { epoch: holding.epoch, home: federation.number, from: revision, to: revision, lineage: holding.lineage },
+    ...(placement.tenure.policies && { policies: placement.tenure.policies }),
   };
   return { placement: { ...placement, tenure, movedVersion: federation.version + 1 } };
 }

@@ -1,7 +1,7 @@
 import { MalformedBytes } from '@env-cli/support';
 
 import { regionLimits } from './limits.ts';
-import { lineageShape } from './mark.ts';
+import { lineageShape, markShape } from './mark.ts';
 import { type RegionIdentity, regionNameShape } from './region.ts';
 import { flag, list, natural, nullable, object, type Of, oneOf, optional, text } from './shape.ts';
 import { slotIndexOf } from './spread/name-hash.ts';
@@ -73,6 +73,8 @@ const tenureShape = object({
   lineage: lineageShape,
   /** The tenure began with the state that an earlier home had at its revisions `from` to `to`. Null if there is no such state. */
   previous: nullable(object({ epoch: natural, home: natural, from: natural, to: natural, lineage: lineageShape })),
+  /** Names the present policies: the home that last changed them, and the version of its federation. Absent if there never were any. */
+  policies: optional(markShape),
 });
 
 /** The period in which one region is the home of a placement. */

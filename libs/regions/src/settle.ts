@@ -1,6 +1,14 @@
 import { unreachable } from '@env-cli/support';
 
-import { allPlaced, type Federation, type KnownPlacement, ownRegion, type Placed, standingOf } from './federation.ts';
+import {
+  allPlaced,
+  type Federation,
+  type KnownPlacement,
+  lacksPolicies,
+  ownRegion,
+  type Placed,
+  standingOf,
+} from './federation.ts';
 import { allNames, type Copy, type Holding, isExact, isInEffect, isStartOf } from './holding.ts';
 import { regionLimits } from './limits.ts';
 import { extendLineage, includesWrite, lastWriteOf, type Lineage, type Mark } from './mark.ts';
@@ -123,7 +131,7 @@ export function firstLineage({ number }: Federation, { dropped }: KnownPlacement
 function afterMove(placement: KnownPlacement, copy: Copy, { federation, now }: Context): Partial<Placed> | null {
   const { epoch, home, start, lineage } = placement.tenure;
   if (start === null) {
-    if (home !== federation.number || !isExact(copy)) return null;
+    if (home !== federation.number || !isExact(copy) || lacksPolicies(placement)) return null;
     const tenure = { ...placement.tenure, start: now, lineage: firstLineage(federation, placement, lineage) };
     return { placement: { ...placement, tenure }, holding: { kind: 'home', epoch, lineage: tenure.lineage } };
   }

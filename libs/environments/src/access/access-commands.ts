@@ -51,6 +51,7 @@ export const isCausedByCalls = {
   'remove-member': true,
   'change-regions': true,
   'take-changes': false,
+  'take-policies': false,
   'merge-shared': false,
   'dismiss-conflicts': true,
   bootstrap: false,

@@ -9,7 +9,6 @@ import { type AccessCommands, refusalOfOldCheck } from '../access/access-command
 import { ClusterCommands } from '../cluster/cluster-commands.ts';
 import type { Command } from '../commands/command.ts';
 import { IntegrityCommands } from '../integrity/integrity.ts';
-import { setPolicy } from '../policies/set-policy.ts';
 import { KeyringCommands } from '../secrets/keyring-commands.ts';
 import { MemberCommands } from '../cluster/member-commands.ts';
 import { MirrorCommands } from '../mirrors/mirror-commands.ts';
@@ -159,7 +158,7 @@ export class CommandApplier {
       case 'mark-resealed':
         return this.#keyringCommands.apply(body);
       case 'set-policy':
-        return setPolicy(this.#transaction, this.#caches, command, body);
+        return this.#regionCommands.setPolicy(command, body);
       case 'reseal':
         return reseal(this.#transaction, command.namespace, body);
       case 'add-member':
@@ -188,6 +187,7 @@ export class CommandApplier {
       }
       case 'change-regions':
       case 'take-changes':
+      case 'take-policies':
       case 'dismiss-conflicts':
       case 'merge-shared':
         return this.#regionCommands.apply(command, body);

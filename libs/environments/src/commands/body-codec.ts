@@ -69,6 +69,7 @@ export const bodyKinds = [
   'merge-shared',
   'resolve',
   'set-policy',
+  'take-policies',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -182,6 +183,7 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       return;
     case 'change-regions':
     case 'take-changes':
+    case 'take-policies':
     case 'dismiss-conflicts':
     case 'merge-shared':
       writeRegionBody(writer, body);
@@ -320,6 +322,7 @@ export function readBody(reader: ByteReader): CommandBody {
       return { kind, memberId: reader.u32(), sequence: reader.varint(), hash: reader.raw(digestBytes) };
     case 'change-regions':
     case 'take-changes':
+    case 'take-policies':
     case 'dismiss-conflicts':
     case 'merge-shared':
       return readRegionBody(reader, kind);

@@ -17,7 +17,7 @@ type Kind = CommandBody['kind'];
 const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
-  4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy'],
+  4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy', 'take-policies'],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(

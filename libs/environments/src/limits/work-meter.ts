@@ -80,7 +80,7 @@ export function commandRows({ body, session }: Pick<Command, 'body' | 'session'>
     const restores = operations.filter(({ kind }) => kind === 'restore').length;
     return sessionRows + body.conditions.length + restores * entryLimits.restoreRows + environments * (2 + mirrors);
   }
-  if (body.kind === 'resolve') return wholeEntryRows;
+  if (body.kind === 'resolve' || body.kind === 'take-policies') return wholeEntryRows;
   if (body.kind === 'set-policy') return sessionRows + policyRows;
   // Each environment is read and written, with up to `environmentBytesMax` each.
   if (body.kind === 'reseal') return sessionRows + environmentsOf(body.values) * resealedRows;

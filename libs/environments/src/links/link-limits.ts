@@ -17,6 +17,8 @@ export const linkLimits = {
   dependentsMax: 100,
   policiesMax: 1_000,
   policyBytesMax: 64 * 1024,
+  /** All policies of a placement. A copy takes them in one command. */
+  placedPolicyBytesMax: 512 * 1024,
   schemaRulesMax: 1_024,
   partialScopesMax: 64,
   allowedValuesMax: 256,

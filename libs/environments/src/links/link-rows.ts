@@ -33,6 +33,12 @@ export function readLinkList(tables: ReadTables, list: string, after: string, li
   return tables.range('links', { from, to: endOf(list), limit }).map(({ key }) => binaryString(key.subarray(start.length)));
 }
 
+/** The sources whose values an environment has. */
+export function readSources(tables: ReadTables, namespace: string, name: string): string[] {
+  const bytes = tables.get('links', bytesOfBinaryString(linkLists.linked(namespace, name)));
+  return bytes === undefined ? [] : new ByteReader(bytes).list((reader) => reader.text());
+}
+
 /** Null unless the environment is frozen. */
 export function readFrozen(tables: ReadTables, namespace: string, name: string): LinkRefusal | null {
   const bytes = tables.get('links', bytesOfBinaryString(linkLists.frozen(namespace, name)));

@@ -7,11 +7,12 @@ import {
   type VariableContent,
   type WriteStamp,
 } from '@env-cli/keyspace';
-import { isHome, placedAt } from '@env-cli/regions';
+import { isHome, isSharedSoon, placedAt } from '@env-cli/regions';
 
 import { rowsOfBytes } from '../limits/work-meter.ts';
 import { SchemaCheck } from '../policies/schema-check.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
+import { sourcesOfCopy } from '../regions/copied-sources.ts';
 import { excessOfChange, ownChangeOf } from '../writes/own-change.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
 import { type Definition, definitionOf } from './definition.ts';
@@ -67,7 +68,7 @@ export class LinkedChanges {
   named(draft: EnvironmentDraft, resolves: boolean): Attempt {
     return this.#attempt(draft.name, false, (resolution) => {
       if (resolves && hasLinks(draft.properties)) this.#resolve(draft, resolution);
-      if (hasLinks(draft.properties) || hasLinkGrants(draft.properties)) this.#requireUnshared(draft.name);
+      if (isLinked(draft) && !isLinked(draft.row?.live)) this.#requireUnshared(draft.name);
       const hadLinks = draft.row !== null && hasLinks(draft.row.properties);
       const sources = hasLinks(draft.properties) ? resolution.sources : null;
       const edits = resolves && (hadLinks || sources !== null) ? this.index.editsOf(draft.name, sources, null) : [];
@@ -80,10 +81,9 @@ export class LinkedChanges {
     return this.#attempt(name, true, (resolution) => {
       const placed = settings.federation && placedAt(settings.federation, namespace, name);
       // Only the home resolves. A copy gets the result with its feed.
-      if (placed !== null && !isHome(settings.federation!, placed)) return { change: null, edits: [] };
+      if (placed !== null && !isHome(settings.federation!, placed)) return { change: null, edits: this.#thawed(name) };
       const draft = transaction.draft(namespace, name, stamp);
       if (!hasLinks(draft.properties)) return { change: null, edits: this.index.editsOf(name, null, null) };
-      this.#requireUnshared(name);
       // The write can have changed its link grants.
       const { properties } = this.#written.get(name) ?? draft;
       draft.properties = withCauses(properties.get('origin') === null ? properties : properties.with('origin', null), causes);
@@ -93,6 +93,14 @@ export class LinkedChanges {
       if (excess !== null) throw Unresolved.above(excess.limit, settings.limits[excess.limit]);
       return { change: net?.after.variables.changeCount ? net : null, edits: this.index.editsOf(name, resolution.sources, null) };
     });
+  }
+
+  /** A former home forgets that an environment is frozen, because it does not learn of the end. */
+  #thawed(name: string): LinkEdit[] {
+    if (!this.index.isFrozen(name)) return [];
+    const live = this.#command.transaction.environments.get(this.#command.namespace, name)?.live ?? null;
+    this.budget.spendRows(rowsOfBytes(live?.lengthBytes ?? 0));
+    return this.index.editsOf(name, sourcesOfCopy(live), null);
   }
 
   #attempt(name: string, isDependent: boolean, prepare: (resolution: Resolution) => Omit<Attempt, 'failure'>): Attempt {
@@ -157,7 +165,11 @@ export class LinkedChanges {
   /** A merge of shared environments cannot refuse anything, so it could not keep links valid. */
   #requireUnshared(name: string): void {
     const { namespace, settings } = this.#command;
-    if (settings.federation !== null && placedAt(settings.federation, namespace, name)?.holding.kind === 'shared')
+    if (settings.federation !== null && isSharedSoon(settings.federation, namespace, name))
       throw new Unresolved({ code: 'link-crosses-placement', variable: '', source: '', detail: '' });
   }
+}
+
+function isLinked(environment: Pick<EnvironmentReader, 'properties'> | null | undefined): boolean {
+  return environment != null && (hasLinks(environment.properties) || hasLinkGrants(environment.properties));
 }

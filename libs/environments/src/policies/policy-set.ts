@@ -1,4 +1,5 @@
 import { binaryString, bytesOfBinaryString, type ReadTables } from '@env-cli/keyspace';
+import { regionLimits, type Scope } from '@env-cli/regions';
 import { ByteReader } from '@env-cli/support';
 
 import { linkLimits } from '../links/link-limits.ts';
@@ -12,9 +13,13 @@ export interface PolicyHead {
 
 /** The table `policies` has two rows for each policy: its scope, and the policy itself. All scopes can therefore be read at once. */
 export const policyKeys = {
-  scope: (namespace: string, name: string): string => `h\0${namespace}\0${name}`,
-  policy: (namespace: string, name: string): string => `p\0${namespace}\0${name}`,
+  // The keys contain the scope, because two regions can choose the same name.
+  scope: ({ namespace, name, scope }: PolicyHead): string => `h\0${namespace}\0${name}\0${scope}`,
+  policy: ({ namespace, name, scope }: PolicyHead): string => `p\0${namespace}\0${name}\0${scope}`,
 } as const;
+
+/** A region stores the policies of its copies even above its own limit. */
+const headsMax = linkLimits.policiesMax * regionLimits.knownPlacementsMax;
 
 /** The policies of one state. It decodes a policy at its first use, from tables that must have the same policies. */
 export class PolicySet {
@@ -24,12 +29,10 @@ export class PolicySet {
   readonly #decoded = new Map<PolicyHead, Policy>();
 
   constructor(tables: ReadTables) {
-    this.heads = tables
-      .range('policies', { to: bytesOfBinaryString('i'), limit: linkLimits.policiesMax })
-      .map(({ key, value }) => {
-        const [, namespace = '', name = ''] = binaryString(key).split('\0');
-        return { namespace, name, scope: new ByteReader(value).text() };
-      });
+    this.heads = tables.range('policies', { to: bytesOfBinaryString('i'), limit: headsMax }).map(({ key }) => {
+      const [, namespace = '', name = '', scope = ''] = binaryString(key).split('\0');
+      return { namespace, name, scope };
+    });
     for (const head of this.heads) {
       const key = `${head.namespace} ${head.scope}`;
       const others = this.#byScope.get(key);
@@ -42,8 +45,20 @@ export class PolicySet {
     return this.heads.length === 0;
   }
 
-  find(namespace: string, name: string): PolicyHead | null {
-    return this.heads.find((head) => head.namespace === namespace && head.name === name) ?? null;
+  /** Of several policies with this name, it prefers the first one that has one of `scopes`. */
+  find(namespace: string, name: string, ...scopes: readonly (string | null | undefined)[]): PolicyHead | null {
+    const named = this.heads.filter((head) => head.namespace === namespace && head.name === name);
+    return scopes.flatMap((scope) => named.filter((head) => head.scope === scope))[0] ?? named[0] ?? null;
+  }
+
+  /** The policies that apply only to names with a prefix. */
+  within({ namespace, prefix }: Scope): PolicyHead[] {
+    return this.heads.filter((head) => head.namespace === namespace && head.scope.startsWith(prefix));
+  }
+
+  /** The policies that apply to at least one name of a folder. */
+  overlapping(folder: Scope): PolicyHead[] {
+    return [...new Set([...this.covering(folder.namespace, folder.prefix), ...this.within(folder)])];
   }
 
   /** The policies that apply to an environment, from the widest scope to the narrowest. */
@@ -59,7 +74,7 @@ export class PolicySet {
   policy(tables: ReadTables, head: PolicyHead): Policy {
     const policy =
       this.#decoded.get(head) ??
-      readPolicy(new ByteReader(tables.get('policies', bytesOfBinaryString(policyKeys.policy(head.namespace, head.name)))!));
+      readPolicy(new ByteReader(tables.get('policies', bytesOfBinaryString(policyKeys.policy(head)))!));
     this.#decoded.set(head, policy);
     return policy;
   }

@@ -1,8 +1,28 @@
 import type { Label, Variable } from '@env-cli/keyspace';
 import type { ConflictId, CrdtEnvironment, FederationEvent, Mark, Origin, SharedStep } from '@env-cli/regions';
 
+import type { Cause, LinkGrant } from '../links/link-properties.ts';
+import type { Policy } from '../policies/policy.ts';
+
 /** In the order of their codes. `whole` contains all variables, and `updated` only the changed ones. */
 export const takenKinds = ['whole', 'updated', 'recreated', 'deleted'] as const;
+
+/** The properties of an environment that travel with it. */
+export interface TakenLinks {
+  /** Null without links. Empty if it has only templates. */
+  readonly parents: readonly string[] | null;
+  readonly grants: readonly LinkGrant[];
+  readonly causes: readonly Cause[];
+}
+
+/** Replaces all policies of a copy. */
+export interface TakePoliciesBody {
+  readonly kind: 'take-policies';
+  readonly placement: number;
+  /** The command applies only while the tenure names this mark. */
+  readonly mark: Mark | null;
+  readonly policies: readonly Policy[];
+}
 
 /** A change or a state of an environment from another region. Its values are encrypted with the keys of this one. */
 export interface TakenChange {
@@ -20,6 +40,7 @@ export interface TakenChange {
   readonly description: Uint8Array;
   readonly variables: readonly Omit<Variable, 'changedRevision'>[];
   readonly removed: readonly string[];
+  readonly links?: TakenLinks | undefined;
 }
 
 /** One batch of a feed, of a fill, or of the deletion of a copy. */
@@ -62,6 +83,7 @@ export interface MergeSharedBody {
 export type RegionBody =
   | { readonly kind: 'change-regions'; readonly event: FederationEvent }
   | TakeChangesBody
+  | TakePoliciesBody
   | MergeSharedBody
   /** Removes conflicts of the namespace of the command. */
   | { readonly kind: 'dismiss-conflicts'; readonly conflicts: readonly ConflictId[] };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, expect, test } from '@jest/globals';
-import { metaKeys, tableNames } from '@env-cli/keyspace';
+import { metaKeys, tableNames, type Template } from '@env-cli/keyspace';
 import {
   afterRestore,
   applyEvent,
@@ -151,6 +151,19 @@ describe('batches of another region', () => {
   });
 
   const valid = changeOf('shop/a', 105);
+  const links = { parents: ['shop/base'], grants: [], causes: [] };
+  const part = { ...valid.variables[0]!, details: { expireMs: 0, origin: 'shop/base', template: null } };
+  const reference = { at: 0, environment: '', variable: 'B', isUrl: true };
+  const withTemplate = (changed: Partial<Template>, rest: Partial<TakenChange> = {}): Partial<TakeChangesBody> => {
+    const details = { ...part.details, template: { secret: false, references: [reference], parts: [part], ...changed } };
+    return { changes: [{ ...valid, links, variables: [{ ...part, hash: new Uint8Array(16), details }], ...rest }] };
+  };
+
+  test('a copy accepts a valid template', () => {
+    const region = new CopyRegion();
+    expect(region.member.apply({ ...region.batch(), ...withTemplate({}) }).kind).toBe('applied');
+  });
+
   test.each<[string, Partial<TakeChangesBody>, string]>([
     ['an outdated token', { placements: [{ id, token: 1 }] }, 'regions-changed'],
     ['a name outside of its placement', { changes: [valid, changeOf('local/a', 106)] }, 'regions-changed'],
@@ -158,6 +171,22 @@ describe('batches of another region', () => {
     ['states for a copy that is complete', { reaches: { name: null } }, 'regions-changed'],
     ['an invalid name', { changes: [changeOf('shop//a', 105)] }, 'invalid'],
     ['an invalid variable name', { changes: [{ ...valid, removed: ['ä'] }] }, 'invalid'],
+    ['a reference without its part', withTemplate({ parts: [] }), 'invalid'],
+    ['a reference after the end', withTemplate({ references: [{ ...reference, at: 9 }] }), 'invalid'],
+    ['a part without an origin', withTemplate({ parts: valid.variables }), 'invalid'],
+    ['a part with an invalid name', withTemplate({ parts: [{ ...part, name: 'ä' }] }), 'invalid'],
+    [
+      'a secret part in a plain variable',
+      withTemplate({ parts: [{ ...part, secret: true, hash: new Uint8Array(16) }] }),
+      'invalid',
+    ],
+    [
+      'a result above the limit',
+      withTemplate({ parts: [{ ...part, value: { kind: 'plain', bytes: new Uint8Array(100_000) } }] }),
+      'invalid',
+    ],
+    ['a template without links', withTemplate({}, { links: undefined }), 'invalid'],
+    ['a parent that is too long for a key', withTemplate({}, { links: { ...links, parents: ['a'.repeat(500)] } }), 'invalid'],
     ['more work than an entry allows', { rows: 800 }, 'too-large'],
   ])('a batch with %s changes nothing', (_what, parts, code) => {
     const region = new CopyRegion();
@@ -179,6 +208,28 @@ describe('batches of another region', () => {
     expect(region.environment('shop/prod').value).toBe('90');
     expect(region.copy.fill?.range.upTo).toBe('shop/prod');
   });
+});
+
+test.each([
+  ['a mark that the home has not announced', { region: 1, revision: 1 }, 'shop/', 'regions-changed'],
+  ['a scope outside of the placement', null, '', 'regions-changed'],
+  ['an invalid scope', null, 'shop/ä', 'invalid'],
+])('a copy refuses policies with %s', (_what, mark, selected, code) => {
+  const policies = [{ kind: 'schema', name: 'a', scope: selected, partial: [], closed: true, variables: [] }] as const;
+  expect(new CopyRegion().member.apply({ kind: 'take-policies', placement: id, mark, policies })).toMatchObject({
+    refusal: { code },
+  });
+});
+
+test('a home refuses more policies than a copy can take in one command', () => {
+  const region = new CopyRegion();
+  region.event(forcedMove);
+  const partial = Array.from({ length: 64 }, () => 'a'.repeat(250));
+  const results = Array.from({ length: 33 }, (_, at) => {
+    const policy = { kind: 'schema', name: `p${at}`, scope: 'shop/', partial, closed: true, variables: [] } as const;
+    return region.member.apply({ kind: 'set-policy', name: policy.name, policy, scopeBefore: 'shop/' });
+  });
+  expect(results.slice(-2)).toMatchObject([{ kind: 'applied' }, { refusal: { limit: 'placedPolicyBytesMax' } }]);
 });
 
 test('a region without a copy cannot report settings that give it one', () => {

@@ -1,4 +1,4 @@
-import type { StateTransaction } from '@env-cli/keyspace';
+import type { StateTransaction, VariableContent } from '@env-cli/keyspace';
 import type { MirrorState } from '@env-cli/mirroring';
 import {
   afterRestore,
@@ -12,9 +12,12 @@ import {
 import { unreachable } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
-import type { Command } from '../commands/command.ts';
+import type { Command, SetPolicyBody } from '../commands/command.ts';
+import { setPolicy } from '../policies/set-policy.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
+import { resolveAfterMoves } from './placed-links.ts';
+import { PlacedPolicies } from './placed-policies.ts';
 import type { MergeSharedBody, RegionBody, TakeChangesBody } from './region-bodies.ts';
 import { refusalOfHome } from './region-rules.ts';
 import type { SharedContext } from './shared/shared-placement.ts';
@@ -28,12 +31,14 @@ export class RegionCommands {
   readonly #caches: StateCaches;
   readonly #writer: WriteApplier;
   readonly #mirrors: MirrorState;
+  readonly #policies: PlacedPolicies;
 
   constructor(transaction: StateTransaction, caches: StateCaches, writer: WriteApplier, mirrors: MirrorState) {
     this.#transaction = transaction;
     this.#caches = caches;
     this.#writer = writer;
     this.#mirrors = mirrors;
+    this.#policies = new PlacedPolicies(transaction, caches);
   }
 
   apply(command: Command, body: RegionBody): CommandResult {
@@ -43,6 +48,8 @@ export class RegionCommands {
         return this.#store(applyEvent(this.#caches.federation, body.event, { revision, timeMs }));
       case 'take-changes':
         return this.#take(body);
+      case 'take-policies':
+        return this.#store(this.#caches.federation && this.#policies.take(this.#caches.federation, body));
       case 'merge-shared':
         return this.#merge(body);
       case 'dismiss-conflicts':
@@ -50,6 +57,18 @@ export class RegionCommands {
       default:
         return unreachable(body);
     }
+  }
+
+  /** Applies `set-policy`. The policies of a placement change only at its home. */
+  setPolicy(command: Command, body: SetPolicyBody): CommandResult {
+    const { federation, policies } = this.#caches;
+    const present = policies.find(command.namespace, body.name, body.policy?.scope, body.scopeBefore);
+    const refusal = federation && this.#policies.refusalOf(federation, command.namespace, body, present);
+    if (refusal !== null) return { kind: 'refused', refusal };
+    const result = setPolicy(this.#transaction, this.#caches, command, body);
+    if (federation !== null && result.kind === 'applied')
+      this.#store(this.#policies.announce(federation, command.namespace, (body.policy ?? present!).scope));
+    return result;
   }
 
   /** Call it after the command `restore`. The region is the home of no placement until it has asked the others. */
@@ -61,7 +80,7 @@ export class RegionCommands {
   #take(body: TakeChangesBody): CommandResult {
     const { federation, seals } = this.#caches;
     for (const { name: environment, variables } of seals ? body.changes : []) {
-      const plain = variables.find(({ secret, value }) => secret && value.kind === 'plain');
+      const plain = variables.find(hasPlainSecret);
       if (plain !== undefined)
         return { kind: 'refused', refusal: { code: 'secret-not-sealed', environment, variable: plain.name } };
     }
@@ -100,13 +119,21 @@ export class RegionCommands {
     return federation && { transaction: this.#transaction, federation, hashKey: identity!.hashKey };
   }
 
-  #store(after: Federation | null): CommandResult {
-    if (after === null) return { kind: 'refused', refusal: { code: 'regions-changed' } };
+  #store(changed: Federation | null): CommandResult {
+    if (changed === null) return { kind: 'refused', refusal: { code: 'regions-changed' } };
     const { revision } = this.#transaction.progress;
-    if (after === this.#caches.federation) return { kind: 'unchanged', revision };
-    writeFederation(this.#transaction, after, this.#caches.federation);
-    if (this.#caches.federation !== null) this.#mirrors.federationChanged(this.#caches.federation, after);
+    const before = this.#caches.federation;
+    if (changed === before) return { kind: 'unchanged', revision };
+    const isNewVersion = before !== null && before.version !== changed.version;
+    const after = isNewVersion ? this.#policies.follow(before, changed) : changed;
+    if (isNewVersion) resolveAfterMoves(this.#transaction, before, after);
+    writeFederation(this.#transaction, after, before);
+    if (before !== null) this.#mirrors.federationChanged(before, after);
     this.#caches.federation = after;
     return { kind: 'applied', revision };
   }
+}
+
+function hasPlainSecret({ secret, value, details }: VariableContent): boolean {
+  return (secret && value.kind === 'plain') || details?.template?.parts.some(hasPlainSecret) === true;
 }

@@ -1,8 +1,18 @@
-import { isLabelKey, isLabelValue } from '@env-cli/keyspace';
+import {
+  isLabelKey,
+  isLabelValue,
+  partsOf,
+  resolvedBytesMax,
+  type VariableContent,
+  type VariableDetails,
+} from '@env-cli/keyspace';
 import { type Federation, hasAll, isHome, isValidProperty, isVariableKey, placedAt } from '@env-cli/regions';
 
 import type { WriteBody } from '../commands/command.ts';
 import { defaultLimits } from '../limits/cluster-limits.ts';
+import { linkLimits } from '../links/link-limits.ts';
+import { validateLinkGrants, validateParents, validateReferences } from '../links/link-rules.ts';
+import { refusalOfPolicy } from '../policies/policy-rules.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import { validateEnvironmentName, validateVariableName } from '../validation/name-rules.ts';
 import {
@@ -16,6 +26,8 @@ import {
 const invalidBatch: Refusal = { code: 'invalid', field: 'changes', problem: 'another region sent an invalid batch' };
 /** Leaves space for the stamps of later writes. */
 const stampMax = 2 ** 52;
+/** The end of the year 9999, the last time that the API can express. */
+const expireMsMax = 253_402_300_799_999;
 
 /** Checks a command without the state. The size limits of this cluster do not apply, because one large value would block a feed. */
 export function refusalOfRegionBody(body: RegionBody): Refusal | null {
@@ -26,9 +38,15 @@ export function refusalOfRegionBody(body: RegionBody): Refusal | null {
       : { code: 'invalid', field: 'conflicts', problem: `must be at most ${dismissedConflictsMax} valid names` };
   }
   if (body.kind === 'change-regions') return null;
+  if (body.kind === 'take-policies')
+    return body.policies.every((policy) => refusalOfPolicy(policy, defaultLimits) === null) ? null : invalidBatch;
   if (body.kind === 'merge-shared') return isValidStep(body) ? null : invalidBatch;
   const { changes, placements, reaches, rows } = body;
-  const isValid = changes.length <= rows && changes.every(hasValidNames) && ('position' in reaches || placements.length === 1);
+  const isValid =
+    changes.length <= rows &&
+    changes.every(hasValidNames) &&
+    changes.every(hasValidLinks) &&
+    ('position' in reaches || placements.length === 1);
   return isValid ? null : invalidBatch;
 }
 
@@ -44,7 +62,9 @@ function hasValidWrites({ state: { seen, writes } }: SharedState): boolean {
       ({ stamp, number, registers }) =>
         stamp <= stampMax &&
         number === 0 &&
-        [...registers].every(([key, value]) => (isVariableKey(key) ? isVariableName(key) : isValidProperty(key, value))),
+        [...registers].every(([key, value]) =>
+          isVariableKey(key) ? isVariableName(key) && isOwnValue(value?.details) : isValidProperty(key, value),
+        ),
     )
   );
 }
@@ -55,6 +75,50 @@ function hasValidNames({ name, labels, variables, removed }: TakenChange): boole
     labels.every(({ key, value }) => isLabelKey(key) && isLabelValue(value)) &&
     variables.every((variable) => isVariableName(variable.name)) &&
     removed.every(isVariableName)
+  );
+}
+
+function hasValidLinks({ links, variables }: TakenChange): boolean {
+  const isValid = (variable: VariableContent): boolean =>
+    isOwnValue(variable.details) || (links?.parents != null && isValidDerived(variable));
+  if (!variables.every(isValid)) return false;
+  return (
+    links === undefined ||
+    (validateParents(links.parents ?? []) === null &&
+      validateLinkGrants(
+        { kind: 'link-grants', environment: '', give: links.grants, revoke: [], replaces: true },
+        defaultLimits,
+      ) === null &&
+      links.causes.every(({ environment }) => isName(environment)))
+  );
+}
+
+function isOwnValue(details: VariableDetails | undefined): boolean {
+  return details === undefined || (details.origin === '' && details.template === null && details.expireMs <= expireMsMax);
+}
+
+/** Reads expand a template without further checks. */
+function isValidDerived(variable: VariableContent): boolean {
+  const all = partsOf(variable);
+  return (
+    all.length <= 1 + linkLimits.templatePartsMax &&
+    all.every(isValidPart) &&
+    resolvedBytesMax(variable) <= defaultLimits.valueBytesMax
+  );
+}
+
+function isValidPart({ name, value, secret, details }: VariableContent): boolean {
+  if (details === undefined || !isVariableName(name) || !isName(details.origin) || details.expireMs > expireMsMax) return false;
+  const { template } = details;
+  return (
+    template === null ||
+    (template.parts.length === template.references.length &&
+      secret === (template.secret || template.parts.some((part) => part.secret)) &&
+      validateReferences(
+        template.references,
+        value.kind === 'sealed' ? value.plainLengthBytes : value.bytes.length,
+        defaultLimits,
+      ) === null)
   );
 }
 

@@ -19,7 +19,7 @@ import {
 } from '@env-cli/regions';
 
 import type { TakeChangesBody } from './region-bodies.ts';
-import { draftOf, editDraft, netOf, originOfRow, type TakeContext, takeState } from './taken-environment.ts';
+import { commitTaken, draftOf, editDraft, netOf, originOfRow, type TakeContext, takeState } from './taken-environment.ts';
 
 /** Applies a batch together with the progress of its holdings. Returns null, and changes nothing, if the batch is outdated. */
 export function takeChanges(context: TakeContext, body: TakeChangesBody): Federation | null {
@@ -47,7 +47,7 @@ function accepts(federation: Federation, { placement, holding }: Placed, { reach
 
 /** One revision of the source becomes one revision of this region, so that watchers see a write as a whole. */
 function takeRevisions(context: TakeContext, { placements, token, changes }: TakeChangesBody, position: number): Federation {
-  const { transaction, writer, federation } = context;
+  const { transaction, federation } = context;
   const copies = new Map(placements.map(({ id }): [number, Copy] => [id, { ...(federation.holdings.get(id) as Copy), token }]));
   let needsVersion = false;
   for (let at = 0; at < changes.length;) {
@@ -79,7 +79,7 @@ function takeRevisions(context: TakeContext, { placements, token, changes }: Tak
         needsVersion = true;
       }
     }
-    if (changed.size > 0) writer.commit([...changed.values()]);
+    if (changed.size > 0) commitTaken(context, [...changed.values()]);
   }
   const holdings = new Map(federation.holdings);
   for (const [id, copy] of copies) {

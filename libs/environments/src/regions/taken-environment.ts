@@ -11,7 +11,11 @@ import {
   withOrigin,
 } from '@env-cli/regions';
 
+import { LinkIndex } from '../links/link-index.ts';
+import { hasLinks } from '../links/link-properties.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
+import { sourcesOfCopy } from './copied-sources.ts';
+import { changesDefinition, withLinks } from './placed-links.ts';
 import type { TakenChange } from './region-bodies.ts';
 
 export interface TakeContext {
@@ -44,7 +48,8 @@ export function editDraft(
     removed,
     labels,
     description,
-  }: Pick<TakenChange, 'kind' | 'variables' | 'removed' | 'labels' | 'description'>,
+    links,
+  }: Pick<TakenChange, 'links' | 'kind' | 'variables' | 'removed' | 'labels' | 'description'>,
 ): void {
   if (kind === 'deleted' || kind === 'recreated') draft.delete();
   if (kind === 'deleted') return;
@@ -55,6 +60,7 @@ export function editDraft(
   draft.clearLabels();
   for (const label of labels) draft.setLabel(label);
   draft.describe(description);
+  draft.properties = withLinks(draft.properties, links);
 }
 
 export function netOf(draft: EnvironmentDraft, origin: Origin): NetChange | null {
@@ -62,19 +68,19 @@ export function netOf(draft: EnvironmentDraft, origin: Origin): NetChange | null
   return draft.net();
 }
 
-/** Replaces the state of an environment. A different state that is not among the writes `kept` becomes a conflict. */
+/** Replaces the state of an environment. A different definition that is not among the writes `kept` becomes a conflict. */
 export function takeState(context: TakeContext, placement: KnownPlacement, change: TakenChange, kept: Lineage): void {
-  const { transaction, writer } = context;
+  const { transaction } = context;
   transaction.beginWrite();
   const draft = draftOf(context, placement, change);
   const { row, namespace, name } = draft;
   const origin = originOfRow(context, placement, row);
   editDraft(draft, change);
   if (row !== null && origin !== null) {
-    const differs = draft.net() !== null;
+    const difference = draft.net();
     if (isSameMark(origin, change.origin)) {
-      if (!differs) return;
-    } else if (differs && !accountsFor(kept, origin)) {
+      if (difference === null) return;
+    } else if (difference !== null && !accountsFor(kept, origin) && changesDefinition(difference)) {
       const principal = row.live?.modifiedBy ?? row.tombstone!.deletedBy;
       const conflict = { namespace, name, revision: row.newestChange.revision, origin, principal, environment: row.live };
       storeConflict(transaction.conflicts, conflict);
@@ -86,5 +92,15 @@ export function takeState(context: TakeContext, placement: KnownPlacement, chang
     editDraft(draft, { ...change, kind: 'recreated' });
     net = netOf(draft, change.origin);
   }
-  if (net !== null) writer.commit([net]);
+  if (net !== null) commitTaken(context, [net]);
+}
+
+/** Gives one revision to changes of another region, and adds their links to the index. */
+export function commitTaken({ transaction, writer }: TakeContext, changes: readonly NetChange[]): void {
+  writer.commit(changes);
+  for (const { namespace, name, before, propertiesAfter } of changes) {
+    if (!hasLinks(propertiesAfter) && (before === null || !hasLinks(before.properties))) continue;
+    const index = new LinkIndex(transaction, namespace);
+    index.store(index.editsOf(name, sourcesOfCopy(transaction.environments.get(namespace, name)!.live), null));
+  }
 }

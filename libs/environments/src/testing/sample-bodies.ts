@@ -214,6 +214,12 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
     changes: [],
   },
   'dismiss-conflicts': { kind: 'dismiss-conflicts', conflicts: [{ name: 'a/b', revision: 300 }] },
+  'take-policies': {
+    kind: 'take-policies',
+    placement: 7,
+    mark: { region: 2, revision: 300 },
+    policies: [{ kind: 'schema', name: 'a', scope: 'a/', partial: [], closed: true, variables: [] }],
+  },
   'merge-shared': {
     kind: 'merge-shared',
     placement: 1,

@@ -111,6 +111,7 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
       return at('hash', body.hash.length === anchorHashBytes ? null : violation(`must have ${anchorHashBytes} bytes`));
     case 'change-regions':
     case 'take-changes':
+    case 'take-policies':
     case 'dismiss-conflicts':
     case 'merge-shared':
       return refusalOfRegionBody(body);

@@ -4,6 +4,7 @@ import {
   delayMsOf,
   type Federation,
   isInside,
+  lacksPolicies,
   manages,
   mayHold,
   nextStamp,
@@ -16,8 +17,9 @@ import {
 } from '@env-cli/regions';
 
 import type { HoldingReport } from '../messages.ts';
+import { fetchPolicies } from '../receiver/fetch-policies.ts';
 import { beginFill, newestRelay } from '../receiver/fills.ts';
-import { RegionError } from '../region-error.ts';
+import { orError, RegionError } from '../region-error.ts';
 import { type Survey, surveyRegions } from '../survey.ts';
 import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
@@ -199,6 +201,10 @@ async function takeNewestCopy(operation: Operation, survey: Survey, id: number):
   if (isShared && !(await waitFor(operation, id, ({ holding }) => holding.kind !== 'shared' || holding.phase === 'open')))
     throw new RegionError('not-ready', `this region is still being filled with ${placement.prefix}. Run the command again`);
   if (copy.kind !== 'copy') return;
+  const regions = survey.reached.map(({ region }) => region);
+  // If only the lost home has the newest policies, the earlier ones stay.
+  if (lacksPolicies(placement))
+    await orError(fetchPolicies(operation.local, { federation, placement, regions }, operation.signal));
   const source = newestRelay({ placement, copy }, survey, () => true);
   if (source === null) return;
   if (copy.fill?.relay?.region !== source.number || copy.problem !== null)
@@ -210,18 +216,20 @@ async function takeNewestCopy(operation: Operation, survey: Survey, id: number):
   );
 }
 
-function requireTakeable({ federation: { name }, placement: { prefix }, holding }: Current, acceptsIncomplete: boolean): void {
+function requireTakeable({ federation: { name }, placement, holding }: Current, acceptsIncomplete: boolean): void {
+  const { prefix, heldPolicies } = placement;
   if (holding.kind === 'shared' && holding.phase === 'open') return;
   if (holding.kind !== 'copy' && holding.kind !== 'remote' && holding.kind !== 'shared')
     throw new RegionError(
       'not-ready',
       `the region ${name} cannot become the home of ${prefix} now. \`env-cli region status\` shows the reason`,
     );
-  if (acceptsIncomplete || (holding.kind === 'copy' && containedIn(holding) !== null)) return;
+  const hasPolicies = heldPolicies !== undefined || !lacksPolicies(placement);
+  if (acceptsIncomplete || (holding.kind === 'copy' && hasPolicies && containedIn(holding) !== null)) return;
   throw new RegionError(
     'not-ready',
     `the region ${name} has no complete copy of ${prefix}. Choose a region that has one, or restore the home from a backup. ` +
-      'With --accept-incomplete, the placement continues without the missing environments',
+      'With --accept-incomplete, the placement continues without the missing environments and schemas',
   );
 }
 

@@ -85,7 +85,7 @@ export function requireFreeNames(regionName: string, { taken: [first] }: Respons
   throw new RegionError(
     'names-exist',
     `the region ${regionName} has environments of its own under ${prefix}. List them there with \`env-cli list ${scopeWords(first)}\`, ` +
-      `and delete or rename them. With --force, they stay local until you run \`env-cli placement adopt ${scopeWords(first)}\` there`,
+      `and delete or rename them. Its schemas for such names count too. With --force, they stay local until you run \`env-cli placement adopt ${scopeWords(first)}\` there`,
   );
 }
 

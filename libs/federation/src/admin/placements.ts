@@ -20,6 +20,7 @@ import { shellWord } from '@env-cli/support';
 import { askRegion, destinationOf } from '../region-calls.ts';
 import { orError, RegionError } from '../region-error.ts';
 import { activeFederation, findPlacement, type Operation, requireFreeNames, requireHome, requirePlacement } from './operation.ts';
+import { requireFittingPolicies, requireUncutLinks } from './placed-links.ts';
 import { configure, defaultSettings, settingsAfter, type SettingsRequest, withTable } from './settings.ts';
 import { requireShareable } from './shared-placements.ts';
 import { requireGathered, type SpreadRequest, withSpread } from './spread-settings.ts';
@@ -45,16 +46,19 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   const { namespace, prefix } = request;
   requireNewScope(federation, request);
   const merge = request.merge === 'any' ? 'variable' : (request.merge ?? null);
-  if (merge !== null) await requireShareable(operation, federation, request);
   const chosen = settingsAfter(federation, { ...defaultSettings, merge }, { ...request, copies: request.copies ?? 'all' });
   const settings = withTable(federation, request, withSpread(chosen, request, { isNew: true }));
   requireSpace(federation, settings.spread?.table.length ?? 0);
+  await requireUncutLinks(operation, request, settings);
   const id = local.randomId();
   // The targets of mirrors can still have stamps with the epoch of a removed placement.
   const earlier = federation.placements.filter((placement) => overlaps(placement, request)).map(({ tenure }) => tenure.epoch);
   const epoch = nextStamp(Math.max(0, ...earlier), local.ports.random());
   await local.change({ kind: 'reserve', id, namespace, prefix, settings, epoch }, propose);
   try {
+    // After the reservation, apply refuses the schemas and links that these searches look for.
+    await requireFittingPolicies(operation, request, merge === null ? 'own' : 'shared');
+    if (merge !== null) await requireShareable(operation, federation, request);
     await askForNames(operation, federation, request, settings);
     await local.change({ kind: 'confirm', id }, propose);
   } catch (error) {
@@ -157,5 +161,6 @@ export async function adoptPlacement(operation: Operation, scope: Scope): Promis
       'not-ready',
       `the region ${federation.name} gets no copy of ${scope.prefix}. Delete or rename its own environments with this prefix`,
     );
+  if (placed.holding.kind === 'blocked') await requireFittingPolicies(operation, scope, 'adopted');
   for (const each of blocked) await operation.local.change({ kind: 'adopt', id: each.placement.id }, operation.propose);
 }

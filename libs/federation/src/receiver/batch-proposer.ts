@@ -1,13 +1,14 @@
 import { entryLimits, rowsOfBytes, type TakeChangesBody, type TakenChange } from '@env-cli/environments';
-import { readProgress } from '@env-cli/keyspace';
+import { readProgress, type VariableContent } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import { type Placement } from '@env-cli/regions';
 import { encodeUtf8 } from '@env-cli/support';
 
 import { batchesOf, positionBefore, type RowLimit } from '../batches.ts';
 import { type LocalRegion, requireAccepted } from '../local-region.ts';
-import type { SentChange } from '../messages.ts';
+import type { SentChange, SentVariable } from '../messages.ts';
 import type { Sealer, ValuePlace } from '../ports.ts';
+import { RegionError } from '../region-error.ts';
 
 /** The work of the batches that wait for their result. Writes of this region queue behind them. */
 const pendingRowsMax = 3_000;
@@ -73,8 +74,10 @@ export class BatchProposer {
     return batchesOf(changes, this.#limit);
   }
 
-  #rowsOf({ placement, name, environmentBytes }: SentChange): number {
+  #rowsOf({ placement, name, kind, links, environmentBytes }: SentChange): number {
     let rows = 2 * rowsOfBytes(environmentBytes);
+    // The rows of the index. An update rarely changes them.
+    if (kind !== 'updated' && links?.parents) rows += 2 + links.parents.length;
     for (const { namespace, definition } of this.#mirrors.rows)
       if (namespace === this.#namespaces.get(placement) && name.startsWith(definition.prefix)) rows++;
     return rows;
@@ -83,7 +86,7 @@ export class BatchProposer {
   async #propose(batch: readonly SentChange[], reaches: TakeChangesBody['reaches']): Promise<void> {
     await this.#waitUntil(pendingRowsMax);
     this.failure.signal.throwIfAborted();
-    const sealedCount = sum(batch, ({ variables }) => sum(variables, (variable) => Number(needsSeal(variable))));
+    const sealedCount = sum(batch, ({ variables }) => sum(variables, sealCountOf));
     const seal = sealedCount === 0 ? null : await this.#local.ports.keys.sealer(sealedCount);
     const changes = batch.map((change) => takenChange(change, this.#namespaces.get(change.placement) ?? '', seal));
     const rows = Math.min(
@@ -122,22 +125,33 @@ export class BatchProposer {
   }
 }
 
-export function needsSeal({ secret, isEncrypted }: SentChange['variables'][number]): boolean {
-  return secret || isEncrypted;
+/** The literal characters of a template are encrypted, because a later part can make the variable secret. */
+export function needsSeal({ secret, isEncrypted, details }: SentVariable): boolean {
+  return secret || isEncrypted || details?.template != null;
 }
 
-/** Encrypts a value of another region with the keys of this one. */
-export function takenVariable(
-  variable: SentChange['variables'][number],
-  { namespace, environment }: Omit<ValuePlace, 'variable'>,
-  seal: Sealer | null,
-): TakenChange['variables'][number] {
-  const { name, secret, type } = variable;
+function sealCountOf(variable: SentVariable): number {
+  return Number(needsSeal(variable)) + sum(variable.details?.template?.parts ?? [], sealCountOf);
+}
+
+/** Encrypts a value of another region and its parts with the keys of this one, each for its origin. */
+export function takenVariable(variable: SentVariable, place: Omit<ValuePlace, 'variable'>, seal: Sealer | null): VariableContent {
+  const { name, secret, isEncrypted, type, details } = variable;
   const bytes = encodeUtf8(variable.value);
+  const origin = { namespace: place.namespace, environment: details?.origin || place.environment, variable: name };
   const { value, hash } = needsSeal(variable)
-    ? seal!({ namespace, environment, variable: name }, bytes)
+    ? seal!(origin, bytes, !secret && !isEncrypted)
     : ({ value: { kind: 'plain', bytes }, hash: null } as const);
-  return { name, secret, type, value, hash, comment: encodeUtf8(variable.comment) };
+  const taken = { name, secret, type, value, hash, comment: encodeUtf8(variable.comment) };
+  if (details === undefined) return taken;
+  // Apply cannot check this, because it has only the ciphertext.
+  if (details.template?.references.some(({ at }) => ((bytes[at] ?? 0) & 0xc0) === 0x80))
+    throw new RegionError('rejected', 'another region sent a template with a reference within a character');
+  const template = details.template && {
+    ...details.template,
+    parts: details.template.parts.map((part) => takenVariable(part, place, seal)),
+  };
+  return { ...taken, details: { ...details, template } };
 }
 
 function takenChange(change: SentChange, namespace: string, seal: Sealer | null): TakenChange {

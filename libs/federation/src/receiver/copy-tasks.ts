@@ -4,7 +4,9 @@ import {
   follows,
   isSlot,
   isStartOf,
+  lacksPolicies,
   mayHold,
+  otherRegions,
   ownRegion,
   type Point,
   type Region,
@@ -15,6 +17,7 @@ import type { LocalRegion } from '../local-region.ts';
 import { orError } from '../region-error.ts';
 import { surveyRegions } from '../survey.ts';
 import { compareCopy } from './compare-copy.ts';
+import { fetchPolicies } from './fetch-policies.ts';
 import { beginFill, countFill, newestRelay } from './fills.ts';
 import { delayOf, type Followed, followFeed } from './follow-feed.ts';
 import { attempt, type Tasks } from './task-set.ts';
@@ -48,6 +51,13 @@ export function addCopyTasks(
   };
   for (const { placement, holding: copy } of allPlaced(federation)) {
     if (copy.kind !== 'copy' || !mayHold(placement.settings, ownRegion(federation))) continue;
+    if (lacksPolicies(placement))
+      tasks.set(`policies ${placement.id} ${JSON.stringify(placement.tenure.policies)}`, {
+        name: 'copy of schemas',
+        run: (signal) =>
+          fetchPolicies(local, { federation, placement, regions: otherRegions(federation).filter(isHeard) }, signal),
+        againMs: startRetryMs,
+      });
     const need = needOf({ placement, copy }, heard);
     if (need.kind === 'relay' && takesRelay(federation, { placement, copy })) orphans.push({ placement, copy });
     if (!('source' in need)) continue;

@@ -2,7 +2,7 @@ import { toRevision } from '@env-cli/keyspace';
 import { allPlaced, type Federation, isInside, isSlot, ownRegion, type Placed, standingOf } from '@env-cli/regions';
 
 import { type LocalRegion, requireAccepted } from '../local-region.ts';
-import { hasEnvironments } from '../pages.ts';
+import { hasOwnNames } from '../pages.ts';
 import { checkSlots } from '../spread/slot-tasks.ts';
 import { BatchProposer } from './batch-proposer.ts';
 import { replaceRange } from './replace-range.ts';
@@ -53,11 +53,11 @@ function taskOf(local: LocalRegion, federation: Federation, { placement, holding
   if (holding.kind === 'checking')
     return {
       name: 'search for own names',
-      run: async () => local.change({ kind: 'checked', id, isFree: !(await hasEnvironments(local, placement)) }),
+      run: async () => local.change({ kind: 'checked', id, isFree: !(await hasOwnNames(local, placement)) }),
     };
   if (holding.kind === 'blocked' && holding.by === 'environments') {
     const run = async (): Promise<void> => {
-      if (!(await hasEnvironments(local, placement))) await local.change({ kind: 'unblock', id });
+      if (!(await hasOwnNames(local, placement))) await local.change({ kind: 'unblock', id });
     };
     return { name: 'search for blocking names', run, againMs: blockedRetryMs };
   }

@@ -167,7 +167,9 @@ class SharedCursor {
       keys: [...registers.keys()],
       values: hasWrite(this.#has, head)
         ? null
-        : [...registers.values()].flatMap((value) => (value === null ? [] : [sentVariable(sending, placement, name, value)])),
+        : [...registers.values()].flatMap((value) =>
+            value === null ? [] : [sentVariable(sending, placement, name, value.variable())],
+          ),
     }));
     return { name, sequence, bytes, seen, writes: sent };
   }

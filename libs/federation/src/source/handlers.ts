@@ -8,7 +8,7 @@ import { RegionError } from '../region-error.ts';
 import { serveShared } from '../shared/serve-shared.ts';
 import { admitRegion } from './admission.ts';
 import { regionStateOf } from './region-state.ts';
-import { serveCompare, serveCount, serveStart } from './serve-copy.ts';
+import { serveCompare, serveCount, servePolicies, serveStart } from './serve-copy.ts';
 import { serveFeed } from './serve-feed.ts';
 import { serveCheck, serveJoin } from './serve-join.ts';
 import { serveNews } from './serve-news.ts';
@@ -30,6 +30,7 @@ const servers: { readonly [M in Method]: Serve<M> } = {
   feed: serveFeed,
   compare: serveCompare,
   shared: serveShared,
+  policies: servePolicies,
   gossip: serveGossip,
 };
 

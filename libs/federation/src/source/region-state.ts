@@ -7,6 +7,7 @@ import {
   type Federation,
   type Holding,
   type KnownPlacement,
+  lacksPolicies,
   partnersOf,
   type Placed,
   type RegionIdentity,
@@ -53,6 +54,7 @@ function reportOf(federation: Federation, tables: ReadTables, { placement, holdi
     fill: copy?.fill ? { takenCount: copy.fill.takenCount, totalCount: copy.fill.totalCount } : null,
     hasConflicts,
     hasSharedConflicts: holding.kind === 'shared' && sharedNames(tables, 'conflicts', placement).next().done !== true,
+    ...(lacksPolicies(placement) && { lacksPolicies: true }),
     former,
   };
 }

@@ -1,15 +1,16 @@
+import { linksOf } from '@env-cli/environments';
 import {
   type ChangeReader,
   environmentKeyBytes,
   type EnvironmentReader,
   type PropertySection,
   type ReadTables,
-  type VariableCursor,
+  type VariableContent,
 } from '@env-cli/keyspace';
 import { type CopyProblem, type Federation, type KnownPlacement, type Origin, originOf } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 
-import type { RequestOf, SentChange } from '../messages.ts';
+import type { RequestOf, SentChange, SentVariable } from '../messages.ts';
 import type { RegionKeys } from '../ports.ts';
 
 /** Ends a feed before a change that the receiver cannot take. Nothing is skipped. */
@@ -39,11 +40,13 @@ export function sentChange(sending: Sending, placement: KnownPlacement, change: 
   const { federation, tables } = sending;
   const { kind, name, head, before, reason, descriptionAfter } = change;
   requireLevel(sending, placement, change.propertiesAfter);
-  const variables: SentChange['variables'][number][] = [];
+  const variables: SentVariable[] = [];
   const removed: string[] = [];
   let bytes = headBytes + name.length + reason.length + descriptionAfter.length + change.labelBytesAfter.length;
+  const links = linksOf(change.propertiesAfter);
+  if (links !== undefined) bytes += change.propertiesAfter.lengthBytes;
   for (const { name: variable, after } of change.variableChanges()) {
-    if (after !== null) variables.push(sentVariable(sending, placement, name, after));
+    if (after !== null) variables.push(sentVariable(sending, placement, name, after.variable()));
     else if (kind === 'updated') removed.push(variable);
     bytes += after === null ? variable.length : after.end - after.start;
   }
@@ -64,6 +67,7 @@ export function sentChange(sending: Sending, placement: KnownPlacement, change: 
     description: decodeUtf8(descriptionAfter),
     variables,
     removed,
+    ...(links && { links }),
     bytes,
     environmentBytes: row?.length ?? change.lengthBytes,
   };
@@ -73,8 +77,10 @@ export function sentChange(sending: Sending, placement: KnownPlacement, change: 
 export function sentState(sending: Sending, placement: KnownPlacement, environment: EnvironmentReader): SentChange {
   const { name, lengthBytes } = environment;
   requireLevel(sending, placement, environment.properties);
-  const variables: SentChange['variables'][number][] = [];
-  for (const cursor = environment.variables(); cursor.next();) variables.push(sentVariable(sending, placement, name, cursor));
+  const links = linksOf(environment.properties);
+  const variables: SentVariable[] = [];
+  for (const cursor = environment.variables(); cursor.next();)
+    variables.push(sentVariable(sending, placement, name, cursor.variable()));
   return {
     placement: placement.id,
     name,
@@ -88,6 +94,7 @@ export function sentState(sending: Sending, placement: KnownPlacement, environme
     description: decodeUtf8(environment.description),
     variables,
     removed: [],
+    ...(links && { links }),
     bytes: headBytes + name.length + lengthBytes,
     environmentBytes: lengthBytes,
   };
@@ -97,15 +104,27 @@ function requireLevel({ receiver }: Sending, { id }: KnownPlacement, properties:
   if (!properties.isEmpty && properties.level > receiver.featureLevel) throw new FeedStop(id, 'level');
 }
 
-/** Decrypts a value. Throws {@link FeedStop}. */
+/** Decrypts a value and its parts. Throws {@link FeedStop}. */
 export function sentVariable(
-  { keys, receiver }: { readonly keys: RegionKeys; readonly receiver: Pick<Sending['receiver'], 'keys'> },
-  { id, namespace }: KnownPlacement,
+  sending: { readonly keys: RegionKeys; readonly receiver: Pick<Sending['receiver'], 'keys'> },
+  placement: KnownPlacement,
   environment: string,
-  cursor: VariableCursor,
-): SentChange['variables'][number] {
-  const { name, secret, sealed, type } = cursor;
-  if (sealed ? receiver.keys !== 'encrypted' : secret && receiver.keys === 'locked') throw new FeedStop(id, 'no-master-key');
-  const value = decodeUtf8(keys.open({ namespace, environment, variable: name }, cursor));
-  return { name, value, secret, isEncrypted: sealed, type, comment: decodeUtf8(cursor.comment) };
+  variable: VariableContent,
+): SentVariable {
+  const { keys, receiver } = sending;
+  const { name, secret, type, details } = variable;
+  const isEncrypted = variable.value.kind === 'sealed';
+  if (isEncrypted ? receiver.keys !== 'encrypted' : secret && receiver.keys === 'locked')
+    throw new FeedStop(placement.id, 'no-master-key');
+  const value = keys.open(
+    { namespace: placement.namespace, environment: details?.origin || environment, variable: name },
+    variable,
+  );
+  const sent = { name, value: decodeUtf8(value), secret, isEncrypted, type, comment: decodeUtf8(variable.comment) };
+  if (details === undefined) return sent;
+  const template = details.template && {
+    ...details.template,
+    parts: details.template.parts.map((part) => sentVariable(sending, placement, environment, part)),
+  };
+  return { ...sent, details: { ...details, template } };
 }

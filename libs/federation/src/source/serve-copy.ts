@@ -1,3 +1,4 @@
+import { PolicySet } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 import { isExact } from '@env-cli/regions';
 
@@ -65,5 +66,16 @@ export function serveCompare(local: LocalRegion, { peer, body }: Received<Reques
       throw new RegionError('not-home', `the region ${federation.name} is no longer the home`);
     const page = readPage(tables, own.placement, body.range, body.position);
     return { next: page.next, digest: new RangeDigest(local.ports.keys, body.sample).add(federation, own.placement, page).end() };
+  });
+}
+
+export function servePolicies(
+  local: LocalRegion,
+  { peer, body }: Received<RequestOf<'policies'>>,
+): Promise<ResponseOf<'policies'>> {
+  return local.read('strong', (state, tables) => {
+    const { placement } = requireSendable(admitRegion(state, body, peer), body.id, peer);
+    const [mark, set] = [placement.heldPolicies ?? null, new PolicySet(tables)];
+    return { mark, policies: mark === null ? [] : set.within(placement).map((head) => set.policy(tables, head)) };
   });
 }

@@ -2,7 +2,7 @@ import { canJoin, type Federation, overlapping, ownRegion, type Scope, standingO
 
 import type { LocalRegion } from '../local-region.ts';
 import type { RequestOf, ResponseOf } from '../messages.ts';
-import { hasEnvironments } from '../pages.ts';
+import { hasOwnNames } from '../pages.ts';
 import type { Received } from '../ports.ts';
 import { RegionError } from '../region-error.ts';
 import { admitRegion } from './admission.ts';
@@ -26,7 +26,7 @@ async function takenBy(
   scope: Scope,
 ): Promise<'placement' | 'environments' | null> {
   if (federation !== null && overlapping(federation, scope) !== null) return 'placement';
-  return (await hasEnvironments(local, scope)) ? 'environments' : null;
+  return (await hasOwnNames(local, scope)) ? 'environments' : null;
 }
 
 /** The operator of this region has agreed by configuring a certificate of the same CA. Joining shares and deletes no environment. */

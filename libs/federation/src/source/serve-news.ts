@@ -58,6 +58,9 @@ function unsent({ regions, placements }: Directory, sent: Map<number, string>): 
   const before = new Map(sent);
   sent.clear();
   for (const { id, prefix, settings, tenure } of placements)
-    sent.set(id, `${prefix} ${settings.stamp} ${tenure.epoch} ${tenure.home} ${tenure.start === null}`);
+    sent.set(
+      id,
+      `${prefix} ${settings.stamp} ${tenure.epoch} ${tenure.home} ${tenure.start === null} ${JSON.stringify(tenure.policies)}`,
+    );
   return { regions, placements: placements.filter(({ id }) => sent.get(id) !== before.get(id)) };
 }

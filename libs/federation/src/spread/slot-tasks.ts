@@ -95,7 +95,7 @@ async function moveSlots(
   );
   const { reached } = await surveyRegions(local, before.federation, signal, asked);
   const { federation, strayed } = await read();
-  const reportOf = (slot: Placement, name: string): HoldingReport | undefined =>
+  const reportOf = (slot: Pick<Placement, 'id'>, name: string): HoldingReport | undefined =>
     reached.find(({ region }) => region.name === name)?.state.reports.find((report) => report.id === slot.id);
   const isReady = (slot: Placement, name: string): boolean => {
     if (name === federation.name) return true;
@@ -103,6 +103,7 @@ async function moveSlots(
     // With older settings, the region can be about to drop its copy.
     return (
       report?.stamp === slot.settings.stamp &&
+      reportOf({ id }, name)?.lacksPolicies !== true &&
       slot.settings.copies.includes(name) &&
       problemOfTarget(report, slot.tenure.epoch, before.revision) === null
     );

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 
 import type { RegionKeys } from '@env-cli/federation';
-import { nonceBytes, secretHashBytes, type Variable, type VariableCursor } from '@env-cli/keyspace';
+import { nonceBytes, secretHashBytes, type Variable } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 
 import { Violation } from '../checks.ts';
@@ -20,8 +20,8 @@ export class SimulatedKeys implements RegionKeys {
     this.#region = region;
   }
 
-  open(place: Place, { sealed, valueBytes }: VariableCursor): Uint8Array {
-    if (!sealed) return valueBytes;
+  open(place: Place, { value: { kind, bytes: valueBytes } }: Pick<Variable, 'value'>): Uint8Array {
+    if (kind === 'plain') return valueBytes;
     if (!equalBytes(valueBytes.subarray(0, tagBytes), this.#tagOf(place)))
       throw new Violation('a region needs only its own keys', `${place.environment} in ${this.#region}`);
     return valueBytes.subarray(tagBytes).toReversed();

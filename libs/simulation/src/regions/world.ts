@@ -163,6 +163,7 @@ export class World {
       clock: { monotonicMs: () => scheduler.nowMs, wallMs: () => cluster.wallMs, after: (ms, run) => scheduler.after(ms, run) },
       gossipIntervalMs,
       random: () => scheduler.random.fraction(),
+      isValidPattern: (pattern) => pattern !== '(',
       describe: () => ({
         ...description,
         addresses: [this.links.addressOf(cluster.name)],

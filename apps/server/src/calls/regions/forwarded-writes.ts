@@ -52,13 +52,13 @@ export class ForwardedWrites {
   async write(attempt: Attempt): Promise<ProposalResult> {
     const { context, request, route } = attempt;
     const response = await this.#send(attempt);
-    const { changed, replayed, mirrorsBehind, mirrorsStuck } = response;
+    const { changed, replayed, dependents, mirrorsBehind, mirrorsStuck } = response;
     const mark = { region: route.home.number, revision: Number(response.revision) };
     try {
       return await this.#afterArrival(attempt, mark, (state, hasArrived) => {
         const { appliedIndex, revision: stateRevision } = readProgress(state.tables);
         if (!hasArrived) this.#parts.seen.note(context, mark);
-        const result = { changed, replayed, mirrorsBehind, mirrorsStuck, appliedIndex, stateRevision };
+        const result = { changed, replayed, dependents, mirrorsBehind, mirrorsStuck, appliedIndex, stateRevision };
         if (request.home !== undefined) return { ...result, revision: mark.revision };
         if (!hasArrived) return { ...result, revision: 0 };
         return { ...result, revision: changed ? this.#revisionOf(state, request, mark) : stateRevision };

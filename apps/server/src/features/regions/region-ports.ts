@@ -10,6 +10,7 @@ import type { RegionTransport } from '../../calls/regions/region.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { keyedHash } from '../../calls/requests/secret-marks.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
+import { problemOfPattern } from '../../calls/writes/patterns.ts';
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
 
 /** Shorter than the time for which another region waits, so that it learns the cause. */
@@ -47,6 +48,7 @@ export function regionPortsOf({ member, secrets, transport, options }: PortParts
     },
     gossipIntervalMs: options['distributed.gossip_interval'],
     random: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
+    isValidPattern: (pattern) => problemOfPattern(pattern) === null,
     describe: () => ({
       ...transport.identity,
       addresses: addressesOf(member, options),
@@ -97,12 +99,17 @@ function regionKeysOf(secrets: Secrets, member: RegionMember): RegionKeys {
   let knownHashKey: KeyObject | undefined;
   return {
     mode: secrets.seals ? 'encrypted' : secrets.isOpen ? 'plain' : 'locked',
-    open: (place, cursor) =>
-      cursor.secret || cursor.sealed ? withRegionErrors(() => secrets.open(place, cursor, 'once')) : cursor.valueBytes,
+    open: (place, stored) =>
+      stored.secret || stored.value.kind === 'sealed'
+        ? withRegionErrors(() => secrets.open(place, stored, 'once'))
+        : stored.value.bytes,
     sealer: async (count) => {
       const hashKey = (knownHashKey ??= await member.read('any', (tables) => secrets.hashKeyIn(tables)));
       await secrets.ensureSeals(count)?.catch(throwAsRegionError);
-      return (place, bytes) => ({ value: withRegionErrors(() => secrets.seal(place, bytes)), hash: keyedHash(hashKey, bytes) });
+      return (place, bytes, canStayPlain) => ({
+        value: canStayPlain && !secrets.isOpen ? { kind: 'plain', bytes } : withRegionErrors(() => secrets.seal(place, bytes)),
+        hash: keyedHash(hashKey, bytes),
+      });
     },
   };
 }

@@ -38,7 +38,12 @@ export function conflictResponse(
   );
   const variables = differences(present, lost, {
     countsAsSecret: (_, variable) => isLaterSecret(variable),
-    sameValue: (a, b) => equalBytes(plaintextOf(secrets, place, a), plaintextOf(secrets, place, b)),
+    // Another definition is a difference, even with the same result.
+    sameValue: (a, b) =>
+      a.origin === b.origin &&
+      !a.isTemplate &&
+      !b.isTemplate &&
+      equalBytes(plaintextOf(secrets, place, a), plaintextOf(secrets, place, b)),
     sameSecret: isConcealed ? (a, b) => a.changedRevision === b.changedRevision : undefined,
   });
   const [withValues, withoutValues] = isConcealed ? (['concealed', 'blank'] as const) : ([requested, 'withheld'] as const);

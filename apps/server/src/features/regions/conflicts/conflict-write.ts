@@ -1,5 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
-import { VariableFinder, variableTypes } from '@env-cli/keyspace';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { isInherited, linkGrantsOf, parentsOf, templateText } from '@env-cli/environments';
+import { PropertySection, VariableFinder, variableTypes } from '@env-cli/keyspace';
 import { descriptionKey, isVariableKey } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 import {
@@ -14,7 +18,7 @@ import {
 
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { variableName } from '../../../calls/requests/requested-names.ts';
-import { plaintextOf, type Secrets } from '../../../calls/secrets/secrets.ts';
+import { type Secrets, storedTextOf } from '../../../calls/secrets/secrets.ts';
 import { descriptionOf, labelsOf } from './conflict-response.ts';
 import type { LostState } from './lost-state.ts';
 
@@ -43,17 +47,24 @@ export function conflictWrite(
 }
 
 function updatesOf(
-  { conflict: { namespace, name: environment, environment: lost }, isLaterSecret }: LostState,
+  { conflict: { namespace, name: environment, environment: lost }, present, isLaterSecret }: LostState,
   secrets: Secrets,
 ): VariableUpdate[] {
   const updates: VariableUpdate[] = [];
+  const finder = present && new VariableFinder(present);
   for (const cursor = lost?.variables(); cursor?.next();) {
+    if (isInherited(cursor, environment)) continue;
+    const { template, expireMs = 0 } = cursor.details ?? {};
+    const literal = storedTextOf(secrets, { namespace, environment }, cursor.variable());
+    const isSecret = cursor.secret ? (template?.secret ?? true) : isLaterSecret(cursor);
+    const hasExpiry = expireMs > 0 || Boolean(finder?.find(cursor.name)?.details?.expireMs);
     updates.push(
       create(VariableUpdateSchema, {
         name: cursor.name,
-        value: decodeUtf8(plaintextOf(secrets, { namespace, environment }, cursor)),
+        ...(template ? { template: templateText({ ...template, literal }) } : { value: decodeUtf8(literal) }),
+        ...(hasExpiry && { expireTime: timestampFromMs(expireMs) }),
         // Never false: the home keeps a mark that this region does not know yet.
-        ...((cursor.secret || isLaterSecret(cursor)) && { secret: true }),
+        ...(isSecret && { secret: true }),
         type: (cursor.type === null ? 0 : variableTypes.indexOf(cursor.type) + 1) as VariableType,
         comment: decodeUtf8(cursor.comment),
       }),
@@ -72,11 +83,22 @@ function wholeState({ conflict: { environment: lost, lostKeys }, present }: Lost
   const absent = new Set(lostKeys?.filter(isVariableKey));
   const named = variables.filter(({ name }) => absent.delete(name));
   const actions: Action[] = [];
-  if (lostKeys === undefined || present === null) actions.push({ case: 'replace', value: { variables, createIfAbsent: true } });
+  if (lostKeys === undefined || present === null)
+    actions.push({ case: 'replace', value: { variables, createIfAbsent: true, definition: true } });
   else if (named.length > 0) actions.push({ case: 'set', value: { variables: named, createIfAbsent: true } });
   if (absent.size > 0) actions.push({ case: 'unset', value: { names: [...absent] } });
   if (lostKeys?.includes(descriptionKey) ?? true) actions.push({ case: 'describe', value: { description: descriptionOf(lost) } });
   if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
+  return [...actions, ...linkActions(present?.properties ?? PropertySection.none, lost.properties)];
+}
+
+/** Parents and link grants need further rights, so equal ones are left out. */
+function linkActions(present: PropertySection, lost: PropertySection): Action[] {
+  const actions: Action[] = [];
+  const parents = parentsOf(lost);
+  const give = linkGrantsOf(lost).map(({ scope, variables }) => ({ scope, variables: [...variables] }));
+  if (!isDeepStrictEqual(parents, parentsOf(present))) actions.push({ case: 'setParents', value: { parents } });
+  if (!isDeepStrictEqual(give, linkGrantsOf(present))) actions.push({ case: 'linkGrants', value: { give, replace: true } });
   return actions;
 }
 

@@ -194,7 +194,7 @@ function* ofCopy(placement: Placement, view: RegionView): Generator<Finding> {
     const adopt = mayHold(settings, region) ? `, or replace them with \`env-cli placement adopt ${words}\`` : '';
     yield {
       kind: 'names-blocked',
-      problem: `${name} has environments of its own under ${prefix}`,
+      problem: `${name} has environments of its own under ${prefix}, or a schema for such names`,
       next: `In ${name}, list them with \`env-cli list ${words}\`. Delete them${adopt}`,
     };
   }
