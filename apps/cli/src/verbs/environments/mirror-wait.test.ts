@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { FakeMember } from '../../testing/fake-member.ts';
+import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
 import { run } from '../../testing/run-program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-wait-'));
@@ -49,4 +49,15 @@ test.each([
       "the change was written, but not delivered to all mirrors within 30 s. To see the reason, run 'env-cli mirror status files'",
     ),
   });
+});
+
+test('--wait resolved ends with exit code 5 if the wait fails, and succeeds for a source that keeps changing', async () => {
+  const set = () => run('set a A=1 --wait resolved'.split(' '), { env: { ENV_CLI_ENDPOINT: member.address } });
+  member.handlers['Environments.Write'] = () => ({ revision: 4n, changed: true, dependents: { pending: true } });
+  member.handlers['Environments.Uses'] = () => new FakeRefusal('UNIMPLEMENTED', 'EARLIER_VERSION', 'no such call');
+  expect(await set()).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('the change was written') });
+  const passes = [3n, 3n, 4n, 5n, 6n];
+  member.handlers['Environments.Uses'] = () => ({ pendingRevision: passes.shift() });
+  expect(await set()).toMatchObject({ exitCode: 0 });
+  expect(passes).toEqual([6n]);
 });

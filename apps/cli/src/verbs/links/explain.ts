@@ -1,3 +1,7 @@
+import type { EnvCliError } from '@env-cli/client';
+
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -18,7 +22,16 @@ export async function explain(invocation: Invocation, environment: string, name:
   const { io, settings } = invocation;
   assertOnlyNames('explain', [name]);
   invocation.attempt = { environment, atRevision: settings.revision };
-  const answer = await withClient(invocation, ({ links }) => links.explain(environment, name, readOptions(invocation)));
+  const answer = await withClient(invocation, ({ links }) => links.explain(environment, name, readOptions(invocation))).catch(
+    (error: Partial<EnvCliError>) => {
+      if (error.details?.violations[0]?.field !== 'variable') throw error;
+      const command = proposedCommand(settings.namespace, 'get', environment);
+      throw new CliError(
+        exitCodes.notFound,
+        `${environment} has no variable ${oneLine(name)}. To list its variables, run ${command}.`,
+      );
+    },
+  );
   if (await printAsData(invocation, answer)) return;
   const rows = answer.parts.map(({ depth, variable, origin, template, secret, revision, principal, time, overrides }) => [
     '  '.repeat(depth) + cell(variable),

@@ -1,5 +1,5 @@
 import type { Client, EnvCliError, Environment, Variable } from '@env-cli/client';
-import { type CellRelation, compareRow, compareStages } from '@env-cli/editing';
+import { type CellRelation, compareLinkedRow, compareStages } from '@env-cli/editing';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
@@ -29,7 +29,13 @@ export async function compare(invocation: Invocation, given: readonly string[], 
     return {
       name,
       variables,
-      ...compareRow(variables.map((variable, at) => variable && { ...variable, home: environments[at]!.home ?? '' })),
+      ...compareLinkedRow(
+        environments.map(({ name: environment, links, home = '' }, at) => ({
+          name: environment,
+          parents: links?.parents ?? [],
+          variable: variables[at] && { ...variables[at], home },
+        })),
+      ),
     };
   });
   const groups = {
@@ -51,7 +57,7 @@ export async function compare(invocation: Invocation, given: readonly string[], 
     const valueMax =
       lineWidth === null ? undefined : Math.max(valueCharactersMin, Math.floor((lineWidth - nameWidth) / names.length) - 2);
     const cellOf = (variable: Variable | undefined, relation: CellRelation): string => {
-      if (variable === undefined) return style.yellow('(missing)');
+      if (variable === undefined) return relation.kind === 'missing' ? style.yellow('(missing)') : style.dim('(not set)');
       if (relation.kind === 'reused-secret') return style.yellow(`(secret of ${names[relation.column]})`);
       if (relation.kind === 'not-compared') return style.dim('(secret, not compared)');
       return variable.value === '' ? style.dim('(empty)') : formatValue(variable, style, valueMax);
