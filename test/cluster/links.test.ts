@@ -103,8 +103,8 @@ test('JSON Lines and copies lose links only with --flatten', async () => {
     [' --replace --flatten', flat],
     [' --replace', linked],
   ] as const) {
-    await ok(`copy copy/app copy/twin${flags}`);
-    expect(await definitionOf('copy/twin')).toEqual(definition);
+    await ok(`copy copy/app copy/next${flags}`);
+    expect(await definitionOf('copy/next')).toEqual(definition);
   }
 });
 
