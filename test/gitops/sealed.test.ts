@@ -12,7 +12,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { LocalCluster, bundledMember } from '../support/cluster.ts';
-import { environmentYaml } from './manifests.ts';
+import { environmentYaml, objectYaml } from './manifests.ts';
 
 jest.setTimeout(180_000);
 
@@ -149,6 +149,18 @@ test('an editor can apply sealed values, but neither compare nor export them', a
   await cli('editor', 'apply -f -', manifest);
   expect(await stored('shop/a')).toMatchObject([{ value: secret }]);
   expect(await cli('editor', 'export shop/ --manifest')).toMatchObject({ exitCode: 1, stdout: '' });
+});
+
+test('a reader gets a plan without a preview, and compares a secret template only with the right reveal', async () => {
+  const manifest = environmentYaml('shop/linked', { KEY: { generate: {} }, URL: { template: '${KEY}' } });
+  expect(await cli('root', 'apply -f -', manifest)).toMatchObject({ exitCode: 0 });
+  expect(await cli('consumer', 'diff -f -', manifest)).toMatchObject({ exitCode: 0 });
+  const schema = objectYaml('Schema', 'shop', { scope: 'shop/', variables: {} });
+  for (const role of ['viewer', 'editor'])
+    expect(await cli(role, 'apply -f - --dry-run', manifest + schema)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/URL +unknown.*\n.*unchecked/),
+    });
 });
 
 test('no file and no log of a member contains an opened value', () => {

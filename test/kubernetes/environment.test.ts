@@ -388,6 +388,12 @@ describeKubernetes('Environment objects', {}, () => {
       ];
       await setup.client.access.change([...grants.map((give) => ({ give })), { revoke: grant('operator', 'admin') }]);
       await setup.condition('bank/writer', 'Ready');
+      // The account can write, but lacks the right `grant`.
+      await setup.object(
+        'bank/writer',
+        { name: 'shop/new', ...asApi, ...withdrawing, linkGrants: [{ scope: 'bank/' }] },
+        'Stalled=True/AccessDenied',
+      );
       await setup.object('bank/revoked', { name: 'shop/revoked', ...asApi, ...withdrawing });
       await setup.client.access.change([{ revoke: revoked }]);
       for (const key of ['bank/revoked', 'bank/writer']) await setup.kube.delete('Environment', key);
