@@ -37,11 +37,13 @@ export function locatedWriteError(error: unknown, steps: readonly EnvironmentSte
 /** Finds the rule that a refusal of a schema concerns. */
 export function locatedSchemaError(error: unknown, { source, ruleSources }: SchemaManifest, now: Date): CliError {
   const field = error instanceof EnvCliError ? error.details.violations[0]?.field : undefined;
-  const [, at, part = ''] = /\.variables\[(\d+)\](?:\.(\w+))?/.exec(field ?? '') ?? [];
-  const rule = ruleSources[Number(at)];
+  const [, key = '', part = ''] = /\.variables\[([^\]]+)\](?:\.(\w+))?/.exec(field ?? '') ?? [];
+  // Members identify a rule by its position or by its name.
+  const variable = [...ruleSources.keys()][Number.parseInt(key, 10)] ?? key;
+  const rule = ruleSources.get(variable);
   if (rule === undefined) return locatedError(error, source, now);
   const name = { '': 'rule', allowed: 'enum', max_age: 'maxAge' }[part] ?? part;
-  return locatedError(error, rule.source, now, { fields: { [part]: `the ${name} of ${rule.variable}` } });
+  return locatedError(error, rule, now, { fields: { [part]: `the ${name} of ${variable}` } });
 }
 
 export function changedSincePlan(what: string): CliError {

@@ -58,8 +58,8 @@ export interface SchemaManifest {
   readonly name: string;
   readonly source: Source;
   readonly schema: Schema;
-  /** In the order of the rules. */
-  readonly ruleSources: readonly { readonly variable: string; readonly source: Source }[];
+  /** The places of the rules, by variable. */
+  readonly ruleSources: ReadonlyMap<string, Source>;
 }
 
 export type Manifest = EnvironmentManifest | MirrorManifest | SchemaManifest;

@@ -23,7 +23,7 @@ export function schemaManifestOf(object: Field): SchemaManifest {
     name,
     source: object.source,
     schema,
-    ruleSources: rules.map(([variable, { source }]) => ({ variable, source })),
+    ruleSources: new Map(rules.map(([variable, { source }]) => [variable, source])),
   };
 }
 
