@@ -23,7 +23,7 @@ const patterns = {
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
     'test/regions/hashing',
-    'libs/simulation/src/regions/spread/sixteen-regions',
+    'libs/simulation/src/regions/{linked/*,spread/sixteen-regions}',
     'test/crash/{log-process,recorder}',
     'test/faults/{network,slow-leader,swap}',
     'test/regions/{failures,shared}',
@@ -67,7 +67,7 @@ const patterns = {
     'libs/simulation/src/regions/spread/slots',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/regions/sdk-calls',
-    'libs/simulation/src/{regions/{copies,gossip,linked/*,refusals,residency,restores,seeds,shared/scenarios},shrink,state-store}',
+    'libs/simulation/src/{regions/{copies,gossip,refusals,residency,restores,seeds,shared/scenarios},shrink,state-store}',
     // These suites need Linux, root or openssl.
     'apps/cli/src/verbs/{agent/output-file,run/child}',
     'apps/server/src/base/{observability/http,tls/*}',

@@ -6,6 +6,8 @@ export interface Identity {
   readonly groups: readonly string[];
   /** The verbs that the caller lacks in the region that has forwarded its call. Responses omit the details that need them. */
   readonly withheld?: readonly string[];
+  /** Where the caller has a verb in that region, within the placements of the call. Responses omit the other dependents and sources. */
+  readonly reach?: Readonly<Partial<Record<string, readonly { readonly names: string; readonly isPrefix: boolean }[]>>>;
 }
 
 /** Length of a subject, and of each principal, in bytes. */

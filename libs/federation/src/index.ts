@@ -22,7 +22,7 @@ export type {
 export { type Heartbeats, silentAfterMs } from './receiver/heartbeats.ts';
 export { ReplicationManager } from './receiver/replication-manager.ts';
 export { destinationOf, envelopeOf } from './region-calls.ts';
-export { RegionError, type RegionErrorCode, regionErrorCodes } from './region-error.ts';
+export { orError, RegionError, type RegionErrorCode, regionErrorCodes } from './region-error.ts';
 export { admitRegion } from './source/admission.ts';
 export { regionHandlers } from './source/handlers.ts';
 export { type RegionState, regionStateOf } from './source/region-state.ts';

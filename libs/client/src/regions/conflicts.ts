@@ -8,6 +8,7 @@ import { Listing, type Page } from '../calls/listing.ts';
 import { type CallOptions, type View, wireViews } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
 import { type VariableChange, variableChangeOf } from '../environments/change.ts';
+import { type EnvironmentLinks, linksOf } from '../environments/environment-links.ts';
 import { EnvCliError } from '../errors/error.ts';
 
 /** Names a conflict in the called region. */
@@ -54,6 +55,9 @@ export interface ConflictAnswer {
   readonly variables: readonly VariableChange[];
   readonly labelsBefore: Readonly<Record<string, string>>;
   readonly labelsAfter: Readonly<Record<string, string>>;
+  /** Each is absent if that state has neither links nor link grants. */
+  readonly linksBefore?: EnvironmentLinks;
+  readonly linksAfter?: EnvironmentLinks;
   /** The lost description, if it differs. */
   readonly description: string | null;
   /** Whether the called region has the environment now. */
@@ -102,6 +106,8 @@ export class Conflicts {
       variables: response.variables.map(variableChangeOf),
       labelsBefore: { ...response.labelsBefore },
       labelsAfter: { ...response.labelsAfter },
+      ...(response.linksBefore && { linksBefore: linksOf(response.linksBefore) }),
+      ...(response.linksAfter && { linksAfter: linksOf(response.linksAfter) }),
       description: response.description ?? null,
       presentExists: response.presentExists,
     };

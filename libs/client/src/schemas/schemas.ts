@@ -37,6 +37,8 @@ export interface CheckPage extends Page<Finding> {
   readonly header: Header;
   /** The number of environments whose check ends on this page. */
   readonly checked: number;
+  /** The placements with a home in another region. The check lacks their frozen environments, and those without a copy. */
+  readonly remotePrefixes: readonly string[];
 }
 
 /** A repeated change could overwrite a later one of another client. */
@@ -88,8 +90,14 @@ export class Schemas {
         const request = create(PoliciesCheckRequestSchema, { ...selection, pageToken, options: wireReadOptions(read.options) });
         const how = { repeatable: 'repeatable', began: read.began } as const;
         const response = await this.#calls.unary(Policies.method.check, request, this.#calls.bounds(options), how);
-        const { header, findings, nextPageToken, checked } = response;
-        return { header: headerOf(header, read.options.home), items: findings.map(findingOf), nextPageToken, checked };
+        const { header, findings, nextPageToken, checked, remotePrefixes } = response;
+        return {
+          header: headerOf(header, read.options.home),
+          items: findings.map(findingOf),
+          nextPageToken,
+          checked,
+          remotePrefixes,
+        };
       }),
     );
   }

@@ -7,6 +7,7 @@ import {
   type ReadTables,
   StateTransaction,
 } from '@env-cli/keyspace';
+import type { Federation } from '@env-cli/regions';
 
 import { encodeEntryData } from '../commands/entry-data.ts';
 import type { MissingCheck } from '../policies/value-check.ts';
@@ -26,7 +27,7 @@ export interface Preview {
 export interface PreviewOptions {
   /** The wall clock, in milliseconds since 1970. */
   readonly stampMs: number;
-  /** The command concerns copies from another region, which count as local environments. */
+  /** The command concerns copies from another region, and runs as if this one were their home. */
   readonly isAtCopy: boolean;
 }
 
@@ -35,7 +36,7 @@ export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs
   const tables = new OverlayTables(state);
   const [progress, caches] = [readProgress(state), readCaches(state)];
   const { appliedIndex, appliedTerm: term, revision } = progress;
-  if (isAtCopy) caches.federation = null;
+  if (isAtCopy) caches.federation &&= asHome(caches.federation);
   caches.missingChecks = [];
   const transaction = new StateTransaction(tables, progress, caches.sessions, new DraftBuffers());
   const applier = new EntryApplier(transaction, caches, false);
@@ -46,4 +47,11 @@ export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs
   // A batch never splits a revision, so the smallest one has all changes of the command.
   const { changes } = readChangesAfter(tables, revision, progress.revision, { rowsMax: 1, bytesMax: 1 });
   return { result: outcomes[0]!.result, changes, missingChecks: caches.missingChecks, tables };
+}
+
+/** The placements stay, because links cannot cross them. */
+function asHome(federation: Federation): Federation {
+  const holdings = new Map(federation.holdings);
+  for (const [id, holding] of holdings) if (holding.kind === 'copy') holdings.set(id, { kind: 'home', epoch: 0, lineage: [] });
+  return { ...federation, holdings };
 }

@@ -1,3 +1,5 @@
+import { oneLine } from '@env-cli/support';
+
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
@@ -21,9 +23,11 @@ export async function check(
 ): Promise<number> {
   const output = new PagedOutput(invocation, 'findings', columns);
   const counts = { checked: 0, problems: 0, warnings: 0 };
+  const remote = new Set<string>();
   await withClient(invocation, async ({ schemas }) => {
-    for await (const { items, checked } of schemas.check({ ...readOptions(invocation), scope }).pages()) {
+    for await (const { items, checked, remotePrefixes } of schemas.check({ ...readOptions(invocation), scope }).pages()) {
       counts.checked += checked;
+      for (const prefix of remotePrefixes) remote.add(prefix);
       for (const { kind } of items) counts[kind === 'expiring' || kind === 'age-unknown' ? 'warnings' : 'problems']++;
       await output.print(items, ({ environment, variable, kind, policy, problem }) => [
         environment,
@@ -34,7 +38,13 @@ export async function check(
       ]);
     }
   });
+  counts.warnings += remote.size;
   await output.end(counts);
+  for (const prefix of remote)
+    await printMessage(
+      invocation.io,
+      oneLine(`The check of ${prefix} is incomplete, because it has a home in another region. Check it there too.`),
+    );
   const { checked, problems, warnings } = counts;
   // A mistyped scope or a missing right must not pass in CI.
   if (checked === 0) {

@@ -121,6 +121,8 @@ export class CopyRead {
     if (holding.kind === 'shared' && (holding.phase === 'open' || holding.phase === 'ending')) return null;
     const incomplete = { refusal: () => copyIncomplete(placement) };
     if (holding.kind !== 'copy') return incomplete;
+    if (this.#selection.needsHome === true && this.#lagMsMax === 0 && placementsOfOneHome(federation, this.#selection) !== null)
+      throw new Refused({ code: 'not-home', environment: placement.prefix, home: placement.tenure.homeName, forwards: true });
     if (lack !== null && this.#lagMsMax < Infinity) throw this.#notHome(federation, placement, lack);
     if (isUnfilled(placement, holding, this.#selection) && (!isEventual || containedIn(holding) === null)) {
       if (holding.problem !== null) throw this.#notHome(federation, placement, 'stopped');

@@ -20,7 +20,7 @@ import { MarkSearch, type PlacedState, rowOf } from './mark-search.ts';
 import { homeUnreached, isUnfilled, lackOf } from './placed-names.ts';
 import { isLeaderless, pathOf, type RegionCalls } from './region-calls.ts';
 import type { SeenMarks } from './seen-marks.ts';
-import { withheldBy } from './withheld-rights.ts';
+import { reachOf, withheldBy } from './withheld-rights.ts';
 import { refusalOfRestore } from './write-revisions.ts';
 import { type ForwardRoute, writtenNames } from './write-route.ts';
 
@@ -72,12 +72,13 @@ export class ForwardedWrites {
   async #send(attempt: Attempt): Promise<WriteResponse> {
     const { context, request, route } = attempt;
     const call = { ...forwardedChange(pathOf(Environments.method.write), WriteRequestSchema, request), details: route.details };
-    const withheld = withheldBy(this.#parts.access.rightsOf(context.identity), writtenNames(request), ['read', 'reveal']);
+    const [rights, names] = [this.#parts.access.rightsOf(context.identity), writtenNames(request)];
+    const limits = { withheld: withheldBy(rights, names, ['read', 'reveal']), ...reachOf(rights, names, route.prefixes) };
     try {
       const response = await this.#parts.calls.forward(
         route.home,
         call,
-        { ...context, identity: { ...context.identity, withheld }, deadline: deadlineOf(attempt) },
+        { ...context, identity: { ...context.identity, ...limits }, deadline: deadlineOf(attempt) },
         route.stay,
       );
       return fromBinary(WriteResponseSchema, response);

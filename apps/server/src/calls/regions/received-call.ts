@@ -1,6 +1,6 @@
 import { toBinary } from '@bufbuild/protobuf';
 import { subjectBytesMax } from '@env-cli/access';
-import { idShape, shape } from '@env-cli/regions';
+import { boundShape, idShape, shape } from '@env-cli/regions';
 import { type Status, StatusSchema } from '@env-cli/wire';
 
 import type { CallMetadata } from '../admission/call-context.ts';
@@ -8,10 +8,14 @@ import type { RegionClaim } from '../admission/via-region.ts';
 import type { Encoded } from '../requests/service-definition.ts';
 import type { UnaryCall } from '../transport-calls.ts';
 
-const { flag, list, natural, object, text } = shape;
+const { flag, list, natural, object, optional, text } = shape;
 const groupsMax = 1_024;
 /** Characters of a message of the API in base64. */
 const messageLengthMax = 24 * 1024 * 1024;
+
+/** More than the names of a call together with `reachRangesMax`. */
+const rangesMax = 2_048;
+const rangesShape = list(object({ names: boundShape, isPrefix: flag }), rangesMax);
 
 export const callShape = object({
   federation: idShape,
@@ -20,6 +24,7 @@ export const callShape = object({
   principal: text(subjectBytesMax),
   groups: list(text(subjectBytesMax), groupsMax),
   withheld: list(text(16, /^(read|reveal)$/), 2),
+  reach: optional(object({ list: rangesShape, read: rangesShape, reveal: rangesShape })),
   timeoutMs: natural,
   traceparent: text(128),
   request: text(messageLengthMax),
@@ -46,10 +51,14 @@ export class ReceivedCall implements UnaryCall {
 
   constructor(
     region: string,
-    { path, principal, groups, withheld, timeoutMs, traceparent }: shape.Of<typeof callShape>,
+    { path, principal, groups, withheld, reach, timeoutMs, traceparent }: shape.Of<typeof callShape>,
     signal: AbortSignal,
   ) {
-    this.via = { region, identity: { principal, groups, ...(withheld.length > 0 && { withheld }) } };
+    // An identity with `withheld` never counts as unlimited.
+    this.via = {
+      region,
+      identity: { principal, groups, ...(withheld.length > 0 && { withheld }), ...(reach && { withheld, reach }) },
+    };
     this.metadata = { get: (key) => (key === 'traceparent' ? [traceparent] : []) };
     this.#path = path;
     this.#deadline = Date.now() + timeoutMs;

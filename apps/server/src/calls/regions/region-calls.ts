@@ -80,6 +80,7 @@ export class RegionCalls {
       principal: context.identity.principal,
       groups: context.identity.groups,
       withheld: context.identity.withheld ?? [],
+      reach: context.identity.reach,
       timeoutMs,
       traceparent: context.trace === null ? '' : traceparentOf(context.trace.ids),
       request: base64Of(bytes),

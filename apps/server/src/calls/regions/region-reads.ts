@@ -29,7 +29,7 @@ import {
 import { isLeaderless, isOutdatedRoute, type RegionCalls } from './region-calls.ts';
 import type { MemberRegion } from './region.ts';
 import { type SeenMark, SeenMarks } from './seen-marks.ts';
-import { withheldBy } from './withheld-rights.ts';
+import { reachOf, withheldBy } from './withheld-rights.ts';
 
 /** The longest time between two checks of a waiting read. A home that begins its tenure does not notify this member. */
 const recheckMs = 50;
@@ -171,7 +171,15 @@ export class RegionReads implements PlacedReads {
       if (handler.demandsAtHome !== undefined) snapshot.rights.require(handler.demandsAtHome);
       const { placement } = all[0]!;
       if (placement.tenure.home === federation.number) throw homeUnreached(placement, 'its move has not ended', false);
-      const identity = { ...context.identity, withheld: withheldBy(snapshot.rights, selection, ['reveal']) };
+      const identity = {
+        ...context.identity,
+        withheld: withheldBy(snapshot.rights, selection, ['reveal']),
+        ...reachOf(
+          snapshot.rights,
+          selection,
+          all.map((each) => each.placement.prefix),
+        ),
+      };
       return { identity, placement, home: homeOf(federation, placement, false), stay: stayOf(all), progress: snapshot.progress };
     });
     if (route instanceof Uint8Array) return route;

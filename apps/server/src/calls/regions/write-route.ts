@@ -48,6 +48,7 @@ export interface ForwardRoute {
   readonly stay: readonly string[];
   /** The first placement of the write, for messages. */
   readonly placement: KnownPlacement;
+  readonly prefixes: readonly string[];
   readonly details: shape.Of<typeof writeDetailsShape>;
 }
 
@@ -104,6 +105,7 @@ export function routeOf(state: PlacedState, request: WriteRequest, certified: Re
     kind: 'forward',
     home: homeOf(federation, placement, true),
     stay: stayOf(all),
+    prefixes: all.map((each) => each.placement.prefix),
     placement,
     details: { tenures, sessionAgeMs, marks },
   };

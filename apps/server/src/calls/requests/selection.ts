@@ -9,6 +9,8 @@ export type Selection =
 /** `isPast`: the read names its revisions, so no later write changes its result. */
 export type ReadSelection = Selection & {
   readonly isPast: boolean;
+  /** Only a home knows which environments are frozen or pending, so a strong read goes there if all names have one. */
+  readonly needsHome?: boolean;
   /** Whether the method accepts the home `*`. */
   readonly canSpan?: boolean;
   /** The placements for which the read needs no current copy. */

@@ -56,6 +56,9 @@ export class CallerRights {
 
   allows(verb: Verb, place: Place): boolean {
     if (this.identity.withheld?.includes(verb) === true) return false;
+    const reach = this.identity.reach?.[verb];
+    if (reach?.some(({ names, isPrefix }) => (isPrefix ? place.name.startsWith(names) : place.name === names)) === false)
+      return false;
     return !this.isLimited || this.granted.allows(verb, place);
   }
 

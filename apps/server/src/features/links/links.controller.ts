@@ -3,6 +3,7 @@ import { Controller, Inject, type OnModuleInit } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { issuerOf } from '../../calls/reads/snapshot.ts';
@@ -34,6 +35,9 @@ export class LinksController implements OnModuleInit {
     });
     this.regionCalls.accept(Environments.method.uses, async (request, context, { peer }) => {
       await regions.admit(context, selectionOfOne(request), peer);
+      // The search would reach the local environments of this region.
+      if (request.copies)
+        throw invalid('copies', 'searches only the called region. Call one that has a current copy of the source');
       return this.uses(request, context);
     });
   }
@@ -43,7 +47,7 @@ export class LinksController implements OnModuleInit {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/Explain`, ExplainRequestSchema, request),
       options: request.options,
-      select: () => selectionOfOne(request),
+      select: () => ({ ...selectionOfOne(request), needsHome: true }),
       respond: (snapshot, { revision }) => respondToExplain(snapshot, request, revision),
     });
   }
@@ -53,7 +57,7 @@ export class LinksController implements OnModuleInit {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/Uses`, UsesRequestSchema, request),
       options: request.options,
-      select: () => ({ ...selectionOfOne(request), isPast: false }),
+      select: () => ({ ...selectionOfOne(request), isPast: false, needsHome: !request.copies }),
       respond: (snapshot) => respondToUses(snapshot, request, issuerOf(this.member)),
     });
   }

@@ -22,12 +22,14 @@ export function respondToCheck(
   request: PoliciesCheckRequest,
   candidate: Policy | null,
   issuer: TokenIssuer,
+  remotePrefixes: string[],
 ): Encoded {
   const { tables, rights, header } = snapshot;
   const [namespace, names] = [namespaceOf(request), scopeNames(request.scope, 'scope')];
   if ((request.options?.revision ?? 0n) !== 0n) throw invalid('options.revision', 'must be 0: policies have no history');
   const policies = new PolicySet(tables);
-  if (candidate !== null) requirePolicyControl(rights, namespace, policies.find(namespace, candidate.name)?.scope ?? null);
+  if (candidate !== null)
+    requirePolicyControl(rights, namespace, policies.find(namespace, candidate.name, candidate.scope)?.scope ?? null);
   const scope: PageScope = { method: 'Policies.Check', request: [namespace, names, candidate?.name ?? ''] };
   const [after = '', begun = '', policy = '', variable = ''] =
     request.pageToken === '' ? [] : decodePageToken(issuer, scope, request.pageToken).after.split(' ');
@@ -45,6 +47,7 @@ export function respondToCheck(
   const respond = (checked: number, next: string | null): Encoded =>
     responseOf(PoliciesCheckResponseSchema, header, {
       findings: check.findings,
+      remotePrefixes,
       checked,
       nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: 0, after: next }),
     });

@@ -1,4 +1,5 @@
-import { type Policy, PolicySet } from '@env-cli/environments';
+import { fromBinary } from '@bufbuild/protobuf';
+import { isHome } from '@env-cli/regions';
 import {
   Policies,
   type PoliciesCheckRequest,
@@ -13,11 +14,13 @@ import {
 import { Controller, Inject, type OnModuleInit } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
-import type { CallContext } from '../../calls/admission/call-context.ts';
-import { forwardedRead } from '../../calls/leader-calls.ts';
+import { afterCommit, type CallContext } from '../../calls/admission/call-context.ts';
+import { type ForwardedCall, forwardedChange, forwardedRead } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
-import { issuerOf } from '../../calls/reads/snapshot.ts';
-import { RegionCalls } from '../../calls/regions/region-calls.ts';
+import { issuerOf, type Snapshot } from '../../calls/reads/snapshot.ts';
+import { visiblePlacements } from '../../calls/regions/copy-read.ts';
+import { isServedElsewhere, placementsOfOneHome } from '../../calls/regions/placed-names.ts';
+import { type Hop, RegionCalls } from '../../calls/regions/region-calls.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { ReadSelection } from '../../calls/requests/selection.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
@@ -25,10 +28,10 @@ import { responseOf } from '../../calls/responses/response.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { forScope, isFolder } from '../../calls/rights/demand.ts';
 import { requirePolicyControl } from '../../calls/rights/policy-demands.ts';
-import type { ProposalResult } from '../../calls/writes/proposal-result.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { respondToCheck } from './check-page.ts';
+import { forwardPolicy, type PolicyChange, routeOfPolicy } from './policy-homes.ts';
 import { respondToList } from './policy-list.ts';
 import { checkedPolicyOf } from './policy-messages.ts';
 
@@ -49,6 +52,12 @@ export class PoliciesController implements OnModuleInit {
   onModuleInit(): void {
     const { regions } = this.reads;
     if (regions === null) return;
+    this.regionCalls.accept(Policies.method.put, (request, context, hop) => this.#put(request, context, hop));
+    this.regionCalls.accept(Policies.method.delete, (request, context, hop) => this.#delete(request, context, hop));
+    this.regionCalls.accept(Policies.method.list, async (request, context, { peer }) => {
+      await regions.admit(context, selectionOfList(request), peer);
+      return this.list(request, context);
+    });
     this.regionCalls.accept(Policies.method.check, async (request, context, { peer }) => {
       await regions.admit(context, selectionOfCheck(request), peer);
       return this.check(request, context);
@@ -56,16 +65,13 @@ export class PoliciesController implements OnModuleInit {
   }
 
   @GrpcMethod(service, 'Put')
-  async put(request: PoliciesPutRequest, context: CallContext): Promise<Encoded> {
-    const policy = await checkedPolicyOf(request.policy);
-    const done = await this.#set(context, namespaceOf(request), policy.name, policy);
-    return responseOf(PoliciesPutResponseSchema, this.reads.headerOf(context, done), { changed: done.changed });
+  put(request: PoliciesPutRequest, context: CallContext): Promise<Encoded> {
+    return this.#put(request, context);
   }
 
   @GrpcMethod(service, 'Delete')
-  async delete(request: PoliciesDeleteRequest, context: CallContext): Promise<Encoded> {
-    const done = await this.#set(context, namespaceOf(request), request.name, null);
-    return responseOf(PoliciesDeleteResponseSchema, this.reads.headerOf(context, done), { changed: done.changed });
+  delete(request: PoliciesDeleteRequest, context: CallContext): Promise<Encoded> {
+    return this.#delete(request, context);
   }
 
   @GrpcMethod(service, 'List')
@@ -73,6 +79,7 @@ export class PoliciesController implements OnModuleInit {
     return this.reads.serve(context, {
       ...forwardedRead(`/${service}/List`, PoliciesListRequestSchema, request),
       options: request.options,
+      select: () => selectionOfList(request),
       respond: (snapshot) => respondToList(snapshot, request, issuerOf(this.member)),
     });
   }
@@ -85,29 +92,76 @@ export class PoliciesController implements OnModuleInit {
       options: request.options,
       select: () => selectionOfCheck(request),
       demandsAtHome: () => [forScope('read', namespaceOf(request), request.scope)],
-      respond: (snapshot) => respondToCheck(snapshot, request, candidate, issuerOf(this.member)),
+      respond: (snapshot) =>
+        respondToCheck(snapshot, request, candidate, issuerOf(this.member), this.#remotePrefixes(snapshot, request)),
     });
   }
 
+  #remotePrefixes({ tables, rights }: Snapshot, request: PoliciesCheckRequest): string[] {
+    const federation = this.reads.regions?.known.in(tables);
+    if (!federation) return [];
+    const remote = visiblePlacements(federation, selectionOfCheck(request), rights).filter(
+      (placed) => !isHome(federation, placed),
+    );
+    return [...new Set(remote.map(({ placement }) => placement.prefix))].toSorted();
+  }
+
+  async #put(request: PoliciesPutRequest, context: CallContext, hop?: Hop): Promise<Encoded> {
+    const policy = await checkedPolicyOf(request.policy);
+    const call = forwardedChange(context.path, Policies.method.put.input, request);
+    return this.#set(context, { namespace: namespaceOf(request), name: policy.name, policy, hop }, call);
+  }
+
+  #delete(request: PoliciesDeleteRequest, context: CallContext, hop?: Hop): Promise<Encoded> {
+    const call = forwardedChange(context.path, Policies.method.delete.input, request);
+    return this.#set(context, { namespace: namespaceOf(request), name: request.name, policy: null, hop }, call);
+  }
+
   /** Apply refuses the command if the policy has got another scope since this check of the rights. */
-  async #set(context: CallContext, namespace: string, name: string, policy: Policy | null): Promise<ProposalResult> {
-    const scopeBefore = await this.reads.readLocal(
+  async #set(context: CallContext, change: PolicyChange, call: ForwardedCall): Promise<Encoded> {
+    const { namespace, name, policy } = change;
+    const known = this.reads.regions?.known;
+    const schema = policy === null ? PoliciesDeleteResponseSchema : PoliciesPutResponseSchema;
+    const { scopeBefore, remote } = await this.reads.readLocal(
       context,
       { freshness: { kind: 'strong' }, appliedIndex: 0 },
-      ({ tables }) => new PolicySet(tables).find(namespace, name)?.scope ?? null,
+      ({ tables }) => routeOfPolicy(tables, known?.in(tables) ?? null, change),
     );
-    const check = (): void => requirePolicyControl(this.access.rightsOf(context.identity), namespace, scopeBefore);
+    // A region without a copy does not know which policy of the placement the change replaces.
+    const replaced = remote !== null && remote.holding.kind !== 'copy' ? remote.placement.prefix : scopeBefore;
+    const check = (): void => requirePolicyControl(this.access.rightsOf(context.identity), namespace, replaced);
     check();
-    return this.writes.propose(
+    if (remote !== null) {
+      const { changed } = fromBinary(
+        schema,
+        await forwardPolicy({ known: known!, calls: this.regionCalls }, context, call, remote),
+      );
+      return this.reads.readLocal(afterCommit(context), { freshness: { kind: 'any' }, appliedIndex: 0 }, ({ header }) =>
+        responseOf(schema, header, { changed }),
+      );
+    }
+    const done = await this.writes.propose(
       context,
       { kind: 'set-policy', name, policy, scopeBefore },
       { namespace, session: null, reason: '' },
       check,
     );
+    return responseOf(schema, this.reads.headerOf(context, done), { changed: done.changed });
   }
+}
+
+function selectionOfList(request: PoliciesListRequest): ReadSelection {
+  return { namespace: namespaceOf(request), isPast: false, names: request.environment === '' ? [] : [request.environment] };
 }
 
 function selectionOfCheck(request: PoliciesCheckRequest): ReadSelection {
   const { scope } = request;
-  return { namespace: namespaceOf(request), isPast: false, ...(isFolder(scope) ? { prefix: scope } : { names: [scope] }) };
+  const selection = { namespace: namespaceOf(request), ...(isFolder(scope) ? { prefix: scope } : { names: [scope] }) };
+  return {
+    ...selection,
+    isPast: false,
+    // The check of a candidate reports no frozen environments.
+    needsHome: request.candidate === undefined,
+    skips: (federation, placed) => isServedElsewhere(federation, placed) && placementsOfOneHome(federation, selection) === null,
+  };
 }

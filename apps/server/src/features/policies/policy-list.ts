@@ -25,7 +25,7 @@ export function respondToList({ tables, rights, header }: Snapshot, request: Pol
   const after = pageToken === '' ? '' : decodePageToken(issuer, scope, pageToken).after;
   const stored = new PolicySet(tables);
   const heads = stored.heads
-    .filter((head) => head.namespace === namespace && head.name > after && (name === '' || head.name === name))
+    .filter((head) => head.namespace === namespace && positionOf(head) > after && (name === '' || head.name === name))
     .filter((head) => (environment === '' || isInScope(head.scope, environment)) && seesScope(rights, namespace, head.scope));
   const work = new PageWork();
   const page: Policy[] = [];
@@ -39,6 +39,12 @@ export function respondToList({ tables, rights, header }: Snapshot, request: Pol
   }
   return responseOf(PoliciesListResponseSchema, header, {
     policies: page.map(policyMessageOf),
-    nextPageToken: page.length < heads.length ? encodePageToken(issuer, scope, { revision: 0, after: page.at(-1)!.name }) : '',
+    nextPageToken:
+      page.length < heads.length ? encodePageToken(issuer, scope, { revision: 0, after: positionOf(page.at(-1)!) }) : '',
   });
+}
+
+/** Two regions can have chosen the same name. */
+function positionOf({ name, scope }: Pick<Policy, 'name' | 'scope'>): string {
+  return `${name} ${scope}`;
 }

@@ -7,6 +7,7 @@ import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { writeVariableChange } from '../../../calls/responses/change-writer.ts';
 import type { ValueView } from '../../../calls/responses/environment-writer.ts';
+import { writeLinks } from '../../../calls/responses/link-writer.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import { noLaterSecrets } from '../../../calls/secrets/later-secrets.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
@@ -36,6 +37,8 @@ export function conflictResponse(
       ...(remoteHome === null && { presentRevision: BigInt(present?.modifyRevision ?? 0) }),
     }),
   );
+  if (present !== null) writeLinks(writer, schema.field.linksBefore.number, present.properties);
+  if (lost !== null) writeLinks(writer, schema.field.linksAfter.number, lost.properties);
   const variables = differences(present, lost, {
     countsAsSecret: (_, variable) => isLaterSecret(variable),
     // Another definition is a difference, even with the same result.
