@@ -12,6 +12,7 @@ import { pipelineResponse, resultOfWrite } from '../../apps/server/src/features/
 import { WatchIds } from '../../apps/server/src/features/environments/watch/watch-ids.ts';
 import { WatchWriter } from '../../apps/server/src/features/environments/watch/watch-writer.ts';
 import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
+import { child, grant, set } from '../../apps/server/src/testing/linked-api.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
 import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/client/src/encoding/request-codec.ts';
@@ -124,6 +125,23 @@ async function responsesToReads(client: TestClient): Promise<[DescMessage, Messa
   ];
 }
 
+async function responsesWithLinks(client: TestClient): Promise<[DescMessage, Message][]> {
+  const template = { template: '${base:A}', secret: true, expireTime: { seconds: 1n } };
+  const operations = [
+    set('base', { A: '1' }),
+    grant('base'),
+    ...child('child', 'base'),
+    set('child', { T: template }),
+    grant('child', 'x', 'T'),
+  ];
+  await client.call(Environments, 'write', { operations });
+  await client.call(Environments, 'write', { operations: [set('base', { A: '2' })] });
+  return [
+    [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'child', options: { view: wire.View.FULL } })],
+    [wire.HistoryResponseSchema, await client.call(Environments, 'history', { name: 'child' })],
+  ];
+}
+
 async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
   const regions = await PlacedRegions.start(['eu', 'us']);
   try {
@@ -144,7 +162,15 @@ async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
 }
 
 function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
-  const done = { revision: 1, changed: true, replayed: true, appliedIndex: 1, mirrorsBehind: ['m'], mirrorsStuck: [{}] };
+  const done = {
+    revision: 1,
+    changed: true,
+    replayed: true,
+    appliedIndex: 1,
+    mirrorsBehind: ['m'],
+    mirrorsStuck: [{}],
+    dependents: { changed: 1, frozen: 1, pending: true },
+  };
   const others = (['get', 'batch_get', 'error'] as const).map((kind) => ({
     id: 1n,
     kind,
@@ -176,7 +202,12 @@ test('a member can send every field of the responses about environments', async 
   const client = new TestClient(server.address);
   try {
     expect(
-      unsetFieldsOf([...(await responsesToReads(client)), ...(await responsesOfRegion()), ...messagesOfStreams(member)]),
+      unsetFieldsOf([
+        ...(await responsesToReads(client)),
+        ...(await responsesWithLinks(client)),
+        ...(await responsesOfRegion()),
+        ...messagesOfStreams(member),
+      ]),
     ).toEqual([]);
   } finally {
     client.close();

@@ -53,10 +53,13 @@ export class Propagation {
     const freezes = options?.freezes === true || resolved.size === 0;
     for (const draft of this.#drafts) {
       const attempt = this.#linked.named(draft, resolved.has(draft.name));
+      if (this.#linked.budget.isExceeded && this.#drafts.length > 1) return work.refusalOf(work.rowsLeftAlone + 1);
       if (attempt.failure !== null) return this.#linked.schemas.refusal ?? attempt.failure;
       this.#accept(draft.name, attempt);
     }
-    const lists = this.#dependentsBySource(resolved);
+    // Whether an atomic write is refused must not show whether it changes a secret.
+    const sources = options?.isAtomic ? this.#drafts.filter(isSource) : this.changes.filter(affectsDependents);
+    const lists = this.#dependentsBySource(sources, resolved);
     const names = [...new Set([...lists.values()].flatMap((each) => [...each]))].toSorted().slice(0, dependentsMax);
     // Each dependent is read and written. If the entry is too full for that, the work is not begun.
     if (work.refusalOf(2 * names.length)?.code === 'entry-full') return { code: 'entry-full' };
@@ -109,11 +112,14 @@ export class Propagation {
     if (this.#raisesAlarm) this.#linked.index.setAlarm(true);
   }
 
-  /** For each changed source, its first dependents that the write has not resolved itself. One more than the limit shows that others remain. */
-  #dependentsBySource(resolved: ReadonlySet<string>): Map<string, ReadonlySet<string>> {
+  /** For each source, its first dependents that the write has not resolved itself. One more than the limit shows that others remain. */
+  #dependentsBySource(
+    sources: readonly Pick<NetChange, 'namespace' | 'name'>[],
+    resolved: ReadonlySet<string>,
+  ): Map<string, ReadonlySet<string>> {
     const { index, budget } = this.#linked;
     const lists = new Map<string, ReadonlySet<string>>();
-    for (const { namespace, name } of this.changes.filter(affectsDependents)) {
+    for (const { namespace, name } of sources) {
       const names = index.names(linkLists.dependents(namespace, name), '', dependentsMax + 1 + resolved.size);
       budget.spendRest(1 + Math.floor(names.length / keysPerRow));
       lists.set(name, new Set(names.filter((each) => !resolved.has(each))));
@@ -131,6 +137,10 @@ export class Propagation {
     if (attempt.change !== null) this.#counts.changed++;
     if (attempt.failure !== null) this.#counts.frozen.push(name);
   }
+}
+
+function isSource({ row, properties }: EnvironmentDraft): boolean {
+  return hasLinkGrants(properties) || (row !== null && hasLinkGrants(row.properties));
 }
 
 /** Without link grants before and after, all dependents are frozen and stay so. */

@@ -19,7 +19,8 @@ beforeEach(async () => {
 afterEach(() => root.api.close());
 
 test('a write changes 100 dependents, and two due workers change each of the others once, in the name of its author', async () => {
-  expect(await root.refusalOf([set('base', { A: '1' })], { atomic: true })).toMatch(/^too-many-dependents/);
+  for (const A of ['0', '1'])
+    expect(await root.refusalOf([set('base', { A })], { atomic: true })).toMatch(/^too-many-dependents/);
   const { revision, dependents } = await root.write([set('base', { A: '1' })], { reason: 'why' });
   expect([dependents, await sample()]).toMatchObject([{ changed: 100, pending: true }, ['1', '1', '0', '0', '0']]);
   await Promise.all([root.resolve(), root.resolve()]);
@@ -72,4 +73,8 @@ test('a write whose dependents do not fit beside other commands reserves a whole
   const results = await Promise.all(Array.from({ length: 9 }, (_, at) => root.write([set('base', { [`B${at}`]: '' })])));
   expect(results.map(({ dependents }) => dependents!.changed)).toEqual(results.map(() => 100));
   expect(reserved).toContain(wholeEntryRows);
+});
+
+test('a write that creates too many children is too large, and blames none of them', async () => {
+  expect(await root.refusalOf(names.slice(0, 200).map((name) => child(`${name}-new`, 'base')))).toMatch(/^too-large: operations/);
 });
