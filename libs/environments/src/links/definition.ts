@@ -1,4 +1,4 @@
-import type { EnvironmentReader, VariableContent, VariableCursor } from '@env-cli/keyspace';
+import { type EnvironmentReader, partsOf, type VariableContent, type VariableCursor } from '@env-cli/keyspace';
 
 import { type LinkGrant, linkGrantsOf, parentsOf } from './link-properties.ts';
 
@@ -11,6 +11,8 @@ export interface Definition {
   readonly variables: ReadonlyMap<string, VariableContent>;
   /** The names of the other variables in its row. */
   readonly inherited: readonly string[];
+  /** The number of parts in the own templates. */
+  readonly partCount: number;
 }
 
 export function isInherited({ origin }: Pick<VariableCursor, 'origin'>, environment: string): boolean {
@@ -21,13 +23,15 @@ export function definitionOf(environment: EnvironmentReader): Definition {
   const { name, properties } = environment;
   const variables = new Map<string, VariableContent>();
   const inherited: string[] = [];
+  let partCount = 0;
   for (const cursor = environment.variables(); cursor.next();) {
     if (isInherited(cursor, name)) inherited.push(cursor.name);
     else {
       const variable = cursor.variable();
       const { expireMs = 0, template = null } = variable.details ?? {};
+      if (template !== null) partCount += partsOf(variable).length - 1;
       variables.set(variable.name, { ...variable, details: { expireMs, origin: name, template } });
     }
   }
-  return { name, parents: parentsOf(properties), grants: linkGrantsOf(properties), variables, inherited };
+  return { name, parents: parentsOf(properties), grants: linkGrantsOf(properties), variables, inherited, partCount };
 }

@@ -3,6 +3,7 @@ import { Unresolved } from './link-failure.ts';
 
 /** A step is the work for one variable or rule, about a microsecond. */
 const stepsPerRow = 256;
+const copiedBytesPerStep = 256;
 
 /** Limits the work for the links and schemas of one command. It does not depend on the other commands of the entry. */
 export class LinkBudget {
@@ -26,6 +27,10 @@ export class LinkBudget {
   spendSteps(steps: number): void {
     this.#take(steps);
     this.#stepsUsed += steps;
+  }
+
+  spendBytes(bytes: number): void {
+    this.spendSteps(Math.floor(bytes / copiedBytesPerStep));
   }
 
   spendRows(rows: number): void {

@@ -3,6 +3,7 @@ import {
   type EnvironmentDraft,
   type EnvironmentReader,
   type NetChange,
+  resolvedBytesMax,
   type StateTransaction,
   type VariableContent,
   type WriteStamp,
@@ -113,9 +114,10 @@ export class LinkedChanges {
     });
     try {
       const { change, edits } = prepare(resolution);
-      if (change !== null) this.schemas.require(change);
       budget.spendRows(edits.length);
+      // A violation keeps these rows. Otherwise apply would reach more dependents than the preview, and lack their value checks.
       if (change !== null) budget.reserveRows(rowsOf(change));
+      if (change !== null) this.schemas.require(change);
       return { change, failure: null, edits };
     } catch (error) {
       if (!(error instanceof Unresolved)) throw error;
@@ -134,6 +136,7 @@ export class LinkedChanges {
       const { origin, template } = variable.details!;
       if (origin === draft.name && template === null) continue;
       derivedCount++;
+      if (template !== null) this.budget.spendBytes(resolvedBytesMax(variable));
       const encoded = this.#encoded.get(variable);
       if (encoded === undefined) this.#encoded.set(variable, draft.setVariable(variable));
       else draft.setEncoded(variable.name, encoded);
@@ -158,6 +161,7 @@ export class LinkedChanges {
     if (!this.#written.has(name)) this.budget.spendRows(rowsOfBytes(environment?.lengthBytes ?? 0));
     this.budget.spendSteps(environment?.variableCount ?? 0);
     const definition = environment ? definitionOf(environment) : null;
+    this.budget.spendSteps(definition?.partCount ?? 0);
     this.#definitions.set(name, definition);
     return definition;
   }

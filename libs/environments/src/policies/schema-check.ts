@@ -73,8 +73,8 @@ export class SchemaCheck {
     if (after === null || (found !== null && before === null)) return found;
     if (rule === undefined || (found === null && !constrainsValue(rule))) return null;
     const variable = after.variable();
-    const digest = digestOf(variable);
-    const isSameValue = before !== null && equalBytes(digestOf(before.variable()), digest);
+    const digest = digestOf(variable, this.#budget);
+    const isSameValue = before !== null && equalBytes(digestOf(before.variable(), this.#budget), digest);
     if (found !== null) return isSameValue && !before.secret ? null : found;
     if (isSameValue) return null;
     writeValueRule(writer, rule);
@@ -91,8 +91,11 @@ export class SchemaCheck {
 }
 
 /** Equal digests mean equal values. A digest contains no names and no ciphertexts, so one check serves all dependents and survives a reseal. */
-function digestOf(variable: VariableContent): Uint8Array {
-  for (const { value, hash, details } of partsOf(variable)) {
+function digestOf(variable: VariableContent, budget: LinkBudget): Uint8Array {
+  const parts = partsOf(variable);
+  budget.spendSteps(parts.length);
+  budget.spendBytes(parts.reduce((sum, { hash, value }) => sum + (hash ?? value.bytes).length, 0));
+  for (const { value, hash, details } of parts) {
     const references = details?.template?.references ?? [];
     writer
       .u8(Number(hash !== null))
