@@ -65,6 +65,7 @@ const patterns = {
     'libs/client/src/{arguments/checks,client,pipeline/pipeline}',
     'test/regions/admin/*',
     'libs/simulation/src/regions/spread/slots',
+    'libs/simulation/src/links/*',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/regions/sdk-calls',
     'libs/simulation/src/{regions/{copies,gossip,refusals,residency,restores,seeds,shared/scenarios},shrink,state-store}',

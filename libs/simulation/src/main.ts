@@ -6,6 +6,7 @@ import { inNeither, missedOf, RoleCoverage, type Uncovered } from './coverage.ts
 import { findMutants, type Found, inPlantingOrder, recordedIn, tableOf, writeRecorded } from './mutant-table.ts';
 import { inParts, type Part, partOf, sumOf } from './parallel-parts.ts';
 import { readProgress, sourcesDigest, writeProgress } from './saved-progress.ts';
+import { plantBugs, showSeeds, type SimulationName } from './seed-program.ts';
 import type { Seeds } from './seeds.ts';
 import { unreduced, type Reduction } from './shrink.ts';
 
@@ -25,6 +26,7 @@ const usage = `Runs simulated clusters with faults, one per seed, and checks all
                       --regions --seed X [--trace]
                       --regions --mutants [--name TEXT] [--within N] [--from S]
                                                        does the same for a federation of regions
+  npm run simulate -- --links …                        does the same for links and schemas, with the flags of --regions
 
 docs/simulator.md describes the checks, the trace and the page.
 `;
@@ -64,6 +66,7 @@ const { values } = parseArgs({
     shrink: { type: 'boolean', default: false },
     standard: { type: 'boolean', default: false },
     regions: { type: 'boolean', default: false },
+    links: { type: 'boolean', default: false },
     minutes: { type: 'string' },
     part: { type: 'string' },
     help: { type: 'boolean', default: false },
@@ -270,15 +273,14 @@ async function plant(): Promise<void> {
   process.exitCode = found.every(({ seed }) => seed !== null) ? 0 : 1;
 }
 
-async function regions(): Promise<void> {
+async function withoutRaft(simulation: SimulationName): Promise<void> {
   const [seed, seeds, minutes] = [numberOrNull('seed'), numberOrNull('seeds'), numberOrNull('minutes')];
   if (values.standard || selectedModes + Number(minutes !== null) !== 1)
-    refuse('use --regions with exactly one of --seeds, --minutes, --seed and --mutants');
-  const { plantBugs, showSeeds } = await import('./regions/program.ts');
+    refuse(`use --${simulation} with exactly one of --seeds, --minutes, --seed and --mutants`);
   const firstSeed = seed ?? number('from', values.from);
   const hasPassed = values.mutants
-    ? await plantBugs(values.name ?? '', firstSeed, number('within', values.within))
-    : await showSeeds({ firstSeed, runsMax: seed === null ? seeds : 1, minutes, traces: values.trace });
+    ? await plantBugs(simulation, values.name ?? '', firstSeed, number('within', values.within))
+    : await showSeeds(simulation, { firstSeed, runsMax: seed === null ? seeds : 1, minutes, traces: values.trace });
   process.exitCode = hasPassed ? 0 : 1;
 }
 
@@ -286,8 +288,9 @@ const part = partOf(values.part);
 const selectedModes =
   [values.seed, values.seeds].filter((value) => value !== undefined).length + Number(values.mutants) + Number(values.standard);
 if (values.help) process.stdout.write(usage);
-else if (values.regions) await regions();
-else if (values.minutes !== undefined) refuse('--minutes needs --regions');
+else if (values.regions && values.links) refuse('use only one of --regions and --links');
+else if (values.regions || values.links) await withoutRaft(values.links ? 'links' : 'regions');
+else if (values.minutes !== undefined) refuse('--minutes needs --regions or --links');
 else if (selectedModes !== 1) refuse('use exactly one of --seeds, --seed, --mutants and --standard');
 else if (values.seed !== undefined) await one(number('seed', values.seed));
 else if (values.seeds !== undefined) await many(number('seeds', values.seeds), number('from', values.from));

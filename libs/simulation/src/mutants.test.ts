@@ -4,12 +4,13 @@ import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../test/support/full-run.ts';
+import { linkMutants } from './links/mutants.ts';
 import { recordedIn, tableInPage, tableOf } from './mutant-table.ts';
 import { mutants } from './mutants.ts';
 import { locateEdit } from './source-edit.ts';
 
 test('every planted bug has exactly one place in the sources', () => {
-  for (const edit of mutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
+  for (const edit of [...mutants, ...linkMutants].flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
 });
 
 test('docs/simulator.md lists all planted bugs with the seed that finds them', () => {
