@@ -79,6 +79,8 @@ export interface Job {
   readonly valueBytes: number;
   /** Whether the source contains secrets. */
   readonly hasSecrets: boolean;
+  /** See `EnvironmentContent`. */
+  readonly secretOrigins?: readonly string[] | undefined;
 }
 
 /** The replicated state could not be read. This does not count as an attempt. */
@@ -196,6 +198,7 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
         modifyRevision: content.modifyRevision,
         valueBytes,
         hasSecrets,
+        secretOrigins: content.secretOrigins,
       };
     }
     default:

@@ -314,7 +314,7 @@ export class MirrorWorker {
       const run = { calls, brake: this.#brake.portFor(environment, job), keyWriteLimiter: this.#keyWriteLimiter, attempt };
       const attempted = await attemptDelivery(this.#options, environment, job, run);
       return {
-        job: { cause, kind, revision, enqueuedIndex, failedBefore, hasSecrets: job.hasSecrets },
+        job: { cause, kind, revision, enqueuedIndex, failedBefore, hasSecrets: job.hasSecrets, secretOrigins: job.secretOrigins },
         attempted,
         attempts,
         elapsedMs: host.nowMs() - begunMs,
@@ -370,8 +370,8 @@ export class MirrorWorker {
     // A comparison without differences is not reported.
     if (job.cause !== 'due' && outcome.kind === 'done' && steps === 0 && !job.failedBefore) return;
     const { status } = outcome;
-    const { revision, hasSecrets } = job;
-    const result = { outcome: eventOf(outcome, job), status, attempts, steps, hasSecrets, elapsedMs };
+    const { revision, hasSecrets, secretOrigins } = job;
+    const result = { outcome: eventOf(outcome, job), status, attempts, steps, hasSecrets, secretOrigins, elapsedMs };
     observer.attempted({ mirror, environment, revision, ...result });
   }
 

@@ -85,6 +85,8 @@ export type EnvironmentContent =
       readonly modifyRevision: number;
       /** The result of `deliveredVariablesOf`. Only the drift policy `report` needs it. */
       readonly delivered?: ReadonlySet<string>;
+      /** The other environments whose secrets it contains, for the audit log. */
+      readonly secretOrigins?: readonly string[];
     }
   /** The environment does not exist, the mirror does not select it, or the mirror is being deleted. */
   | { readonly kind: 'absent' }
@@ -183,5 +185,7 @@ export interface AttemptEvent {
   readonly steps: number;
   /** Whether the delivered environment contains secrets. */
   readonly hasSecrets: boolean;
+  /** See `EnvironmentContent`. */
+  readonly secretOrigins?: readonly string[] | undefined;
   readonly elapsedMs: number;
 }

@@ -5,7 +5,10 @@ import type { DeliveryReport, Host, ReportSink } from './ports.ts';
 import type { KeyedHash } from './provider.ts';
 
 /** The part of a job that is kept after its values are released. */
-export type JobSummary = Pick<Job, 'cause' | 'kind' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasSecrets'>;
+export type JobSummary = Pick<
+  Job,
+  'cause' | 'kind' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'hasSecrets' | 'secretOrigins'
+>;
 
 /** Creates the report of a finished attempt. */
 export function reportOf(about: {

@@ -138,6 +138,12 @@ export const clusterReasons = {
     meaning: 'The write would delete an inherited variable, or change its properties.',
     next: 'Change the variable in its origin, or override it with a value.',
   },
+  IMPORT_DERIVED: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'An import from a store would replace an inherited variable or a template.',
+    next: 'Change the source of the variable, override it with a value, or correct the value in the store.',
+  },
   DEFINITION_REQUIRED: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',

@@ -57,6 +57,14 @@ export interface CanIAnswer {
   readonly grant: Grant | null;
   /** The grants limit clients only if the mode is `on`. */
   readonly mode: AccessMode;
+  /** The dependents in which an identity without `reveal` for the environment can reveal its secrets. Absent if there are none. */
+  readonly dependents?: {
+    readonly names: readonly string[];
+    /** The number of further ones that this client cannot list. */
+    readonly hidden: number;
+    /** Whether the search ended at a limit. */
+    readonly truncated: boolean;
+  };
 }
 
 export interface ShowOptions extends CallOptions {
@@ -122,8 +130,22 @@ export class Access {
       subject,
     });
     const response = await this.#calls.unary(Service.method.canI, request, this.#calls.bounds(options), read);
-    const { header, allowed, grant, mode } = response;
-    return { header: headerOf(header), allowed, grant: grant === undefined ? null : grantOf(grant), mode: accessModeOf(mode) };
+    const {
+      header,
+      allowed,
+      grant,
+      mode,
+      dependents: names,
+      hiddenDependents: hidden,
+      dependentsTruncated: truncated,
+    } = response;
+    return {
+      header: headerOf(header),
+      allowed,
+      grant: grant === undefined ? null : grantOf(grant),
+      mode: accessModeOf(mode),
+      ...((names.length + hidden > 0 || truncated) && { dependents: { names, hidden, truncated } }),
+    };
   }
 
   /**

@@ -113,7 +113,7 @@ function addRevokeVerb(program: Command, state: ProgramState): void {
   addExamples(
     addScopeOption(addOutputOption(revoke)),
     ['env-cli revoke bob', 'env-cli revoke bob editor payments/ -n prod', 'env-cli revoke bob --and-made'],
-    'With --and-made, a grant stays if another user gave it again, or if its author still has a grant that allows it.',
+    'With --and-made, a grant stays if another user gave it again, or if its author still has a grant that allows it.\nLink grants are listed and stay, because their revocation would freeze dependents.',
   );
   setAction<RevokeFlags>(revoke, state, async (invocation, { one, optional }, flags) => {
     const which = { subject: one(0), role: optional(1), scope: optional(2) };

@@ -26,6 +26,7 @@ export async function canI(
   if (await printAsData(invocation, response)) return exitCode;
   await printData(invocation.io, response.allowed ? 'yes\n' : 'no\n');
   await printMessage(invocation.io, reasonOf(response, subject));
+  if (response.dependents !== undefined) await printMessage(invocation.io, dependentsNote(response.dependents, environment));
   return exitCode;
 }
 
@@ -36,4 +37,10 @@ function reasonOf({ allowed, grant, mode }: CanIAnswer, subject: string | undefi
     grant === null ? 'Several grants give this right together.' : `Grant to ${oneLine(grant.subject)}: ${formatGrant(grant)}.`;
   const effect = mode === 'on' ? '' : ` Access control is ${mode === 'off' ? 'off' : 'in a dry run'}, so no request is denied.`;
   return `${allowed ? given : missing}${effect}`;
+}
+
+function dependentsNote({ names, hidden, truncated }: NonNullable<CanIAnswer['dependents']>, source: string): string {
+  const all = [...names, ...(hidden === 0 ? [] : [`${hidden} that you cannot list`])];
+  const found = all.length === 0 ? '' : `Secrets of ${source} can be revealed through these dependents: ${all.join(', ')}.`;
+  return oneLine(`${found}${truncated ? ` Not all dependents of ${source} were searched.` : ''}`.trimStart());
 }

@@ -11,6 +11,7 @@ import { setBlocked } from './block.ts';
 import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { grantsMadeBy } from './made-grants.ts';
+import { linkGrantsMadeBy, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { requireOneIdentity } from './one-identity.ts';
 import { formatGrant } from './scope.ts';
@@ -53,7 +54,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
       throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
     const planned = await planOf(client, subject, andMade);
     otherRegions = await otherRegionsOf(client);
-    if (!yes) return planned;
+    if (!yes) return { ...planned, ...(await linkGrantsMadeBy(invocation, client, planned)) };
     const revoke = (grants: readonly Grant[]): Promise<readonly string[]> =>
       changeInSteps(
         invocation,
@@ -70,6 +71,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
     return {
       ...late,
+      ...(await linkGrantsMadeBy(invocation, client, planned)),
       revoked: [...planned.revoked, ...late.revoked],
       stoppedMirrors,
       isKnown: planned.isKnown,
@@ -79,6 +81,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   const { meant, ...data } = removal;
   if (!(await printAsData(invocation, { ...data, done: yes }))) {
     await printData(invocation.io, changeLines(removal).join(''));
+    await printLinkGrants(invocation, removal.linkGrants);
     if (!removal.isKnown) {
       const next =
         meant === null

@@ -11,6 +11,7 @@ import { changeInSteps } from './change-in-steps.ts';
 import { currentRules } from './current-rules.ts';
 import { groupsNote } from './groups-note.ts';
 import { grantsMadeBy } from './made-grants.ts';
+import { linkGrantsMadeBy, type MadeLinkGrant, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { isClusterRole } from './roles.ts';
 import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
@@ -97,21 +98,30 @@ async function revokeWithMade(invocation: Invocation, subject: string, confirmed
     const { grants, version } = await currentRules(client);
     const revoked = grantsMadeBy(subject, grants);
     const deletedTokens = tokensMadeBy(subject, await visibleTokens(client, namespacesOf(grants)));
-    if (revoked.length + deletedTokens.length === 0)
+    const withLinkGrants = async (stoppedMirrors: readonly string[]) => ({
+      revoked,
+      deletedTokens,
+      stoppedMirrors,
+      ...(await linkGrantsMadeBy(invocation, client, { subject, revoked, deletedTokens })),
+    });
+    if (revoked.length + deletedTokens.length === 0) {
+      if (invocation.output === 'table') await printLinkGrants(invocation, (await withLinkGrants([])).linkGrants);
       throw await notFoundError(client, subject, [], { role: undefined, place: everywhere });
-    if (!confirmed) return { revoked, deletedTokens, stoppedMirrors: [] };
+    }
+    if (!confirmed) return await withLinkGrants([]);
     const edits = revoked.map((grant) => ({ revoke: grant }));
     const stoppedMirrors = await changeInSteps(invocation, client, edits, { version });
     for (const { id } of deletedTokens) await client.identities.deleteToken(id);
-    return { revoked, deletedTokens, stoppedMirrors };
+    return await withLinkGrants(stoppedMirrors);
   });
   if (confirmed) return await printRevoked(invocation, result);
-  const { revoked: grants, deletedTokens: tokens } = result;
-  if (!(await printAsData(invocation, { grants, tokens }))) {
+  const { revoked: grants, deletedTokens: tokens, linkGrants } = result;
+  if (!(await printAsData(invocation, { grants, tokens, ...(linkGrants && { linkGrants }) }))) {
     for (const grant of grants)
       await printData(invocation.io, `- ${oneLine(grant.subject)}: ${formatGrant(grant)}, given by ${oneLine(grant.givenBy)}\n`);
     for (const token of tokens)
       await printData(invocation.io, `- ${formatToken(token)}, created by ${oneLine(token.createdBy)}\n`);
+    await printLinkGrants(invocation, linkGrants);
   }
   const deleted = tokens.length === 0 ? '' : `, and ${formatCount(tokens.length, 'token')} would be deleted`;
   throw refusedError(
@@ -123,6 +133,7 @@ interface Revoked {
   readonly revoked: readonly Grant[];
   readonly stoppedMirrors: readonly string[];
   readonly deletedTokens?: readonly ServiceToken[];
+  readonly linkGrants?: readonly MadeLinkGrant[];
 }
 
 async function printRevoked(invocation: Invocation, result: Revoked): Promise<void> {
@@ -131,6 +142,7 @@ async function printRevoked(invocation: Invocation, result: Revoked): Promise<vo
   for (const grant of revoked)
     await printMessage(invocation.io, `${oneLine(grant.subject)} no longer has the role ${formatGrant(grant)}.`);
   for (const token of deletedTokens) await printMessage(invocation.io, `The ${formatToken(token)} was deleted.`);
+  await printLinkGrants(invocation, result.linkGrants);
   for (const mirror of stoppedMirrors) {
     const next = 'To continue, another user can run env-cli mirror update NAME --own';
     await printMessage(invocation.io, `Mirror ${mirror} delivers nothing, because its owner lacks a right. ${next}.`);

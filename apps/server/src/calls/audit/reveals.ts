@@ -10,6 +10,8 @@ export interface Reveals {
    * may not know revoked rights. `variables` are the secrets, if the caller selected some.
    */
   add(namespace: string, environment: string, revision: number, variables?: readonly string[]): void;
+  /** Called after `add` for each environment that defines the secret or one of its parts. */
+  addOrigin(origin: string): void;
 }
 
 /** Records the secrets that a client receives. */
@@ -22,6 +24,8 @@ export class ClientReveals implements Reveals {
   #environment = '';
   #revision = 0;
   #variables: readonly string[] | undefined;
+  /** The recorded origins of the last environment. */
+  #origins: string[] | null = null;
 
   constructor(audit: Audit, context: CallContext, lag: RevocationLag) {
     this.#lag = lag;
@@ -59,5 +63,23 @@ export class ClientReveals implements Reveals {
     this.#environment = environment;
     this.#revision = revision;
     this.#variables = variables;
+    this.#origins = null;
+  }
+
+  addOrigin(origin: string): void {
+    if (origin === this.#environment || this.#origins?.includes(origin)) return;
+    (this.#origins ??= []).push(origin);
+    const { principal, proof, address, method } = this.#caller!;
+    this.#audit.record({
+      principal,
+      proof,
+      address,
+      method,
+      verb: 'reveal',
+      namespace: this.#namespace,
+      environments: [origin],
+      object: `through ${this.#environment}`,
+      outcome: 'allowed',
+    });
   }
 }

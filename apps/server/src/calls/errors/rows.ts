@@ -652,6 +652,12 @@ export const refusalRows: Rows = {
       `${environment} has other values for ${variables.slice(0, 5).join(', ')}${variables.length > 5 ? ` and ${variables.length - 5} more` : ''}`,
     metadata: ({ environment, variables }) => ({ environment, count: variables.length }),
   },
+  'import-derived': {
+    reason: 'IMPORT_DERIVED',
+    problem: ({ environment, variable }) =>
+      `${variable} in ${environment} is inherited or a template, and the store has another value`,
+    metadata: ({ environment, variable }) => ({ environment, variable }),
+  },
   'too-many-backups': {
     reason: 'TOO_MANY_BACKUPS',
     problem: ({ max }) => `this member already sends ${max} backups, which is the maximum`,

@@ -4,6 +4,7 @@ import { storedOrigin } from '@env-cli/regions';
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
+import { addOrigins } from '../audit/secret-origins.ts';
 import type { IsLaterSecret } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ValueView, type VariableContext, writeLabels, writeTime, writeVariable } from './environment-writer.ts';
@@ -82,7 +83,10 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);
     const isMarked = isLaterSecret((after ?? before)!);
-    if (isMarked && view === 'full') reveals.add(change.namespace, change.name, change.revision);
+    if (isMarked && view === 'full') {
+      reveals.add(change.namespace, change.name, change.revision);
+      for (const side of [before, after]) if (side !== null) addOrigins(reveals, side);
+    }
     const shown: VariableContext = {
       view: viewOfPair(view, before, after, isMarked),
       secrets,
@@ -130,7 +134,10 @@ export interface ComparedSide extends VariableContext {
 /** Whether the variable became a secret later. Records the reveal if the response shows its value. */
 function isMarkedSide(variable: VariableChange['before'], side: ComparedSide): boolean {
   if (variable === null || !side.isLaterSecret(variable)) return false;
-  if (side.view === 'full') side.reveals.add(side.namespace, side.environment, side.revision);
+  if (side.view === 'full') {
+    side.reveals.add(side.namespace, side.environment, side.revision);
+    addOrigins(side.reveals, variable);
+  }
   return true;
 }
 

@@ -5,6 +5,7 @@ import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
+import { addOrigins } from '../audit/secret-origins.ts';
 import { invalid } from '../errors/refusal.ts';
 import { keyedHash } from '../requests/secret-marks.ts';
 import type { IsLaterSecret } from '../secrets/later-secrets.ts';
@@ -163,17 +164,20 @@ export function writeVariable(
   writer.uint(variableField.type, typeNumbers.get(cursor.type)!);
   writer.bytes(variableField.comment, cursor.comment);
   writer.uint(variableField.modifyRevision, cursor.changedRevision);
-  if (cursor.hasDetails) writeDetails(writer, cursor, { namespace, environment }, isShown ? secrets : null);
+  const { details } = cursor;
+  if (details === undefined) return;
+  if (secret && view === 'full') addOrigins(reveals, { secret: cursor.secret, details });
+  writeDetails(writer, cursor, details, { namespace, environment }, isShown ? secrets : null);
 }
 
 /** Without `secrets`, a template has no text. */
 function writeDetails(
   writer: ProtoWriter,
   cursor: VariableCursor,
+  { origin, template, expireMs }: NonNullable<VariableCursor['details']>,
   place: Omit<SecretPlace, 'variable'>,
   secrets: Secrets | null,
 ): void {
-  const { origin, template, expireMs } = cursor.details!;
   if (origin !== place.environment) writer.string(variableField.origin, origin);
   if (template !== null) {
     const { references } = template;

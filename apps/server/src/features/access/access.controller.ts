@@ -34,6 +34,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorsStoppedBy } from '../mirrors/mirror-rights.ts';
 import { requireEditRights } from './edit-rights.ts';
 import { editOf, grantMessageOf, modeNumberOf } from './grant-messages.ts';
+import { revealingDependents } from './revealing-dependents.ts';
 import { givesToServices, requireTokensUnextended, whileRulesChange } from './token-rights.ts';
 
 const service = 'envcli.v1.Access';
@@ -76,7 +77,8 @@ export class AccessController {
     const subject = storedSubject(request.subject);
     const demand = forScope(verb, namespace, name);
     const place = { namespace, name };
-    return this.#read(context, 'strong', ({ header, rights }) => {
+    return this.#read(context, 'strong', (snapshot) => {
+      const { header, rights } = snapshot;
       const isSelf = subject === '' || subject === context.principal;
       if (!isSelf && !rights.granted.allowsCluster('audit')) rights.require(() => [{ ...demand, verb: 'grant' }]);
       const { rules, mirrors } = this.access;
@@ -84,6 +86,7 @@ export class AccessController {
       const grant = asked.granted.grantThatAllows(verb, place);
       return responseOf(AccessCanIResponseSchema, header, {
         allowed: asked.meets(demand),
+        ...(verb === 'reveal' && demand.reach === 'one' && grant === null && revealingDependents(snapshot, asked.granted, place)),
         ...(grant === null ? {} : { grant: grantMessageOf(grant) }),
         mode: modeNumberOf(rules.mode),
       });

@@ -3,10 +3,10 @@ import type { AttemptEvent } from '@env-cli/outbox';
 import type { AuditedEvent } from '../../calls/audit/audit.ts';
 
 /**
- * The record of a delivery that sent secrets to the target of a mirror. Null if it sent none. A failed delivery can have sent
- * some of them.
+ * The records of a delivery that sent secrets to the target of a mirror: one for the environment, and one for each origin. A failed
+ * delivery can have sent some of them.
  */
-export function secretDeliveryOf({
+export function secretDeliveriesOf({
   mirror,
   environment,
   revision,
@@ -14,10 +14,11 @@ export function secretDeliveryOf({
   status,
   steps,
   hasSecrets,
-}: AttemptEvent): AuditedEvent | null {
+  secretOrigins = [],
+}: AttemptEvent): AuditedEvent[] {
   const isFailed = outcome !== 'delivered' && status.state !== 'PENDING';
-  if (!hasSecrets || outcome === 'withdrawn' || (steps === 0 && !isFailed)) return null;
-  return {
+  if (!hasSecrets || outcome === 'withdrawn' || (steps === 0 && !isFailed)) return [];
+  const event: AuditedEvent = {
     verb: 'deliver',
     namespace: mirror.namespace,
     environments: [environment],
@@ -25,4 +26,6 @@ export function secretDeliveryOf({
     revision,
     ...(outcome === 'delivered' ? { outcome: 'allowed' } : { outcome: 'failed', reason: status.state }),
   };
+  const object = `mirror ${mirror.definition.name} through ${environment}`;
+  return [event, ...secretOrigins.map((origin) => ({ ...event, environments: [origin], object, revision: 0 }))];
 }

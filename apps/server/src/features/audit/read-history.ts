@@ -1,5 +1,5 @@
 import type { AuditRecord } from '@env-cli/audit';
-import { changesAfter, unauthenticatedPrincipal } from '@env-cli/environments';
+import { causesOf, changesAfter, linkGrantsOf, unauthenticatedPrincipal } from '@env-cli/environments';
 import { type ChangeReader, readProgress, type Revision, revisionAtTime, toRevision } from '@env-cli/keyspace';
 
 import type { RecordFilter } from '../../calls/audit/record-filter.ts';
@@ -8,13 +8,15 @@ import type { Member } from '../../member/member.ts';
 /** Limits for one read of the change log, so that other calls do not wait long. */
 const readLimit = { rowsMax: 200, bytesMax: 256 * 1024 } as const;
 const readTimeoutMs = 5_000;
+/** Keeps the messages of a search small. */
+const objectLengthMax = 512;
 
 /** Reads the matching writes of the history, oldest first. The history has no addresses and no methods. */
 export async function* readHistory(member: Member, filter: RecordFilter): AsyncGenerator<readonly AuditRecord[]> {
   let after = await read(member, (tables) => revisionAtTime(tables, readProgress(tables), filter.sinceMs - 1));
   for (;;) {
     const { changes, upTo, more } = await changesOf(member, after, readLimit);
-    const records = changes.map(recordOfChange);
+    const records = changes.flatMap(recordsOfChange);
     const matching = records.filter((record) => filter.matches(record));
     if (matching.length > 0) yield matching;
     if (!more || records.some(({ timeMs }) => timeMs >= filter.untilMs)) return;
@@ -38,8 +40,25 @@ function read<T>(
   return member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs }, work);
 }
 
-function recordOfChange({ namespace, name, kind, revision, head }: ChangeReader): AuditRecord {
+/** The write, and one record for each link grant that it changed. */
+function recordsOfChange(change: ChangeReader): AuditRecord[] {
+  const write = recordOfChange(change);
+  const [before, after] = [linkGrantsOf(change.propertiesBefore), linkGrantsOf(change.propertiesAfter)];
+  const kept = new Set(before.map(wordsOf));
+  const objects = [
+    ...before.filter(({ scope }) => !after.some((grant) => grant.scope === scope)).map((grant) => `revoke ${wordsOf(grant)}`),
+    ...after.filter((grant) => !kept.has(wordsOf(grant))).map((grant) => `give ${wordsOf(grant)}`),
+  ];
+  return [write, ...objects.map((object) => ({ ...write, verb: 'grant', object: object.slice(0, objectLengthMax) }))];
+}
+
+function wordsOf({ scope, variables }: ReturnType<typeof linkGrantsOf>[number]): string {
+  return `link grant for ${scope || 'all environments'} of ${variables.join(',') || 'all variables'}`;
+}
+
+function recordOfChange({ namespace, name, kind, revision, head, propertiesAfter }: ChangeReader): AuditRecord {
   const { modifyTimeMs: timeMs, modifiedBy } = head;
+  const causes = causesOf(propertiesAfter).map(({ environment }) => environment);
   return {
     timeMs,
     untilMs: timeMs,
@@ -52,7 +71,7 @@ function recordOfChange({ namespace, name, kind, revision, head }: ChangeReader)
     verb: kind === 'deleted' ? 'delete' : 'write',
     namespace,
     environments: [name],
-    object: '',
+    object: causes.length === 0 ? '' : `caused by ${causes.join(', ')}`.slice(0, objectLengthMax),
     firstRevision: revision,
     revision,
     outcome: 'allowed',

@@ -21,7 +21,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { keyedHash } from '../../calls/requests/secret-marks.ts';
-import type { Secrets } from '../../calls/secrets/secrets.ts';
+import { plaintextOf, type Secrets } from '../../calls/secrets/secrets.ts';
 import { proposeChecked } from '../../calls/writes/checked-proposals.ts';
 import { checkProposal } from '../../calls/writes/proposal-rules.ts';
 import { sealedBody } from '../../calls/writes/write-body.ts';
@@ -114,7 +114,7 @@ function writeOf(
   const found = getEnvironment(tables, { namespace: row.namespace, name: environment, revision: null });
   if (found.kind !== 'found' || found.environment.modifyRevision !== modifyRevision) return null;
   const isOpen = secrets.isOpen && positionOf(tables).featureLevel >= undeclaredLevel;
-  const rules = { hashKey: secrets.hashKeyIn(tables), isOpen };
+  const rules = { hashKey: secrets.hashKeyIn(tables), isOpen, secrets };
   const inputs = variables.flatMap((variable) => inputOf(found.environment, variable, rules) ?? []);
   const { namespace, definition } = row;
   const owner = readMirrorOwner(tables, { namespace, mirror: definition.name });
@@ -126,18 +126,25 @@ interface InputRules {
   readonly hashKey: KeyObject;
   /** Whether apply decides if a variable is secret (feature level 3). Then all values are encrypted here. */
   readonly isOpen: boolean;
+  readonly secrets: Secrets;
 }
 
 /** Null if the cluster already has the value. New variables become secrets, because no client declared them as not secret. */
 function inputOf(
   environment: EnvironmentReader,
   { name, value }: ImportedVariable,
-  { hashKey, isOpen }: InputRules,
+  { hashKey, isOpen, secrets }: InputRules,
 ): VariableInput | null {
   const stored = environment.cursorAt(name);
   const hash = keyedHash(hashKey, value);
   const common = { name, value: { kind: 'plain', bytes: value }, type: null, comment: null } as const;
   if (stored === null) return { ...common, secret: true, hash, facts: null };
+  if (stored.origin !== '') {
+    const place = { namespace: environment.namespace, environment: environment.name };
+    if (equalBytes(plaintextOf(secrets, place, stored), value)) return null;
+    // The other variables are not imported either. The target keeps its content, so each later import would undo their next changes.
+    throw new Refused({ code: 'import-derived', environment: environment.name, variable: name });
+  }
   const isSame = stored.hash === null ? equalBytes(stored.valueBytes, value) : equalBytes(stored.hash, hash);
   if (isSame) return null;
   if (isOpen) return { ...common, secret: null, hash, facts: { types: typesOfValue(value), unchangedSince: toRevision(0) } };

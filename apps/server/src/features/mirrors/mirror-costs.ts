@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 
 import { getEnvironment } from '@env-cli/environments';
-import type { ReadTables } from '@env-cli/keyspace';
+import { type ReadTables, resolvedBytesMax } from '@env-cli/keyspace';
 import { type MirrorRow, readDeliveries, readMirrors } from '@env-cli/mirroring';
 import type { OutboxWorker } from '@env-cli/outbox';
 import {
@@ -147,7 +147,11 @@ function pageOf(
     if (found?.kind !== 'found') return [];
     const variables: { nameBytes: number; valueBytes: number }[] = [];
     const cursor = found.environment.variables();
-    while (cursor.next()) variables.push({ nameBytes: cursor.nameBytes.length, valueBytes: cursor.plainLengthBytes });
+    while (cursor.next())
+      variables.push({
+        nameBytes: cursor.nameBytes.length,
+        valueBytes: cursor.isTemplate ? resolvedBytesMax(cursor.variable()) : cursor.plainLengthBytes,
+      });
     return [{ variables }];
   });
   return { sizes, after: rows.length < environmentsPerRead ? null : rows.at(-1)!.environment };

@@ -35,6 +35,7 @@ import type {
 } from '@env-cli/outbox';
 import { type Federation, FederationReader } from '@env-cli/regions';
 
+import { secretOriginsIn } from '../../calls/audit/secret-origins.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
@@ -217,5 +218,5 @@ function presentOf(environment: EnvironmentReader, secrets: Secrets): Environmen
       return { kind: 'failed', problem: `the value of ${name} cannot be decrypted: set it again`, refusals: [] };
     }
   }
-  return { kind: 'present', variables, modifyRevision: environment.modifyRevision };
+  return { kind: 'present', variables, modifyRevision: environment.modifyRevision, secretOrigins: secretOriginsIn(environment) };
 }

@@ -20,7 +20,7 @@ import { framesOf } from '../../calls/errors/faults.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
-import { secretDeliveryOf } from '../audit/mirror-deliveries.ts';
+import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
 import { MemberImportSink } from './import-sink.ts';
 import { MirrorCosts } from './mirror-costs.ts';
 import { MemberOutboxSource } from './outbox-source.ts';
@@ -155,8 +155,7 @@ export class MemberOutbox implements OutboxView {
       attempted: (event) => {
         this.#count(event);
         tracer?.attempted(event);
-        const delivery = secretDeliveryOf(event);
-        if (delivery !== null) audit.record(delivery);
+        for (const delivery of secretDeliveriesOf(event)) audit.record(delivery);
         // A rollout or the write rate of a key delays the delivery. That is not a fault.
         const isDelayed = event.outcome === 'retry' && event.status.state === 'PENDING';
         if (isDelayed) log.debug({ ...logFieldsOf(event), why: event.status.reason }, 'a delivery continues later');

@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 import { toRevision } from '@env-cli/keyspace';
 import { obstacleOf, readMirrors, syncStateOf } from '@env-cli/mirroring';
 import type { MirrorsWaitRequest } from '@env-cli/wire';
@@ -12,6 +14,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Header } from '../../calls/responses/response-header.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import type { Member, MonotonicMs } from '../../member/member.ts';
+import { canSelectFrom, pendingLists } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
 import type { OutboxView } from './outbox-view.ts';
 import { mirrorOf } from './status.ts';
@@ -53,19 +56,11 @@ export async function waitForMirrors(
     const { revision } = snapshot.progress;
     if (requested > revision) throw new Refused({ code: 'future-revision', asked: toRevision(requested), newest: revision });
     for (const name of request.names) mirrorOf(snapshot, { namespace: request.namespace, name });
-    return {
-      revision: requested === 0 ? revision : toRevision(requested),
-      outcome: outcomeOf(snapshot, request, requested === 0 ? revision : requested),
-    };
+    const read = outcomesOf(request, requested || revision);
+    return { read, outcome: read(snapshot) };
   });
   if (isOver(first.outcome)) return first.outcome;
-  return pollUntil(
-    services,
-    context,
-    { untilMs: until, appliedIndex: 0 },
-    (snapshot) => outcomeOf(snapshot, request, first.revision),
-    isOver,
-  );
+  return pollUntil(services, context, { untilMs: until, appliedIndex: 0 }, first.read, isOver);
 }
 
 /** Whether the wait is over: no mirror lags behind, or one of them needs an operator. */
@@ -73,11 +68,18 @@ export function isOver({ behind, stuck }: Pick<WaitOutcome, 'behind' | 'stuck'>)
   return behind.length === 0 || stuck.length > 0;
 }
 
+interface Polls {
+  readonly untilMs: MonotonicMs;
+  readonly appliedIndex: number;
+  /** Whether the next read needs no newer state. Defaults to never. */
+  readonly canContinue?: () => boolean;
+}
+
 /** Reads the state after every change until `isEnough` accepts the result, or until the time is over. */
 export async function pollUntil<T>(
   { member, reads, draining }: WaitServices,
   context: CallContext,
-  { untilMs, appliedIndex }: { readonly untilMs: MonotonicMs; readonly appliedIndex: number },
+  { untilMs, appliedIndex, canContinue }: Polls,
   read: (snapshot: Snapshot) => T,
   isEnough: (seen: T) => boolean,
 ): Promise<T> {
@@ -88,7 +90,7 @@ export async function pollUntil<T>(
   try {
     let last = await seen();
     while (!isEnough(last) && performance.now() < untilMs && !cancelled.signal.aborted && !draining.aborted) {
-      await nextApplied(member, untilMs);
+      await (canContinue?.() ? setImmediate() : nextApplied(member, untilMs));
       last = await seen();
     }
     return last;
@@ -98,13 +100,27 @@ export async function pollUntil<T>(
   }
 }
 
-function outcomeOf(snapshot: Snapshot, request: MirrorsWaitRequest, revision: number): WaitOutcome {
+/** The awaited revision rises until the changes up to the requested one have reached their dependents. */
+function outcomesOf(request: MirrorsWaitRequest, requested: number): (snapshot: Snapshot) => WaitOutcome {
+  let revision = requested;
+  let pending: readonly string[] = [];
+  return (snapshot) => {
+    if (pending.length > 0) ({ revision } = snapshot.progress);
+    pending = pendingLists(snapshot.tables, namespaceOf(request), requested);
+    return outcomeOf(snapshot, request, revision, pending);
+  };
+}
+
+function outcomeOf(snapshot: Snapshot, request: MirrorsWaitRequest, revision: number, pending: readonly string[]): WaitOutcome {
   const wanted = new Set(request.names);
   const { tables, header, rights } = snapshot;
   const behind = readMirrors(tables, namespaceOf(request))
     .filter((mirror) => canSee(rights, mirror))
     .filter((mirror) => wanted.size === 0 || wanted.has(mirror.definition.name))
-    .filter((mirror) => syncStateOf(tables, mirror, toRevision(revision), scanMax) !== 'holds');
+    .filter(
+      (mirror) =>
+        syncStateOf(tables, mirror, toRevision(revision), scanMax) !== 'holds' || canSelectFrom(tables, mirror, pending),
+    );
   const stuck = behind.flatMap((mirror) => stuckOf(snapshot, mirror, () => obstacleOf(tables, mirror, scanMax)) ?? []);
   return { behind: behind.map(({ definition }) => definition.name), stuck, header };
 }

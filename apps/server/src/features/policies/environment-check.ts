@@ -13,6 +13,7 @@ import {
 import { type EnvironmentReader, partsOf, type Variable } from '@env-cli/keyspace';
 import { FindingKind, type FindingSchema } from '@env-cli/wire';
 
+import { addOrigins } from '../../calls/audit/secret-origins.ts';
 import { problemOfFailure } from '../../calls/errors/link-problems.ts';
 import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -122,7 +123,10 @@ export class EnvironmentCheck {
       environment,
     ];
     // A series of candidates could read a secret.
-    if (candidate !== null && variable.secret) reveals.add(namespace, name, environment.modifyRevision);
+    if (candidate !== null && variable.secret) {
+      reveals.add(namespace, name, environment.modifyRevision);
+      addOrigins(reveals, variable);
+    }
     const value = resolvedTextOf(secrets, { namespace, environment: name }, variable);
     work.addRow({ lengthBytes: value.length, variableCount: 0 });
     work.steps += stepsPer.decryption * partsOf(variable).length;

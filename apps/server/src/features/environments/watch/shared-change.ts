@@ -16,6 +16,8 @@ export interface EncodedChange {
   readonly bytes: Encoded;
   /** Whether it shows the value of a secret. */
   readonly isRevealing: boolean;
+  /** The environments that define its derived secrets. */
+  readonly origins: readonly string[];
 }
 
 /** A change that is shared by several watches. It is decoded once, and encoded once for each view. */
@@ -49,13 +51,17 @@ export class SharedChange implements LabelledChange {
     const earlier = this.#encoded.get(shown);
     if (earlier !== undefined) return earlier;
     let isRevealing = false;
+    const origins: string[] = [];
     // The bytes are for several watches. Each of them records what it sends.
-    const reveals = { add: () => (isRevealing = true) };
+    const reveals = {
+      add: () => (isRevealing = true),
+      addOrigin: (origin: string) => origins.includes(origin) || origins.push(origin),
+    };
     const search = view === 'concealed' ? 'removed-too' : 'present';
     const isLaterSecret = this.#later?.at(this.change, this.change.revision, search) ?? noLaterSecrets;
     writer.truncate(0);
     writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, isLaterSecret, left, namesOnly });
-    const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing };
+    const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing, origins };
     this.#encoded.set(shown, encoded);
     return encoded;
   }

@@ -156,6 +156,7 @@ export class Watch {
     if (this.#pending.length === 0) this.#sent = revision - 1;
     const encoded = change.encoded(view, relation === 'left', this.scope.namesOnly);
     if (encoded.isRevealing) this.#reveals.add(namespace, name, revision);
+    for (const origin of encoded.origins) this.#reveals.addOrigin(origin);
     this.#pending.push(encoded);
     this.#countPending(encoded.bytes.length);
   }

@@ -60,7 +60,7 @@ import { OUTBOX, type OutboxView } from '../outbox-view.ts';
 import { mirrorOf } from '../status.ts';
 import { targetAdapters } from '../target-adapters.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
-import { clusterEnvironmentOf, differencesOf } from './differences.ts';
+import { clusterEnvironmentOf, differencesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
 import { definitionOfPlace, requireOwners, federationIdOfPlace, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
@@ -207,11 +207,9 @@ export class CloudsController {
       const elsewhere = federation && refusalOfHome(federation, namespace, environment);
       if (elsewhere !== null) throw new Refused(elsewhere);
       const found = clusterEnvironmentOf(snapshot, namespace, environment);
-      return {
-        differences: differencesOf(comparable(content.variables), found, snapshot),
-        modifyRevision: found?.modifyRevision ?? 0,
-        header: snapshot.header,
-      };
+      const compared = differencesOf(comparable(content.variables), found, snapshot);
+      if (found !== null) requireOwnValues(compared, found);
+      return { differences: compared, modifyRevision: found?.modifyRevision ?? 0, header: snapshot.header };
     });
     const result = { variables: [...differences], created: modifyRevision === 0, skippedKeys: [...skippedKeys] };
     if (!request.apply) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });

@@ -2,6 +2,7 @@ import { getEnvironment } from '@env-cli/environments';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import { CloudDifference } from '@env-cli/wire';
 
+import { Refused } from '../../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
 import { type ComparableVariable, digestOf } from './comparable-content.ts';
@@ -45,4 +46,12 @@ export function differencesOf(
     differences.push({ name, secret, difference: CloudDifference.ONLY_IN_STORE });
   }
   return differences.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Throws `Refused` if an import would end a link. */
+export function requireOwnValues(differences: readonly Difference[], environment: EnvironmentReader): void {
+  const changed = new Set(differences.flatMap(({ name, difference }) => (difference === CloudDifference.CHANGED ? name : [])));
+  for (const cursor = environment.variables(); cursor.next();)
+    if (cursor.origin !== '' && changed.has(cursor.name))
+      throw new Refused({ code: 'import-derived', environment: environment.name, variable: cursor.name });
 }

@@ -112,6 +112,7 @@ export function readSlotChanges(read: SlotRead, query: SlotQuery): SlotChanges {
       break;
     }
     if (encoded.isRevealing) snapshot.reveals.add(namespace, name, revision);
+    for (const origin of encoded.origins) snapshot.reveals.addOrigin(origin);
     changes.push(encoded.bytes);
   }
   const positions = [...stretches.values()].map(({ after, to, next }) => {

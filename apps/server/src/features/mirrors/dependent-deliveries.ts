@@ -1,0 +1,89 @@
+import { linkLimits, linkLists, nextDue, readDue, readLinkList, subjectOfList } from '@env-cli/environments';
+import type { ReadTables, Revision } from '@env-cli/keyspace';
+import { type MirrorRow, syncStateOf, syncStateOfEnvironment } from '@env-cli/mirroring';
+
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+
+/** Rows that one poll reads, besides those of the deliveries that it already waits for. */
+const scanMax = 1_000;
+/** A wait follows this many pending deliveries of a mirror at a time. */
+const { dependentsMax: batchSize } = linkLimits;
+
+/** How far the dependents were checked for one mirror. */
+interface Scan {
+  /** The lists that it has not finished. `after` is a position in the first one. */
+  readonly lists: string[];
+  after: string;
+  lagging: string[];
+}
+
+/** Follows the dependents of a write to the targets of mirrors. It reads each dependent only until it is delivered. */
+export class DependentDeliveries {
+  readonly #lists: readonly string[];
+  readonly #writeRevision: number;
+  readonly #scans = new Map<number, Scan>();
+  /** A revision at which all dependents were resolved. */
+  #resolvedRevision: Revision | null = null;
+  #rowsLeft = scanMax;
+
+  constructor(namespace: string, sources: readonly string[], writeRevision: number) {
+    this.#lists = sources.map((source) => linkLists.dependents(namespace, source));
+    this.#writeRevision = writeRevision;
+  }
+
+  get isResolved(): boolean {
+    return this.#resolvedRevision !== null;
+  }
+
+  /** Whether the last poll ended at its limit, so that the next one needs no newer state. */
+  get canContinue(): boolean {
+    return this.#rowsLeft <= 0;
+  }
+
+  beginPoll({ tables, progress }: Snapshot): void {
+    this.#rowsLeft = scanMax;
+    const isPending = (list: string): boolean => (readDue(tables, list)?.sinceRevision ?? Infinity) <= this.#writeRevision;
+    if (!this.isResolved && !this.#lists.some(isPending)) this.#resolvedRevision = progress.revision;
+  }
+
+  /** The dependents that a mirror is known to lack. Null if it lacks none. */
+  laggingAt(tables: ReadTables, mirror: MirrorRow): readonly string[] | null {
+    const revision = this.#resolvedRevision;
+    if (revision === null) return canSelectFrom(tables, mirror, this.#lists) ? [] : null;
+    if (this.#lists.length === 0 || syncStateOf(tables, mirror, revision, 1) === 'holds') return null;
+    const scan = this.#scans.get(mirror.id) ?? {
+      lists: this.#lists.map((list) => list + mirror.definition.prefix),
+      after: '',
+      lagging: [],
+    };
+    this.#scans.set(mirror.id, scan);
+    const lags = (name: string): boolean => syncStateOfEnvironment(tables, mirror, name, revision) !== 'holds';
+    scan.lagging = scan.lagging.filter(lags);
+    while (scan.lists.length > 0 && scan.lagging.length < batchSize && this.#rowsLeft > 0) {
+      const names = readLinkList(tables, scan.lists[0]!, scan.after, batchSize);
+      this.#rowsLeft -= 1 + names.length;
+      scan.lagging.push(...names.filter(lags));
+      scan.after = names[batchSize - 1] ?? '';
+      if (scan.after === '') scan.lists.shift();
+    }
+    return scan.lists.length + scan.lagging.length === 0 ? null : scan.lagging;
+  }
+}
+
+/** The lists of dependents in a namespace that a change up to `revision` has not reached completely. */
+export function pendingLists(tables: ReadTables, namespace: string, revision: number): string[] {
+  const lists: string[] = [];
+  for (let [previous, rows] = [linkLists.dependents(namespace, ''), 0]; rows < scanMax; rows++) {
+    const due = nextDue(tables, previous);
+    const subject = due !== null && due.list > previous ? subjectOfList(due.list) : null;
+    if (due === null || subject?.namespace !== namespace || subject.source === null) break;
+    if (due.sinceRevision <= revision) lists.push(due.list);
+    previous = due.list;
+  }
+  return lists;
+}
+
+/** Whether one of the lists has a name with the prefix of a mirror. */
+export function canSelectFrom(tables: ReadTables, { definition }: MirrorRow, lists: readonly string[]): boolean {
+  return lists.some((list) => readLinkList(tables, list + definition.prefix, '', 1).length > 0);
+}
