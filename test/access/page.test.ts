@@ -95,8 +95,20 @@ test('a removed person keeps no access through tokens, and the audit log names w
   const second = await clientOf(token);
   try {
     expect(shell('env-cli grant gone admin', 'gone').status).toBe(1);
+    await first.links.grant('blog/prod', { scope: 'site' });
+    await first.environments.set('blog/prod', { KEY: { value: 'k', secret: true } });
+    output(
+      "env-cli link grant blog/prod other && env-cli set site --create --template 'KEY=${blog/prod:KEY}' && env-cli grant web consumer site",
+    );
+    expect(shell('env-cli can-i reveal blog/prod --as web')).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('through these dependents: site.'),
+    });
     expect(shell('env-cli grant service:default/blog/deploy consumer hr/prod').stderr).toContain('--extend-tokens');
-    expect(shell('env-cli revoke gone --and-made').stdout).toContain(`- token ${id} of service:default/blog/deploy`);
+    const listed = shell('env-cli revoke gone --and-made');
+    const revocation = 'env-cli link revoke blog/prod site -n default';
+    expect(listed.stderr.match(/env-cli link revoke[^']*/g)).toEqual([revocation]);
+    expect(listed.stdout).toContain(`- token ${id} of service:default/blog/deploy`);
     expect(shell('env-cli access remove gone')).toMatchObject({
       status: 1,
       stdout: expect.stringContaining(`delete  token ${id}`),
@@ -106,11 +118,14 @@ test('a removed person keeps no access through tokens, and the audit log names w
     const { stderr } = shell('env-cli access remove gone --yes');
     expect(stderr).toContain("'env-cli audit search --verb reveal --who gone'");
     expect(stderr).toContain('Review the 1 grant marked with keep');
+    expect(stderr).toContain(revocation);
+    output(revocation);
     for (const client of [first, second])
       await expect(client.environments.get('blog/prod')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
     expect(shell('env-cli whoami', 'gone').stderr).toContain('blocked');
     expect(output('env-cli access blocked')).toContain('gone');
     const log = output('env-cli audit search --verb grant');
+    expect(log).toContain('revoke link grant for site');
     expect(log).toContain(`create token of blog/deploy with the id ${id}`);
     expect(log).toMatch(/gone +grant +give admin gone +refused/);
   } finally {

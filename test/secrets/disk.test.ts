@@ -6,6 +6,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
+import { inspect } from 'node:util';
 
 import { type Client, connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
@@ -71,6 +72,46 @@ function useCommandLine(secret: string): void {
   expect(cli(['run', 'shop/cli', '--', 'printenv', 'TOKEN'])).toContain(secret);
 }
 
+/** Uses five secrets through links and under a schema. The mirror gets a changed base before the write returns. */
+async function useLinks(secrets: readonly string[]): Promise<void> {
+  const [first, inherited, literal, part, refused] = secrets as [string, string, string, string, string];
+  const { environments, links, schemas } = client;
+  await environments.create('base', { variables: { TOKEN: { value: first, secret: true } } });
+  await environments.create('db', { variables: { PASSWORD: { value: part, secret: true } } });
+  for (const source of ['base', 'db']) await links.grant(source, { scope: 'shop/' });
+  await environments.create('shop/linked', { variables: { URL: { template: `${literal}:\${db:PASSWORD}` } } });
+  await links.setParents('shop/linked', ['base']);
+  await schemas.put({
+    name: 'linked',
+    scope: 'shop/linked',
+    variables: { TOKEN: { pattern: '[^!]+' }, URL: { pattern: '[^!]+' } },
+  });
+  for (const dryRun of [true, false]) {
+    const error: unknown = await environments
+      .set('base', { TOKEN: `${refused}!` }, { dryRun })
+      .catch((failure: unknown) => failure);
+    expect(error).toMatchObject({ reason: 'SCHEMA_VIOLATION' });
+    expect(inspect(error, { depth: null })).not.toContain(refused);
+  }
+  // The state stores why an environment is frozen.
+  await environments.set('base', { TOKEN: `${refused}!` }, { freezeDependents: true });
+  expect(await allOf(schemas.check())).toMatchObject([{ environment: 'shop/linked', kind: 'frozen' }]);
+  cli(['set', 'base', 'TOKEN=-', '--wait', 'mirrored'], inherited);
+  const file = readFileSync(join(targets, 'mirror/shop/linked.env'), 'utf8');
+  expect([inherited, `${literal}:${part}`].map((value) => file.includes(value))).toEqual([true, true]);
+  await until(async () => {
+    const pages = await allOf(client.access.audit({ verb: 'deliver', environment: 'db' }));
+    return pages.some(({ records }) => records.some(({ object }) => object === 'mirror files through shop/linked'));
+  }, 30_000);
+  await environments.set('shop/store', { TOKEN: 'other' }, { createIfAbsent: true, awaitMirrors: {} });
+  const imported = client.clouds.import({ mirror: 'files' }, 'shop/store', {
+    environment: 'shop/linked',
+    apply: true,
+    overwrite: true,
+  });
+  await expect(imported).rejects.toMatchObject({ reason: 'IMPORT_DERIVED' });
+}
+
 /** The secrets that programs get from their caches when no member is reachable. */
 async function fromCaches(names: readonly string[], clusterId: string): Promise<Set<string>> {
   const away = await connect('127.0.0.1:1', { lazy: true });
@@ -98,6 +139,7 @@ async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean): Promi
   mkdirSync(join(targets, 'mirror'), { mode: 0o700 });
   await client.mirrors.create({
     name: 'files',
+    prefix: 'shop/',
     target: { provider: 'file', directory: join(targets, 'mirror'), format: 'dotenv' },
   });
   const { leaderId, clusterId } = await client.cluster.status();
@@ -124,6 +166,7 @@ async function useSecrets(planted: PlantedSecrets, plainSecrets: boolean): Promi
   await Promise.all(liveEnvironments.map((live) => live.close()));
   expect(await fromCaches(names, clusterId)).toEqual(new Set(newest));
   useCommandLine(planted.values[0]!);
+  await useLinks(planted.values);
   cli(['backup', inLeft('by-hand.backup')]);
   for (let i = 0; i < fillerWrites; i++)
     await client.environments.set('filler', Object.fromEntries(fillerKeys.map((key) => [key, `${i}${fillerValue}`])), {
@@ -200,6 +243,9 @@ describe('200 secrets that were used in every possible way', () => {
   test('secrets are in no file, log, metric or command line of a member and in no backup, cache or home directory, and can all be read', async () => {
     const planted = new PlantedSecrets('sealed', secretCount);
     await useSecrets(planted, false);
+    await until(async () => (await client.cluster.keys()).resealedDataKeyId === 2, 60_000);
+    const { variables: linked } = (await client.environments.get('shop/linked', { view: 'full' })).environment;
+    expect(linked.map(({ value }) => value)).toEqual([planted.values[1], planted.values.slice(2, 4).join(':')]);
     expect(await leaks(planted)).toEqual([]);
     const shown = new Set<string>();
     for (let i = 0; i < environmentCount; i++) {

@@ -84,7 +84,7 @@ async function* withAuthors(
 
 export async function printLinkGrants({ io }: Invocation, grants: readonly MadeLinkGrant[] = []): Promise<void> {
   for (const { namespace, source, scope, givenBy } of grants) {
-    const command = `env-cli link revoke ${shellWord(source)} ${scope === '' ? '--all' : shellWord(scope)} -n ${shellWord(namespace)}`;
+    const command = `env-cli link revoke ${shellWord(source)} ${shellWord(scope || '/')} -n ${shellWord(namespace)}`;
     const grant = `The link grant of ${source} for ${scope || 'all environments'} stays`;
     const author = givenBy === null ? 'The history no longer shows its author' : `It was given by ${givenBy}`;
     await printMessage(io, oneLine(`${grant}. ${author}. To revoke it and freeze its dependents, run '${command}'.`));

@@ -10,6 +10,7 @@ import {
   Mirrors,
   type PipelineRequest,
   PipelineRequestSchema,
+  Policies,
   StatusSchema,
   View,
   type WatchRequest,
@@ -19,10 +20,19 @@ import {
 
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';
+import {
+  childOperations,
+  grantOperation,
+  revokeOperation,
+  schemaPolicy,
+  templateOperation,
+} from '../../testing/link-operations.ts';
+import { setOperation, unsetOperation } from '../../testing/operations.ts';
 import { RandomMessages, SeededRandom } from '../../testing/random-message.ts';
 import { type FaultSink, statusOf } from '../errors/faults.ts';
 import { Refused } from '../errors/refusal.ts';
 import { rpcStatusOf } from '../errors/status.ts';
+import { plainSecrets } from '../secrets/secrets.ts';
 
 /** Random requests of each caller to each method. `CANARY_REQUESTS=10000` runs the long form. */
 const requestsPerMethod = Number(env['CANARY_REQUESTS'] ?? 300);
@@ -37,7 +47,11 @@ const sink: FaultSink = {
   unexpected: (where, what, stack) => faults.push(`${where}: ${what}\n${stack}`),
   broken: (error) => faults.push(String(error.stack)),
 };
-const inProcess = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 20, faults: sink, hasTls: true });
+const member = FakeMember.alone();
+const secrets = { ...plainSecrets, hashKey: plainSecrets.hashKeyIn(member.tables) };
+const inProcess = await InProcessApi.of(member, { deadlineMs: 20, faults: sink, hasTls: true, secrets });
+/** For calls whose result must not depend on the load. */
+const patient = await InProcessApi.of(member, { deadlineMs: 20_000, faults: sink, hasTls: true, secrets });
 const random = new SeededRandom(20_261_223);
 const messages = new RandomMessages(random);
 /** Strings that would reveal a hidden value, besides the marker. */
@@ -46,7 +60,7 @@ const forbidden = [marker];
 const leaks = new Set<string>();
 let answered = 0;
 
-afterAll(() => inProcess.close());
+afterAll(() => Promise.all([inProcess.close(), patient.close()]));
 
 const give = (subject: string, role: string, namespace: string, environments: string) =>
   ({ edit: { case: 'give', value: { subject, role, namespace, environments } } }) as const;
@@ -70,6 +84,7 @@ beforeAll(async () => {
   for (const name of ['payments/prod', `payments/${marker}`]) await write('other-space', name, { ...hidden, variables });
   await write(marker, 'payments/prod', { variables });
   await write('default', 'payments/prod', { variables: [{ ...variables[1]!, name: 'DB_URL' }] }, 'root');
+  await addLinks(root);
   await inProcess.call(
     Mirrors.method.create,
     {
@@ -89,6 +104,7 @@ beforeAll(async () => {
         // A caller sees who gave its own grants.
         give('chief', 'admin', '*', ''),
         give(root, 'admin', '*', ''),
+        give('max', 'maintainer', '', 'team/'),
         ...Object.entries(callers).map(([name, role]) => give(name, role, '', 'payments/')),
         { edit: { case: 'setMode', value: AccessMode.ON } },
       ],
@@ -100,10 +116,45 @@ beforeAll(async () => {
     { name: 'payments/prod', options: { view: View.MASKED } },
     root,
   );
-  const { valueHash } = environment!.variables[0]!;
-  assert.notEqual(valueHash, '');
-  forbidden.push(valueHash);
+  const hashes = environment!.variables.filter(({ secret }) => secret).map(({ valueHash }) => valueHash);
+  assert.equal(hashes.filter(Boolean).length, 3);
+  forbidden.push(...hashes);
 });
+
+const writeAs = (principal: string, ...operations: ReturnType<typeof setOperation>[]) =>
+  inProcess.call(Environments.method.write, { operations }, principal);
+
+/** `payments/prod` has hidden sources. It and `team/base` have hidden dependents, which are under a hidden schema. */
+async function addLinks(root: string): Promise<void> {
+  const [dependent, frozen] = [`${marker}/dependent`, `${marker}/frozen`];
+  await writeAs(
+    root,
+    setOperation('a', { OPEN: 'granted' }, false),
+    grantOperation('a', 'payments/', 'DB_URL'),
+    grantOperation('a', 'team/', 'OPEN'),
+    grantOperation('a', frozen),
+    setOperation('base', { TOKEN: `inherited ${marker}` }, true),
+    grantOperation('base', 'payments/'),
+    grantOperation('base', '', 'KEY'),
+  );
+  await writeAs(
+    'root',
+    ...childOperations('payments/prod', 'base'),
+    templateOperation('payments/prod', 'URL', `${marker}\${a:DB_URL}`),
+  );
+  for (const source of ['payments/prod', 'team/base'])
+    await writeAs('root', setOperation(source, { KEY: '1' }, false), grantOperation(source, '', 'KEY'));
+  for (const name of [dependent, frozen])
+    await writeAs(root, templateOperation(name, marker, '${payments/prod:KEY}${team/base:KEY}'));
+  await writeAs(root, ...childOperations(frozen, 'a'));
+  await writeAs(root, revokeOperation('a', frozen));
+  for (const policy of [
+    schemaPolicy(marker, dependent, { variables: [{ name: marker, allowed: ['11', '21', '12', '22', marker] }] }),
+    schemaPolicy('a', `${marker}/`, { closed: true }),
+    schemaPolicy('b', '', { partial: [dependent], variables: [{ name: 'TOKEN', pattern: 'x' }] }),
+  ])
+    await inProcess.call(Policies.method.put, { policy }, root);
+}
 
 /** Searches a response, and the tokens in it. */
 function inspect(method: DescMethod, bytes: Uint8Array): void {
@@ -134,6 +185,58 @@ const consume = async (
     inspectError(method, error);
   }
 };
+
+/** Random requests seldom have valid links. Returns the reason of the refusal, or `ok`. */
+async function inspected(method: DescMethod, request: object, caller: string): Promise<string> {
+  try {
+    inspect(method, await patient.callRaw(method, create(method.input, request as never), caller));
+    return 'ok';
+  } catch (error) {
+    inspectError(method, error);
+    return error instanceof Refused ? error.refusal.code : String(error);
+  }
+}
+
+test.each([
+  ['ed', 'payments/prod'],
+  ['max', 'team/base'],
+])('%s learns nothing about the hidden dependents, sources and schemas of %s', async (caller, name) => {
+  const { write, preview, uses, explain, history } = Environments.method;
+  for (const [operation, outcome] of [
+    [setOperation(name, { KEY: '2' }), 'ok'],
+    [setOperation(name, { KEY: '3' }), 'schema-violation'],
+    [unsetOperation(name, 'KEY'), 'reference-missing'],
+    [{ environment: name, action: { case: 'delete', value: {} } }, 'source-in-use'],
+  ] as const) {
+    const operations = [operation];
+    expect(await inspected(preview, { write: { operations, freezeDependents: true } }, caller)).toBe('ok');
+    expect(await inspected(preview, { write: { operations } }, caller)).toBe(outcome);
+    expect(await inspected(write, { operations }, caller)).toBe(outcome);
+  }
+  for (const method of [uses, history]) expect(await inspected(method, { name }, caller)).toBe('ok');
+  for (const method of [Policies.method.list, Policies.method.check]) expect(await inspected(method, {}, caller)).toBe('ok');
+  for (const variable of ['URL', 'TOKEN']) await inspected(explain, { name, variable }, caller);
+  expect(await inspected(Policies.method.delete, { name: 'a' }, caller)).toBe('access-denied');
+  expect([...leaks]).toEqual([]);
+});
+
+test('a link shows only what a link grant gives to its environment', async () => {
+  const { write, preview, get, explain } = Environments.method;
+  const name = 'team/app';
+  const links = [
+    ...['a:OPEN', 'a:KEY', 'a:DB_URL', 'b:KEY', 'payments/prod:URL', 'payments/prod:TOKEN'].map((reference) => [
+      templateOperation(name, 'A', `\${${reference}}`),
+    ]),
+    ...['a', 'base', 'payments/prod'].map((parent) => childOperations(name, parent)),
+  ];
+  for (const [at, operations] of links.entries()) {
+    await inspected(preview, { write: { operations } }, 'max');
+    expect(await inspected(write, { operations }, 'max')).toBe(at === 0 ? 'ok' : 'link-not-granted');
+    for (const method of [get, explain])
+      expect(await inspected(method, { name, variable: 'A', options: { view: View.FULL } }, 'max')).toBe('ok');
+  }
+  expect([...leaks]).toEqual([]);
+});
 
 test('no response, error or token contains anything outside the rights of its caller', async () => {
   const { unary } = inProcess;

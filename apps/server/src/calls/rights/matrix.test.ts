@@ -59,7 +59,7 @@ A test compares it with a member: \`MATRIX=write npm test -- apps/server/src/cal
 - \`yes\`: allowed. The response contains only what the caller can see.
 - \`scope\`: allowed for the environments of the grant, also for past revisions and deleted environments. Denied for other names and other namespaces.
 - \`namespace\`: allowed in the namespace of the grant. Mirrors whose environments the caller cannot read look as if they did not exist, and other
-  calls need the right \`mirror\` for all environments of the mirror.
+  calls need the right \`mirror\` for all environments of the mirror. The caller sees only the policies of names that it can read.
 - \`–\`: denied.
 
 \`Environments.CompareSecrets\` compares values only with the right \`reveal\`. Otherwise it only checks that sealed values open.

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { Access, Cluster, Clouds, Environments, Mirrors, View } from '@env-cli/wire';
+import { Access, Clouds, Cluster, Environments, Mirrors, Policies, View } from '@env-cli/wire';
 
 import { ForwardProofs } from '../../calls/admission/forward-proof.ts';
 import { type Audit, type AuditedEvent, noAudit } from '../../calls/audit/audit.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
+import { schemaPolicy } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { CallFailed, TestClient, TestServer } from '../../testing/test-server.ts';
 
@@ -274,5 +275,14 @@ test('a client that pretends to forward a call is recorded with its address', as
   await reasonOf(client.call(Environments, 'get', { name: 'a' }, { metadata }));
   expect(audit.events).toMatchObject([
     { address: '127.0.0.1', method: 'Environments/Get', verb: 'authenticate', outcome: 'refused', reason: 'FORWARD_UNPROVEN' },
+  ]);
+});
+
+test('changes of policies are recorded', async () => {
+  await client.call(Policies, 'put', { policy: schemaPolicy('pay', 'pay/', {}) });
+  await client.call(Policies, 'delete', { name: 'pay' });
+  expect(audit.events).toMatchObject([
+    { verb: 'grant', namespace: 'default', object: 'put policy pay', environments: ['pay/'], outcome: 'allowed' },
+    { verb: 'grant', object: 'delete policy pay' },
   ]);
 });

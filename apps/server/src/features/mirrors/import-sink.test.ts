@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { lockedSecrets, plainSecrets, type Secrets } from '../../calls/secrets/secrets.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
+import { childOperations, grantOperation, templateOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { TestServer, TestClient } from '../../testing/test-server.ts';
 import { MemberImportSink } from './import-sink.ts';
@@ -77,4 +78,17 @@ describe('an import of changes at a target', () => {
   test('an import of an invalid name is refused with the reason', async () => {
     expect(await imported(2, { 'no name': 'x' })).toMatchObject({ kind: 'refused', reason: expect.stringContaining('name') });
   });
+});
+
+test('an import reports a changed derived variable and writes nothing, and skips an equal one', async () => {
+  const base = [setOperation('base', { HOST: 'h' }), grantOperation('base', 'shop')];
+  const operations = [...base, ...childOperations('shop', 'base'), templateOperation('shop', 'URL', '${SECRET}@${HOST}')];
+  await client.call(Environments, 'write', { operations });
+  for (const name of ['HOST', 'URL'])
+    expect(await imported(3, { PLAIN: 'p2', [name]: '@' })).toEqual({
+      kind: 'refused',
+      reason: expect.stringContaining(`${name} in shop is inherited or a template`),
+    });
+  expect(await imported(3, { HOST: 'h', URL: 's@h', SECRET: 's2' })).toEqual({ kind: 'written' });
+  expect(await stored()).toContain('URL=s2@h (secret)');
 });

@@ -7,6 +7,7 @@ import { Environments, Mirrors } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../testing/fake-member.ts';
+import { templateOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { TestClient, TestServer } from '../../testing/test-server.ts';
 import { MirrorCosts } from './mirror-costs.ts';
@@ -34,9 +35,18 @@ beforeEach(async () => {
     await client.call(Mirrors, 'create', { mirror: { name, target: { provider } } });
   }
   const { mirrors } = await client.call(Mirrors, 'list', {});
-  const reports = mirrors.map((_mirror, at) => ({
+  await deliverShop(mirrors.map((_mirror, at) => at + 1));
+});
+afterEach(async () => {
+  client.close();
+  await serving.close();
+  assert.deepEqual(serving.faults, []);
+});
+
+async function deliverShop(mirrors: readonly number[]): Promise<void> {
+  const reports = mirrors.map((mirror) => ({
     kind: 'delivered' as const,
-    mirror: at + 1,
+    mirror,
     environment: 'shop',
     revision: toRevision(1),
     enqueuedIndex: 0,
@@ -45,12 +55,7 @@ beforeEach(async () => {
     status: synced,
   }));
   await new MemberReportSink(member).propose(1, reports);
-});
-afterEach(async () => {
-  client.close();
-  await serving.close();
-  assert.deepEqual(serving.faults, []);
-});
+}
 
 async function figuresWith(usage: Partial<ReturnType<OutboxWorker['usage']>>): Promise<Readonly<Record<string, number>>> {
   const all = { calls: 0, measuredMs: hourMs, callMs: null, recentCalls: 0, recentFailures: 0, freeQuotaShare: 1 };
@@ -99,4 +104,18 @@ test('the cost of one mirror is null if a price is not known', async () => {
   const costs = new MirrorCosts(member, () => usage);
   await costs.count();
   expect([1, 2, 3].map((id) => costs.monthlyUsd(id))).toEqual([0, null, expect.closeTo(0.8)]);
+});
+
+test('a template costs as much as a value with the length of its result', async () => {
+  const provider = { case: 'awsSsm', value: { prefix: '/app', account } } as const;
+  await client.call(Mirrors, 'create', { mirror: { name: 'ssm', target: { provider } } });
+  await deliverShop([4]);
+  const figuresAfter = async (operation: ReturnType<typeof setOperation>) => {
+    await client.call(Environments, 'write', { operations: [operation] });
+    return figuresWith({});
+  };
+  const small = await figuresAfter(setOperation('shop', { A: 'a'.repeat(3_000) }));
+  const large = await figuresAfter(setOperation('shop', { B: 'a'.repeat(6_000) }));
+  expect(large).not.toEqual(small);
+  expect(await figuresAfter(templateOperation('shop', 'B', '${A}${A}'))).toEqual(large);
 });

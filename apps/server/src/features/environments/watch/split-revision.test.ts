@@ -9,7 +9,7 @@ import { Watch } from './watch.ts';
 function largeChange(revision: number): SharedChange {
   const change: Pick<SharedChange, 'change' | 'encoded'> = {
     change: { revision, namespace: 'default', name: 'a' } as SharedChange['change'],
-    encoded: () => ({ revision, bytes: new Uint8Array(2 * 1024 * 1024), isRevealing: false }),
+    encoded: () => ({ revision, bytes: new Uint8Array(2 * 1024 * 1024), isRevealing: false, origins: [] }),
   };
   return change as SharedChange;
 }

@@ -1,0 +1,83 @@
+import { readProgress } from '@env-cli/keyspace';
+import { readOutbox, statusOfAll, synced } from '@env-cli/mirroring';
+import { until } from '@env-cli/support/testing';
+import { Environments, Mirrors, StuckReason } from '@env-cli/wire';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { plainSecrets } from '../../calls/secrets/secrets.ts';
+import { GuardedApi } from '../../testing/guarded-api.ts';
+import { childOperations, grantOperation } from '../../testing/link-operations.ts';
+import { setOperation } from '../../testing/operations.ts';
+import { DueWorker } from '../environments/due-worker.ts';
+import { MemberReportSink } from './report-sink.ts';
+
+const api = await GuardedApi.start([]);
+afterAll(() => api.close());
+const { member, calls } = api;
+/** More than one poll reads. */
+const names = Array.from({ length: 1_050 }, (_, n) => `app/${1_000 + n}`);
+const last = names.at(-1)!;
+const short = { timeout: { nanos: 1_000_000 } };
+
+const write = (source: string, value: string, awaitMirrors = {}) =>
+  calls.call(Environments.method.write, { operations: [setOperation(source, { A: value }, false)], awaitMirrors }, 'root');
+const resolve = () => new DueWorker(member, plainSecrets, { warn: () => undefined }).run();
+
+/** Reports all pending deliveries, like the mirror worker. */
+async function deliver(failing = ''): Promise<void> {
+  for (let rows; (rows = readOutbox(member.tables, 1, '', 50)).length > 0;)
+    await new MemberReportSink(member).propose(
+      1,
+      rows.map(({ environment, revision, enqueuedIndex }) => ({
+        kind: environment === failing ? 'failed' : 'delivered',
+        status: environment === failing ? statusOfAll('BLOCKED_BY_POLICY', 'another program owns the file') : synced,
+        mirror: 1,
+        environment,
+        revision,
+        enqueuedIndex,
+        contentHash: new Uint8Array(32),
+        remoteVersion: '',
+      })),
+    );
+}
+
+beforeAll(async () => {
+  const target = { provider: { case: 'file', value: { directory: '/tmp/app' } } } as const;
+  await calls.call(Mirrors.method.create, { mirror: { name: 'files', prefix: 'app/', target } }, 'root');
+  for (const source of ['small', 'wide']) await api.write('root', setOperation(source, {}), grantOperation(source, ''));
+  await api.write('root', ...childOperations('app/one', 'small'));
+  for (let at = 0; at < names.length; at += 50)
+    await api.write('root', ...names.slice(at, at + 50).flatMap((name) => childOperations(name, 'wide')));
+  await deliver();
+});
+
+test('a write to a source waits for the mirror of its dependent, also when it is sent again', async () => {
+  expect(await write('small', '1', short)).toMatchObject({ changed: true, mirrorsBehind: ['files'] });
+  expect(await write('small', '1', short)).toMatchObject({ changed: false, mirrorsBehind: ['files'] });
+  await deliver();
+  expect((await write('small', '1', short)).mirrorsBehind).toEqual([]);
+});
+
+test('a mirror with an empty outbox is behind until a propagation has ended', async () => {
+  expect(await write('wide', '1', short)).toMatchObject({ dependents: { pending: true } });
+  await deliver();
+  expect((await write('wide', '1', short)).mirrorsBehind).toEqual(['files']);
+  expect((await calls.call(Mirrors.method.wait, short, 'root')).behind).toEqual(['files']);
+  const waiting = calls.call(Mirrors.method.wait, {}, 'root');
+  await resolve();
+  await deliver();
+  expect((await waiting).behind).toEqual([]);
+});
+
+test('a write finds the dead letter of its last dependent, and ignores those of other environments', async () => {
+  const { revision } = readProgress(member.tables);
+  const writing = write('wide', '2');
+  await until(() => readProgress(member.tables).revision > revision);
+  await resolve();
+  await deliver(last);
+  expect(await writing).toMatchObject({
+    dependents: { pending: false },
+    mirrorsStuck: [{ reason: StuckReason.DEAD_LETTER, environment: last }],
+  });
+  expect((await write('small', '1', short)).mirrorsBehind).toEqual([]);
+});
