@@ -89,3 +89,13 @@ test('the parts in the row of a source count as work, also if the dependent take
   expect(outcomes[0]!.result.kind).toBe('applied');
   expect(outcomes.at(-1)!.result).toEqual({ kind: 'refused', refusal: { code: 'entry-full' } });
 });
+
+test('a write cannot decode the same templates without a limit', () => {
+  const member = memberAfter(
+    sourceOf('base', input('A', ''), ...names('T', 64).map((name) => template(name, '${A}'.repeat(64)))),
+  );
+  const kept = setOf('base', ...names('T', 64).map((name) => input(name, '', { value: null })));
+  expect(member.apply(writeOf(Array.from({ length: 1_000 }, () => kept)))).toMatchObject({
+    refusal: { limit: 'commandRowsMax' },
+  });
+});

@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { env } from 'node:process';
 
 import { binaryString } from '@env-cli/keyspace';
 import { expect, test } from '@jest/globals';
@@ -36,6 +37,6 @@ test('the rows of derived variables, links, frozen environments, propagations an
       .map(({ key, value }) => [`${table} ${binaryString(key).replaceAll('\0', '|')}`, value] as const),
   );
   const golden = formatGolden(Object.fromEntries(rows));
-  if (process.env['GOLDEN'] === 'write') writeFileSync(file, golden);
+  if (env['GOLDEN'] === 'write') writeFileSync(file, golden);
   expect(golden).toBe(readFileSync(file, 'utf8'));
 });

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { filledTemplate, parseTemplate, templateText } from './template-syntax.ts';
 

@@ -24,7 +24,8 @@ export interface OperationContext {
   readonly work: WorkMeter;
 }
 
-const grantBytesPerRow = 8 * 1024;
+/** Link grants and templates are decoded into objects, which takes longer than the copy of a row. */
+const decodedBytesPerRow = 16 * 1024;
 
 /** Applies an operation to the draft of its environment. A refusal ends the whole write. */
 export function applyOperation(draft: EnvironmentDraft, context: OperationContext): Refusal | null {
@@ -57,7 +58,7 @@ export function applyOperation(draft: EnvironmentDraft, context: OperationContex
       const excess = aboveLinkLimit('linkGrantsMax', grants.length);
       // Each operation encodes all grants again.
       return excess === null
-        ? context.work.charge(Math.floor(draft.properties.lengthBytes / grantBytesPerRow))
+        ? context.work.charge(Math.floor(draft.properties.lengthBytes / decodedBytesPerRow))
         : refusalAt(`operations[${context.index}].link_grants`, excess);
     }
     case 'label': {
@@ -127,11 +128,13 @@ function setVariables(
 ): Refusal | null {
   let refusal: Refusal | null = null;
   let refusedIndex = variables.length;
+  let decodedBytes = 0;
   // In the order of the names, the draft needs no index and no map. The refusal is still for the first variable of the request.
   for (const index of orderOfNames(variables)) {
     const input = variables[index]!;
     const before = previousVariables === undefined ? draft.variable(input.name) : previousVariables[index]!;
     const hasDetails = isDetailed(input, before);
+    if (hasDetails && before !== null) decodedBytes += before.end - before.start;
     const problem = hasDetails ? setDetailed(draft, input, before, context.seals) : problemOfInput(input, before, context.seals);
     if (problem === null && !hasDetails) draft.setVariable(variableAfter(input, before, draft.revision));
     else if (problem !== null && index < refusedIndex) {
@@ -139,7 +142,7 @@ function setVariables(
       refusedIndex = index;
     }
   }
-  return refusal;
+  return refusal ?? (decodedBytes === 0 ? null : context.work.charge(Math.floor(decodedBytes / decodedBytesPerRow)));
 }
 
 /** The indexes of variables, sorted by their names. No name occurs twice. */

@@ -187,13 +187,13 @@ const noOutboxRows: readonly OutboxChange[] = [];
 /** Whether a draft has links, can have dependents, or is under a policy. */
 function needsPropagation({ namespace, name, row, properties }: EnvironmentDraft, { policies }: WriteSettings): boolean {
   return (
-    isLinked(properties) ||
-    (row !== null && isLinked(row.properties)) ||
+    hasLinksOrGrants(properties) ||
+    (row !== null && hasLinksOrGrants(row.properties)) ||
     (!policies.isEmpty && policies.covering(namespace, name).length > 0)
   );
 }
 
-function isLinked(properties: PropertySection): boolean {
+function hasLinksOrGrants(properties: PropertySection): boolean {
   return hasLinks(properties) || hasLinkGrants(properties);
 }
 

@@ -88,6 +88,7 @@ test.each([
   ['pay/prod', 'KEY'],
   ['pay/prod', 'SAME'],
   ['pay/base', 'KEY'],
+  ['pay/extra', 'KEY'],
 ])('an editor gets the same preview for a right and a wrong guess in %s of %s', async (environment, name) => {
   const previewOf = (guess: string): Promise<string> =>
     api.calls.call(method.preview, { write: { operations: [setOperation(environment, { [name]: guess }, true)] } }, 'ed').then(

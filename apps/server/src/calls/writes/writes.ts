@@ -185,7 +185,7 @@ export class Writes {
     checkProposal(proposal, settings.limits);
     const blind = withBlindInputs(
       sealedBody(body, namespace, this.#secrets, settings.hashKey),
-      (name, variable) => present.of(name, variable)?.secret === true && !rights.allows('reveal', { namespace, name }),
+      (name, variable) => present.of(name, variable)?.secret !== false && !rights.allows('reveal', { namespace, name }),
     );
     const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), isAtCopy);
     const { result, missingChecks } = preview;
