@@ -38,9 +38,18 @@ describeWhere('the console of a federation', chromiumMissing, () => {
     await visitor.save();
     await visitor.sees('trace');
     expect(await variablesAt('eu', `${folder}dev`)).toContainEqual(expect.objectContaining({ value: 'trace' }));
+    await visitor.push('Promote');
+    await visitor.push(/^(Promote \d|Record)/);
+    await visitor.sees(`Promoted ${folder}staging`);
+    await visitor.visit(`/environments/${folder}?tab=checks`);
+    await visitor.sees('0 findings in 3 environments');
+    await visitor.visit(`/environments/${folder}dev?tab=checks`);
+    await visitor.sees('No schema applies');
   });
 
   test('the console shows placements and a lost region, and takes a value of a conflict', async () => {
+    await visitor.visit('/?tab=checks');
+    await visitor.sees(/The check is incomplete .*payments\//);
     await visitor.visit('/regions?tab=placements');
     await visitor.page.getByRole('row', { name: 'identity/ At eu no limit none home copy' }).waitFor();
     await visitor.inspect('placements');

@@ -41,7 +41,7 @@ export function screenJourneys(stage: Stage): void {
     expect(await visitor.page.getByRole('rowheader').allTextContents()).toEqual(['FRAUD_MODEL', 'REFUND_WINDOW']);
     await visitor.press('Control+k');
     await visitor.page.keyboard.type('DB_URL\n');
-    await visitor.sees('12 matches');
+    await visitor.sees('13 matches');
     await visitor.inspect('search');
     await visitor.fill('With labels', 'team in (');
     await visitor.press('Enter');
@@ -86,6 +86,22 @@ export function screenJourneys(stage: Stage): void {
     });
   });
 
+  test('a change of a base shows its violation and its dependents before the save, and a template explains its parts', async () => {
+    const visitor = await stage.holder('developer', 'checkout/');
+    await visitor.edit('DB_POOL_SIZE', '500');
+    await visitor.page.getByRole('listitem', { name: 'DB_POOL_SIZE' }).getByText('at most 100').waitFor();
+    await visitor.edit('DB_POOL_SIZE', '12');
+    await visitor.sees('Also changes 2 dependents');
+    await visitor.inspect('dependents');
+    await visitor.save();
+    await visitor.row('DB_POOL_SIZE').getByRole('gridcell', { name: '12 from base' }).nth(1).waitFor();
+    await visitor.select('DB_URL');
+    await visitor.press('ArrowRight', 'ArrowRight', 'ArrowRight', 'e');
+    await visitor.page.getByRole('row', { name: 'DB_HOST checkout/prod overrides checkout/base' }).waitFor();
+    await visitor.inspect('explain');
+    expect(await visitor.revealingCalls()).toEqual([]);
+  });
+
   test('an operator sees a failed delivery beside the members, and retries it', async () => {
     const visitor = await stage.person('/cluster');
     await visitor.page.getByRole('article', { name: 'reports' }).getByText('ledger/prod').first().waitFor();
@@ -116,7 +132,7 @@ export function screenJourneys(stage: Stage): void {
   test('an administrator grants the right that a denial lacks, checks it, and revokes it', async () => {
     const viewer = await stage.holder('viewer', 'checkout/');
     await viewer.sees('not compared');
-    expect(await viewer.page.locator('.tree a').allTextContents()).toEqual(['checkout', 'dev', 'staging', 'prod']);
+    expect(await viewer.page.locator('.tree a').allTextContents()).toEqual(['checkout', 'base', 'dev', 'staging', 'prod']);
     await viewer.visit('/audit');
     await viewer.sees('You need the right audit.');
     await viewer.inspect('no-right');

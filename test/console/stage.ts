@@ -14,9 +14,9 @@ export class Stage {
   #browser!: Browser;
   readonly #visitors: Visitor[] = [];
 
-  constructor() {
+  constructor(members = 3) {
     beforeAll(async () => {
-      [this.site, this.#browser] = await Promise.all([startLoginCluster(3), launchChromium()]);
+      [this.site, this.#browser] = await Promise.all([startLoginCluster(members), launchChromium()]);
       await this.admin.access.change([{ give: { subject: person, role: 'admin', namespace: '*', environments: '' } }]);
     });
     afterEach(() => this.#endVisits());
@@ -62,6 +62,19 @@ export class Stage {
   async stored(name: string): Promise<Record<string, string>> {
     const { environment } = await this.admin.environments.get(name, { view: 'full' });
     return Object.fromEntries(environment.variables.map((each) => [each.name, `${each.secret ? 'secret:' : ''}${each.value}`]));
+  }
+
+  /** Like {@link stored}, but only own variables, and a template as `template:` with its definition. */
+  async defined(name: string): Promise<Record<string, string>> {
+    const { environment } = await this.admin.environments.get(name, { view: 'full' });
+    return Object.fromEntries(
+      environment.variables
+        .filter(({ origin }) => origin === undefined)
+        .map(({ template, ...each }) => [
+          each.name,
+          `${(template ?? each).secret ? 'secret:' : ''}${template ? `template:${template.text}` : each.value}`,
+        ]),
+    );
   }
 
   async #endVisits(): Promise<void> {

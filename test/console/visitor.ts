@@ -90,6 +90,11 @@ export class Visitor {
     await this.page.keyboard.insertText(value);
   }
 
+  async tick(name: string): Promise<void> {
+    await this.reach(this.page.getByRole('checkbox', { name }));
+    await this.press('Space');
+  }
+
   row(name: string): Locator {
     return this.page.getByRole('row').filter({ has: this.page.getByRole('rowheader', { name, exact: true }) });
   }

@@ -22,6 +22,7 @@ const patterns = {
     'test/compat/{federation,mirrored-files}',
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
+    'test/console/links',
     'test/regions/hashing',
     'libs/simulation/src/regions/{linked/*,spread/sixteen-regions}',
     'test/crash/{log-process,recorder}',

@@ -1,4 +1,14 @@
-import { isSecretAfter, type PendingChange, type SeenEnvironment, startOf } from './pending-change.ts';
+import {
+  contentOf,
+  hasContent,
+  isOwn,
+  isSecretAfter,
+  keptMark,
+  merged,
+  type PendingChange,
+  type SeenEnvironment,
+  startOf,
+} from './pending-change.ts';
 
 /** Whether another write has changed the variable, or deleted its environment, since the start of the edit. */
 export function isConflict(change: PendingChange, present: SeenEnvironment): boolean {
@@ -10,7 +20,7 @@ export function isConflict(change: PendingChange, present: SeenEnvironment): boo
 
 /** False for a secret that was deleted while the user changed only its properties. No value is left to save. */
 export function canRebase({ name, base, edit }: PendingChange, present: SeenEnvironment): boolean {
-  return edit === null || present.variables.has(name) || (edit.value ?? base?.value) !== undefined;
+  return edit === null || isOwn(present.variables.get(name)) || hasContent(edit) || hasContent(base && contentOf(base));
 }
 
 /** The change after the user has seen the conflict and chosen the own side. A secret mark of either side stays. */
@@ -18,9 +28,8 @@ export function rebased(change: PendingChange, present: SeenEnvironment): Pendin
   const start = startOf(present, change.name);
   const { base, edit } = change;
   if (edit === null) return { ...start, edit };
-  const isNewlyMarked = start.base?.secret === true && base?.secret !== true;
+  const isNewlyMarked = keptMark({ ...start, edit }) === true && keptMark(change) !== true;
   const secret = isNewlyMarked || isSecretAfter(change);
-  if (start.base !== undefined || base === undefined) return { ...start, edit: { ...edit, secret } };
-  const value = base.value === undefined ? {} : { value: base.value };
-  return { ...start, edit: { ...value, type: base.type, comment: base.comment, ...edit, secret } };
+  if (isOwn(start.base) || base === undefined) return { ...start, edit: { ...edit, secret } };
+  return { ...start, edit: merged({ ...contentOf(base), type: base.type, comment: base.comment }, { ...edit, secret }) };
 }

@@ -1,11 +1,16 @@
-export { type CellRelation, type ComparedRow, compareRow, compareStages } from './comparison.ts';
+export { type CellRelation, type ComparedRow, compareStages } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export {
+  contentOf,
   type Edit,
   type EditStart,
+  hasContent,
+  isDerived,
   isSecretAfter,
+  isTemplateAfter,
   keyOf,
+  merged,
   type PendingChange,
   type PendingChanges,
   type SeenEnvironment,
@@ -14,5 +19,6 @@ export {
   withEdits,
 } from './pending-change.ts';
 export { planWrite } from './planned-write.ts';
+export { promotionRecord } from './promotion-record.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';

@@ -12,7 +12,7 @@ class Model {
   readonly variables = new Map<string, SeenVariable>();
   #revision = 1n;
 
-  change(name: string, edit: Edit | null): void {
+  change(name: string, edit: Omit<Edit, 'template'> | null): void {
     this.#revision++;
     if (edit === null) this.variables.delete(name);
     else this.variables.set(name, { ...blank, ...this.variables.get(name), ...edit, modifyRevision: this.#revision });

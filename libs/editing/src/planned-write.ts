@@ -1,5 +1,14 @@
 import { isConflict } from './conflict.ts';
-import { type Edit, isSecretAfter, type PendingChange, type SeenEnvironment } from './pending-change.ts';
+import {
+  type Edit,
+  hasContent,
+  isDerived,
+  isSecretAfter,
+  isTemplateAfter,
+  keptMark,
+  type PendingChange,
+  type SeenEnvironment,
+} from './pending-change.ts';
 
 /** The limit of the cluster for one write. */
 export const conditionsMax = 500;
@@ -37,9 +46,13 @@ export function planWrite(changes: readonly PendingChange[], present: readonly S
 }
 
 function updateOf(change: PendingChange): PlannedUpdate {
-  const { secret: _mark, ...touched } = change.edit!;
+  const { name, base, edit } = change;
+  const inherited = base?.origin === undefined ? {} : { type: base.type, comment: base.comment };
+  const { secret: _mark, type, ...touched }: Edit = { ...inherited, ...edit };
   const secret = isSecretAfter(change);
   // An explicit `false` stores the value without encryption, so the write contains only a mark that changes.
-  const mark = secret === (change.base?.secret ?? false) ? {} : { secret };
-  return { name: change.name, keepValue: touched.value === undefined, ...touched, ...mark };
+  // A derived secret can lack a mark of its own.
+  const mark = secret !== (keptMark(change) ?? false) || (secret && isDerived(base)) ? { secret } : {};
+  const typed = type === undefined || isTemplateAfter(change) ? {} : { type };
+  return { name, keepValue: !hasContent(edit), ...touched, ...typed, ...mark };
 }

@@ -1,6 +1,6 @@
 import { Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
-import { Access, Cluster, Environments, Mirrors, Regions, Sessions } from '@env-cli/wire/messages';
+import { Access, Cluster, Environments, Mirrors, Policies, Regions, Sessions } from '@env-cli/wire/messages';
 
 import { binding, loginState, refreshIfDue, reportRefusal } from './login.ts';
 import { needsLogin } from './problem.ts';
@@ -35,6 +35,7 @@ export const api = {
   cluster: createClient(Cluster, transport),
   environments: createClient(Environments, transport),
   mirrors: createClient(Mirrors, transport),
+  policies: createClient(Policies, transport),
   regions: createClient(Regions, transport),
   sessions: createClient(Sessions, transport),
 };

@@ -1,5 +1,5 @@
 import { compareStages, type SeenEnvironment } from '@env-cli/editing';
-import type { Change, ListRequest, ListResponse, Variable } from '@env-cli/wire/messages';
+import type { Change, LinkGrant, ListRequest, ListResponse, Variable } from '@env-cli/wire/messages';
 import { keepPreviousData, useQueries, useQuery, type UseQueryOptions, type UseQueryResult } from '@tanstack/react-query';
 
 import { namespace } from '../base/place.ts';
@@ -15,6 +15,9 @@ export interface Shown extends SeenEnvironment {
   readonly variables: ReadonlyMap<string, Variable>;
   readonly labels: Readonly<Record<string, string>>;
   readonly description: string;
+  readonly createRevision: bigint;
+  readonly parents: readonly string[];
+  readonly grants: readonly LinkGrant[];
   readonly isEventual: boolean;
 }
 
@@ -37,6 +40,9 @@ export async function readEnvironments(names: readonly string[]): Promise<Shown[
         modifyRevision,
         labels,
         description,
+        createRevision: found?.createRevision ?? 0n,
+        parents: found?.links?.parents ?? [],
+        grants: found?.links?.grants ?? [],
         variables: new Map(variables.map((each) => [each.name, each])),
         ...source,
       };
@@ -63,6 +69,16 @@ export function useEnvironments(names: readonly string[]): UseQueryResult<Shown[
 export function useEachEnvironment(names: readonly string[]): UseQueryResult<Shown[]>[] {
   useLive(names);
   return useQueries({ queries: names.map((name) => queryFor([name])) });
+}
+
+/** The parents that are not among the environments, and that the user can read. */
+export function useOtherParents(environments: readonly Shown[]): readonly Shown[] | undefined {
+  const missing = useMissingRight();
+  const names = [...new Set(environments.flatMap(({ parents }) => parents))].filter(
+    (parent) => missing('read', parent) === null && environments.every(({ name }) => name !== parent),
+  );
+  useLive(names);
+  return useQuery({ ...queryFor(names), enabled: names.length > 0 }).data;
 }
 
 /** The newest changes of an environment, for their authors. Empty while they load. */

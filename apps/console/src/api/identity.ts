@@ -2,7 +2,7 @@ import { everyNamespace, isClusterVerb, type Role, roles, type Verb, verbsOf } f
 import { type AccessGrant, AccessMode } from '@env-cli/wire/messages';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 
-import { isFolder, namespace } from '../base/place.ts';
+import { namespace, overlaps } from '../base/place.ts';
 import { api } from './clients.ts';
 import { restart } from './login.ts';
 import { pollMs, queries } from './queries.ts';
@@ -47,7 +47,5 @@ export function useMissingRight(): RightCheck {
 /** Whether a grant covers an environment, or at least a part of a folder. */
 export function concerns(grant: AccessGrant, name: string): boolean {
   if (![everyNamespace, namespace].includes(grant.namespace || 'default')) return false;
-  return contains(grant.environments, name) || contains(name, grant.environments);
+  return overlaps(grant.environments, name);
 }
-
-const contains = (scope: string, name: string): boolean => (isFolder(scope) ? name.startsWith(scope) : name === scope);

@@ -22,6 +22,9 @@ export const isFolder = (name: string): boolean => name === '' || name.endsWith(
 export const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
 export const lastSegmentOf = (name: string): string => name.replace(/\/$/, '').split('/').at(-1)!;
 
+const contains = (scope: string, name: string): boolean => (isFolder(scope) ? name.startsWith(scope) : name === scope);
+export const overlaps = (one: string, other: string): boolean => contains(one, other) || contains(other, one);
+
 /** A parameter of the URL, which is empty if it is absent. */
 export function useParameter(name: string): [string, (value: string) => void] {
   const [parameters, setParameters] = useSearchParams();

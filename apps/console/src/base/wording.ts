@@ -18,8 +18,12 @@ export function formatDuration(duration: Duration): string {
   const ms = durationMs(duration);
   if (ms < 1000) return `${ms} ms`;
   if (ms < 120_000) return `${formatNumber(ms / 1000)} s`;
+  if (ms >= 172_800_000) return counted(ms / 86_400_000, 'day');
   return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${formatNumber(ms / 3_600_000)} h`;
 }
+
+/** The day in UTC, such as `2027-01-31`. */
+export const formatDay = (seconds: bigint): string => new Date(Number(seconds) * 1000).toISOString().slice(0, 10);
 
 const unitsMs = [
   ['day', 86_400_000],

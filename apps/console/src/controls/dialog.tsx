@@ -59,6 +59,9 @@ export function Modal({ label, look, onClose = closeDialog, closesOutside = fals
   );
 }
 
+/** The result of `onSubmit` if the dialog has a further step. */
+export const staysOpen = Symbol('stays open');
+
 interface DialogProps {
   readonly title: string;
   readonly isWide?: boolean;
@@ -86,7 +89,7 @@ export function Dialog({
     mutationFn: async (fields: FormFields) => {
       const own = shown.get();
       try {
-        await onSubmit?.(fields);
+        if ((await onSubmit?.(fields)) === staysOpen) return;
       } catch (error) {
         if (shown.get() === own) throw error;
         showFailure(title, error);

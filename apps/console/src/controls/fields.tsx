@@ -20,6 +20,8 @@ export function fieldsOf(form: HTMLFormElement): FormFields {
   return (name) => (data.get(name) as string | null) ?? '';
 }
 
+export const namesIn = (list: string): string[] => list.split(/[\s,]+/).filter(Boolean);
+
 interface Labelled {
   readonly label: string;
   readonly hint?: string;

@@ -11,8 +11,12 @@ interface LabelProps {
   readonly children: ReactNode;
 }
 
-export function Tag({ tone = 'neutral', children }: LabelProps): ReactNode {
-  return <span className={`tag ${tone}`}>{children}</span>;
+export function Tag({ tone = 'neutral', title, children }: LabelProps & { readonly title?: string }): ReactNode {
+  return (
+    <span className={`tag ${tone}`} title={title}>
+      {children}
+    </span>
+  );
 }
 
 export function Light({ tone = 'neutral', children }: LabelProps): ReactNode {

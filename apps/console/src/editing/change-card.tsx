@@ -1,5 +1,5 @@
-import { canRebase, isSecretAfter, type PendingChange, valueWarningOf } from '@env-cli/editing';
-import { Lock, LockOpen, TriangleAlert, Undo2 } from 'lucide-react';
+import { canRebase, hasContent, isSecretAfter, type PendingChange, type SeenVariable, valueWarningOf } from '@env-cli/editing';
+import { CircleAlert, Lock, LockOpen, TriangleAlert, Undo2 } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
 
 import { type Shown, useRecentChanges } from '../api/environments.ts';
@@ -17,12 +17,17 @@ interface ChangeCardProps {
   readonly change: PendingChange;
   readonly state: ChangeState;
   readonly present: Shown | undefined;
+  /** The variable in the preview. After the removal of an override, it is the inherited one. */
+  readonly result: SeenVariable | undefined;
+  readonly violation: string | undefined;
 }
 
-export const ChangeCard = memo(function ChangeCard({ change, state, present }: ChangeCardProps): ReactNode {
+export const ChangeCard = memo(function ChangeCard({ change, state, present, result, violation }: ChangeCardProps): ReactNode {
   const { name, base, edit } = change;
-  const { message, corrected } = valueWarningOf(edit?.value ?? '') ?? {};
+  const { message, corrected } = valueWarningOf(edit?.value ?? edit?.template ?? '') ?? {};
   const secret = isSecretAfter(change);
+  const planned = variableAfter(change);
+  const after = planned?.template && result ? { ...planned, value: result.value, secret: result.secret } : (planned ?? result);
   return (
     <li className={state === 'Conflict' ? 'change conflict' : 'change'} aria-label={name}>
       <div className="change-head">
@@ -41,14 +46,23 @@ export const ChangeCard = memo(function ChangeCard({ change, state, present }: C
       {state === 'Conflict' ? (
         <Conflict change={change} present={present!} />
       ) : (
-        <Difference before={base} after={variableAfter(change)} keepsValue={edit !== null && edit.value === undefined} />
+        <Difference before={base} after={after} keepsValue={edit !== null && !hasContent(edit)} />
+      )}
+      {violation && (
+        <div className="change-foot bad">
+          <CircleAlert />
+          <span className="grow">{violation}</span>
+        </div>
       )}
       {message && (
         <div className="change-foot warn">
           <TriangleAlert />
           <span className="grow">{message}</span>
           {corrected !== undefined && (
-            <Button look="small" onClick={() => stage([{ ...change, edit: { value: corrected } }])}>
+            <Button
+              look="small"
+              onClick={() => stage([{ ...change, edit: planned?.template ? { template: corrected } : { value: corrected } }])}
+            >
               Remove
             </Button>
           )}
@@ -89,7 +103,7 @@ function Conflict({ change, present }: { readonly change: PendingChange; readonl
       <PropertyChanges before={base} after={theirs} />
       <div className="side warn">
         <small>Yours</small>
-        {edit !== null && edit.value === undefined ? 'keeps the value' : <MaskedValue variable={own} />}
+        {edit !== null && !hasContent(edit) ? 'keeps the value' : <MaskedValue variable={own} />}
       </div>
       <PropertyChanges before={base} after={own} />
       <div className="change-foot">

@@ -10,6 +10,7 @@ import { Button } from '../controls/button.tsx';
 import { Tag } from '../controls/labels.tsx';
 import { ChangeCard } from './change-card.tsx';
 import { stateOf } from './change-state.ts';
+import type { PendingPreview } from './pending-preview.ts';
 import { saving } from './pending.ts';
 
 const cardsPerPage = 50;
@@ -19,14 +20,20 @@ interface ChangeListProps {
   readonly changes: readonly PendingChange[];
   readonly present: Shown | undefined;
   readonly action: ReactNode;
+  readonly preview: PendingPreview;
 }
 
 /** The pending changes of one environment, with conflicts first. */
-export function ChangeList({ name, changes, present, action }: ChangeListProps): ReactNode {
+export function ChangeList({ name, changes, present, action, preview }: ChangeListProps): ReactNode {
   const [count, setCount] = useState(cardsPerPage);
   const sent = useStore(saving);
   const cards = changes
-    .map((change) => ({ change, state: stateOf(change, present, sent) }))
+    .map((change) => ({
+      change,
+      state: stateOf(change, present, sent),
+      result: preview.results.get(keyOf(change)),
+      violation: preview.violations.get(keyOf(change)),
+    }))
     .toSorted((one, other) => Number(other.state === 'Conflict') - Number(one.state === 'Conflict'));
   return (
     <div className="stack tight">

@@ -1,3 +1,4 @@
+import { isDerived } from '@env-cli/editing';
 import type { ImportFormat } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
 import { FileText, Upload } from 'lucide-react';
@@ -14,6 +15,7 @@ import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx
 import { FileButton } from '../controls/file-button.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
+import { DerivedDialog } from './derived-dialog.tsx';
 import { changesOfImport, parseFile, proposedName } from './imported-file.ts';
 import { pending, stage } from './pending.ts';
 
@@ -90,7 +92,9 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
       Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
     );
     if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or discard it first.`);
-    stage(changes);
+    const derived = changes.filter(({ base }) => isDerived(base));
+    stage(changes.filter(({ base }) => !isDerived(base)));
+    if (derived.length > 0) openDialog(<DerivedDialog changes={derived} />);
     if (changes.length === 0) announce('All values are already equal.');
     const isSideBySide = names.length > 1 || (place !== '' && isFolder(place));
     navigate(routeOf(isSideBySide ? folderOf(names[0]!) : names[0]!));

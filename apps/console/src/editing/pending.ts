@@ -1,8 +1,8 @@
 import { keyOf, type PendingChange, type PendingChanges, planWrite, rebased, withEdits } from '@env-cli/editing';
-import type { VariableType } from '@env-cli/wire/messages';
+import type { Dependents, VariableType } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
-import { type ConditionInit, type OperationInit, write } from '../api/write.ts';
+import { type ConditionInit, type OperationInit, write, type Write } from '../api/write.ts';
 import { Store } from '../base/store.ts';
 
 /** Edits stay here until they are saved or discarded, also across screens and logins. They never reach a storage. */
@@ -12,6 +12,7 @@ export const saving = new Store<ReadonlySet<PendingChange>>(new Set());
 
 /** The environments of the last save, until the next edit. */
 export const savedNames = new Store<readonly string[]>([]);
+export const savedDependents = new Store<Dependents | undefined>(undefined);
 
 export function stage(changes: readonly PendingChange[]): void {
   savedNames.set([]);
@@ -34,9 +35,8 @@ export function environmentsOf(changes: Iterable<PendingChange>): string[] {
   return [...new Set(Array.from(changes, ({ environment }) => environment))];
 }
 
-/** Saves the pending changes of these environments in one revision. */
-export async function save(present: readonly Shown[], reason: string): Promise<void> {
-  const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
+/** The write for the changes of these environments. */
+export function writeOf(changes: readonly PendingChange[], present: readonly Shown[]): Omit<Write, 'reason'> {
   const { home } = present[0]!;
   if (present.some((each) => each.home !== home))
     throw new Error('These environments have different home regions. Save each of them alone.');
@@ -45,7 +45,11 @@ export async function save(present: readonly Shown[], reason: string): Promise<v
   const operations: OperationInit[] = [];
   const conditions: ConditionInit[] = [];
   for (const { environment, createIfAbsent, set, unset, ...planned } of plan) {
-    const variables = set.map((update) => ({ ...update, type: update.type as VariableType | undefined }));
+    const variables = set.map(({ type, expireSeconds, ...update }) => ({
+      ...update,
+      type: type as VariableType | undefined,
+      ...(expireSeconds !== undefined && { expireTime: { seconds: expireSeconds } }),
+    }));
     if (unset.length > 0) operations.push({ environment, action: { case: 'unset', value: { names: [...unset] } } });
     if (set.length > 0) operations.push({ environment, action: { case: 'set', value: { variables, createIfAbsent } } });
     for (const { name, revision } of planned.conditions) {
@@ -53,9 +57,16 @@ export async function save(present: readonly Shown[], reason: string): Promise<v
       conditions.push({ environment, demand: name === undefined ? demand : { case: 'variable', value: { name, demand } } });
     }
   }
+  return { operations, conditions, home };
+}
+
+/** Saves the pending changes of these environments in one revision. */
+export async function save(present: readonly Shown[], options: Pick<Write, 'reason' | 'freezes'>): Promise<void> {
+  const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
+  const planned = writeOf(changes, present);
   saving.set(new Set(changes));
   try {
-    await write({ operations, conditions, reason, home });
+    savedDependents.set((await write({ ...planned, ...options })).dependents);
     discard(changes);
     savedNames.set(environmentsOf(changes));
   } finally {

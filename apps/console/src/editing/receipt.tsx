@@ -4,15 +4,17 @@ import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
 import { useStore } from '../base/store.ts';
+import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
-import { savedNames } from './pending.ts';
+import { savedDependents, savedNames } from './pending.ts';
 
 const onClose = (): void => savedNames.set([]);
 
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
 export function Receipt(): ReactNode {
   const names = useStore(savedNames);
+  const dependents = useStore(savedDependents);
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
   useEffect(() => onClose(), [route]);
@@ -26,6 +28,12 @@ export function Receipt(): ReactNode {
         </strong>
         <Button look="quiet" icon={X} label="Close" onClick={onClose} />
       </div>
+      {dependents && (
+        <small>
+          {counted(dependents.changed, 'dependent')} changed{dependents.frozen > 0 && `, ${dependents.frozen} frozen`}.
+          {dependents.pending && ' Further dependents follow.'}
+        </small>
+      )}
       {data.map((each) => (
         <Deliveries key={each.name} environment={each} isNamed={names.length > 1} />
       ))}

@@ -1,4 +1,4 @@
-import { compareStages } from '@env-cli/editing';
+import { compareStages, isConflict, keyOf } from '@env-cli/editing';
 import { useMutation } from '@tanstack/react-query';
 import { CloudUpload, X } from 'lucide-react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
@@ -19,6 +19,8 @@ import { Failure } from '../controls/states.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { ChangeList } from './change-list.tsx';
 import { stateOf } from './change-state.ts';
+import { Effects } from './effects.tsx';
+import { usePendingPreview } from './pending-preview.ts';
 import { discard, environmentsOf, pending, save, saving } from './pending.ts';
 
 /** The pending changes of all environments, and the only way to save them. */
@@ -33,16 +35,23 @@ export function ReviewPanel(): ReactNode {
   const [reason, setReason] = useState('');
   const [isOpen, setOpen] = useState(false);
   const reasonField = useRef<HTMLInputElement>(null);
+  const isReady = changes.every(
+    (change) => present.has(change.environment) && !isConflict(change, present.get(change.environment)!),
+  );
+  const preview = usePendingPreview(byKey, [...present.values()], isReady && identity.data!.hasLeader && !identity.isError);
+  const isPreviewed = (saved: readonly string[]): boolean => saved.join() === preview.names.join();
   const write = useMutation({
-    mutationFn: (environments: readonly Shown[]) => save(environments, reason),
+    mutationFn: (environments: readonly Shown[]): Promise<void> =>
+      save(environments, { reason, freezes: preview.freezes && isPreviewed(environments.map(({ name }) => name)) }),
   });
   const [isEmpty, { isError, reset }] = [changes.length === 0, write];
   useEffect(() => {
     if (!isEmpty) return;
     setReason('');
     setOpen(false);
-    if (isError) reset();
-  }, [isEmpty, isError, reset]);
+  }, [isEmpty]);
+  // A failure belongs to the changes that were sent.
+  useEffect(() => (isError ? pending.subscribe(reset) : undefined), [isError, reset]);
 
   // The button that resolves, discards or saves a change disappears with it.
   useEffect(() => {
@@ -60,6 +69,7 @@ export function ReviewPanel(): ReactNode {
       !identity.data!.hasLeader && 'The cluster has no leader',
       conflicts.length > 0 && `Resolve ${counted(conflicts.length, 'conflict')} to save`,
       saved.some((name) => !present.has(name)) && 'Checking for conflicts…',
+      preview.isRefused && isPreviewed(saved) && 'Correct the changes to save',
     ].find((each) => each !== false);
   };
   const blocked = obstacleFor(names);
@@ -101,6 +111,7 @@ export function ReviewPanel(): ReactNode {
     write.error !== null && problemOf(write.error).reason === 'CONDITION_FAILED'
       ? new Error('Another write came first, and nothing was saved. Review the changes, and save again.')
       : write.error;
+  const isRepeated = preview.isRefused && preview.error?.message === error?.message;
   const panel = (
     <aside className="panel" tabIndex={-1} aria-label="Pending changes">
       <div className="line">
@@ -120,11 +131,15 @@ export function ReviewPanel(): ReactNode {
             changes={changes.filter(({ environment }) => environment === name)}
             present={present.get(name)}
             action={actionsFor(name)}
+            preview={preview}
           />
         ))}
       </div>
       <div className="stack tight">
-        <Failure error={error ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))} />
+        <Effects preview={preview} named={names} isShown={(environment, name) => byKey.has(keyOf({ environment, name }))} />
+        <Failure
+          error={(isRepeated ? null : error) ?? (identity.isError ? null : (reads.find((each) => each.isError)?.error ?? null))}
+        />
         <Input
           ref={reasonField}
           label="Reason"

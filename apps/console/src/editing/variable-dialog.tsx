@@ -1,4 +1,4 @@
-import { type Edit, keyOf, startOf } from '@env-cli/editing';
+import { type Edit, hasContent, isSecretAfter, keyOf, merged, startOf } from '@env-cli/editing';
 import { variablePattern } from '@env-cli/formats';
 import { decodeUtf8, encodeUtf8, isUtf8 } from '@env-cli/support';
 import { VariableType } from '@env-cli/wire/messages';
@@ -7,11 +7,14 @@ import { type ReactNode, useState } from 'react';
 
 import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { formatBytes } from '../base/wording.ts';
+import { readRevealed } from '../api/revealed.ts';
+import { formatBytes, formatDay } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
 import { Dialog } from '../controls/dialog.tsx';
+import { EnvironmentLink } from '../controls/environment-link.tsx';
 import { Checkbox, Field, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
-import { Failure } from '../controls/states.tsx';
+import { Callout, Failure } from '../controls/states.tsx';
 import { typeName } from '../values/difference.tsx';
 import { ValueField } from '../values/value-field.tsx';
 import { variableAfter } from './change-state.ts';
@@ -19,6 +22,7 @@ import { pending, stage } from './pending.ts';
 
 const valueBytesMax = 256 * 1024;
 const tooLarge = `A value has at most ${formatBytes(valueBytesMax)}.`;
+const templateHint = '${NAME} or ${ENVIRONMENT:NAME} inserts a value, and ${NAME|url} percent-encodes it. $${ is a literal ${.';
 const types = Object.values(VariableType).map((type) => [type, typeName(type)] as const);
 
 async function readValue(file: File): Promise<string> {
@@ -41,15 +45,33 @@ export function VariableDialog({
   const change = name === undefined ? undefined : pending.get().get(keyOf(startOf(first, name)));
   const stored = first.variables.get(name ?? '');
   const before = (change && variableAfter(change)) ?? stored;
-  const isHidden = before !== undefined && before.value === undefined;
+  const [wasTemplate, origin] = [before?.template !== undefined, before?.origin];
+  const [isTemplate, setTemplate] = useState(wasTemplate);
+  const [revealed, setRevealed] = useState<string>();
+  const reveal = useMutation({
+    mutationFn: async () => {
+      setRevealed(change?.edit?.template ?? (await readRevealed(first.name, name!)).template?.text);
+      // An emptied field meant "keep", and must not become an empty template.
+      setEdit(({ value: typed, ...rest }) => (typed ? { ...rest, value: typed } : rest));
+    },
+  });
+  const initial = isTemplate && wasTemplate ? (before!.template!.text ?? revealed) : before?.value;
+  const isHidden = before !== undefined && initial === undefined;
   const [edit, setEdit] = useState<Edit>(before === undefined ? { value: '', secret: true } : {});
   const touch = (touched: Edit): void => setEdit((earlier) => ({ ...earlier, ...touched }));
   const file = useMutation({ mutationFn: async (chosen: File) => touch({ value: await readValue(chosen) }) });
   const missing = useMissingRight();
-  const { value, ...properties } = edit;
-  const keepsValue = value === undefined || (isHidden && value === '');
-  const showsValue =
-    keepsValue && change?.edit?.value === undefined && ((edit.secret === false && stored?.secret) || edit.type !== undefined);
+  const { value = initial ?? '', ...properties } = edit;
+  const needsContent = origin !== undefined || isTemplate !== wasTemplate;
+  const lacksContent = isHidden && value === '';
+  const keepsValue = !needsContent && (edit.value === undefined || lacksContent);
+  const result: Edit = keepsValue ? properties : { ...properties, ...(isTemplate ? { template: value } : { value }) };
+  const total = { base: stored, edit: merged(change?.edit, result) };
+  const needsReveal = hasContent(total.edit) ? isTemplate : (edit.secret === false && stored?.secret) || edit.type !== undefined;
+  const expireSeconds = variableAfter({ ...startOf(first, name ?? ''), ...total })!.expireTime?.seconds;
+  const [typedDay, setTypedDay] = useState<string>();
+  const lackIn = (each: Shown): string | null =>
+    missing('write', each.name) ?? (needsReveal ? missing('reveal', each.name) : null);
 
   const submit = (fields: FormFields): void => {
     const variable = name ?? fields('Name').trim();
@@ -58,28 +80,34 @@ export function VariableDialog({
     const taken = starts.find((start) => name === undefined && (start.base !== undefined || pending.get().has(keyOf(start))));
     if (!variablePattern.test(variable))
       throw new Error('A name starts with a letter or _, and contains letters, digits and _ . -');
-    if (encodeUtf8(value ?? '').length > valueBytesMax) throw new Error(tooLarge);
+    if (encodeUtf8(value).length > valueBytesMax) throw new Error(tooLarge);
     if (targets.length === 0) throw new Error('Choose at least one environment.');
     if (taken) throw new Error(`${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);
-    stage(starts.map((start) => ({ ...start, edit: keepsValue ? properties : edit })));
+    stage(starts.map((start) => ({ ...start, edit: result })));
   };
   const blocked =
-    environments.length > 1 ? null : (missing('write', first.name) ?? (showsValue ? missing('reveal', first.name) : null));
+    (environments.length > 1 ? null : lackIn(first)) ??
+    (needsContent && lacksContent ? `Enter a ${isTemplate ? 'template' : 'value'}.` : null);
   return (
     <Dialog
       title={name === undefined ? 'Add a variable' : `${name} in ${first.name}`}
-      action={name === undefined ? 'Add' : 'Apply'}
+      action={name === undefined ? 'Add' : origin === undefined ? 'Apply' : 'Override'}
       blocked={blocked}
       onSubmit={submit}
     >
       {name === undefined && <Input label="Name" name="Name" className="mono" placeholder="DB_URL" required maxLength={256} />}
-      <Field label="Value">
+      {origin !== undefined && (
+        <Callout tone="neutral">
+          Inherited from <EnvironmentLink name={origin} />. An override no longer follows it.
+        </Callout>
+      )}
+      <Field label={isTemplate ? 'Template' : 'Value'} hint={isTemplate ? templateHint : ''}>
         {(id) => (
           <ValueField
             id={id}
             rows={4}
-            value={value ?? before?.value ?? ''}
-            placeholder={isHidden ? 'Leave this empty to keep the secret' : ''}
+            value={value}
+            placeholder={isHidden && !needsContent ? `Leave this empty to keep the ${isTemplate ? 'template' : 'secret'}` : ''}
             onChange={(typed) => touch({ value: typed })}
           />
         )}
@@ -88,8 +116,8 @@ export function VariableDialog({
         <div className="grow">
           <Checkbox
             label="Secret"
-            hint="Masked, and each reveal is audited"
-            checked={edit.secret ?? before!.secret}
+            hint={isTemplate ? 'A result with a secret part is always secret' : 'Masked, and each reveal is audited'}
+            checked={isSecretAfter(total)}
             onChange={({ target }) => touch({ secret: target.checked })}
           />
         </div>
@@ -97,13 +125,42 @@ export function VariableDialog({
           Value from a file
         </FileButton>
       </div>
-      <Failure error={file.error} />
-      <Select
-        label="Type"
-        choices={types}
-        value={edit.type ?? before?.type ?? 0}
-        onChange={({ target }) => touch({ type: Number(target.value) })}
-      />
+      <div className="line">
+        <div className="grow">
+          <Checkbox
+            label="Template"
+            hint="Follows the variables that it refers to"
+            checked={isTemplate}
+            onChange={({ target }) => setTemplate(target.checked)}
+          />
+        </div>
+        {isTemplate && wasTemplate && before!.template!.text === undefined && (
+          <Button look="small" blocked={missing('reveal', first.name)} onClick={() => reveal.mutate()}>
+            Reveal the template
+          </Button>
+        )}
+      </div>
+      <Failure error={file.error ?? reveal.error} />
+      <div className="pair">
+        <Select
+          label="Type"
+          choices={types}
+          disabled={isTemplate}
+          value={isTemplate ? 0 : (edit.type ?? before?.type ?? 0)}
+          onChange={({ target }) => touch({ type: Number(target.value) })}
+        />
+        <Input
+          label="Expires (UTC)"
+          type="date"
+          min="1970-01-02"
+          max="9999-12-31"
+          value={typedDay ?? (expireSeconds ? formatDay(expireSeconds) : '')}
+          onChange={({ target }) => {
+            setTypedDay(target.value);
+            touch({ expireSeconds: BigInt(target.valueAsNumber / 1000 || 0) });
+          }}
+        />
+      </div>
       <Field label="Comment">
         {(id) => (
           <ValueField
@@ -119,7 +176,7 @@ export function VariableDialog({
         <fieldset className="line">
           <legend>Environments</legend>
           {environments.map((each, at) => {
-            const lack = missing('write', each.name);
+            const lack = lackIn(each);
             return (
               <Checkbox
                 key={each.name}

@@ -2,13 +2,16 @@ import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 
 import { readEnvironments, type Shown } from '../api/environments.ts';
-import { type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
+import { obstacleOf, usePreview } from '../api/preview.ts';
+import { type ActionInit, type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
 import { routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
-import { Field, type FormFields, Input } from '../controls/fields.tsx';
+import { Field, type FormFields, Input, namesIn } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout } from '../controls/states.tsx';
+import { Effects } from '../editing/effects.tsx';
+import { parentsField } from '../links/link-dialogs.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { ValueField } from '../values/value-field.tsx';
 
@@ -28,7 +31,11 @@ export function CreateDialog({ name }: { readonly name: string }): ReactNode {
     const environment = fields('environment').trim();
     const [present] = await readEnvironments([environment]);
     const action = { case: 'create', value: { labels: labelsIn(fields), description: fields('description') } } as const;
-    await write({ operations: [{ environment, action }], conditions: [], reason: '', home: present!.home });
+    const operations: OperationInit[] = [{ environment, action }];
+    const parents = namesIn(fields('parents'));
+    // In the same write, because a schema can require the variables of a parent.
+    if (parents.length > 0) operations.push({ environment, action: { case: 'setParents', value: { parents } } });
+    await write({ operations, conditions: [], reason: '', home: present!.home });
     navigate(routeOf(environment));
   };
   return (
@@ -43,6 +50,7 @@ export function CreateDialog({ name }: { readonly name: string }): ReactNode {
         defaultValue={name}
         onFocus={({ target }) => target.value === name && target.setSelectionRange(name.length, name.length)}
       />
+      <Input {...parentsField} name="parents" />
       <Input {...labelsField} />
       <Input label="Description" name="description" />
     </Dialog>
@@ -55,7 +63,7 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
     const labels = labelsIn(fields);
     const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
     const remove = Object.keys(seen.labels).filter((key) => !Object.hasOwn(labels, key));
-    const actions: NonNullable<OperationInit['action']>[] = [{ case: 'describe', value: { description } }];
+    const actions: ActionInit[] = [{ case: 'describe', value: { description } }];
     if (set.length + remove.length > 0) actions.push({ case: 'label', value: { set: Object.fromEntries(set), remove } });
     // A change of a variable in the meantime is no conflict.
     const [present] = await readEnvironments([seen.name]);
@@ -83,8 +91,13 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
 export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [typed, setTyped] = useState('');
   const mirrors = useMirrorsOf([seen]);
+  const action = { case: 'delete', value: {} } as const;
+  const preview = usePreview(`delete ${seen.name}`, () => ({
+    operations: [{ environment: seen.name, action }],
+    home: seen.home,
+  }));
   const submit = async (fields: FormFields): Promise<void> => {
-    await writeIfUnchanged(seen, [{ case: 'delete', value: {} }], fields('reason'));
+    await writeIfUnchanged(seen, [action], fields('reason'), preview);
     announce(`Deleted ${seen.name}.`);
   };
   return (
@@ -92,7 +105,7 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
       title={`Delete ${seen.name}?`}
       action="Delete"
       isDangerous
-      blocked={typed === seen.name ? null : 'Type the name first.'}
+      blocked={typed === seen.name ? (seen.grants.length > 0 ? obstacleOf(preview) : null) : 'Type the name first.'}
       onSubmit={submit}
     >
       <p>Programs lose its {counted(seen.variables.size, 'variable')}. You can restore them until the history is compacted.</p>
@@ -101,6 +114,8 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
           These mirrors can delete its data at their targets: {mirrors.map(({ name }) => name).join(', ')}.
         </Callout>
       )}
+      {seen.grants.length > 0 && <Callout tone="warn">A restore does not bring back its link grants.</Callout>}
+      <Effects preview={preview} named={[seen.name]} />
       <Input label="Name of the environment" className="mono" value={typed} onChange={({ target }) => setTyped(target.value)} />
       <Input label="Reason" name="reason" />
     </Dialog>

@@ -7,15 +7,17 @@ import { useEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { commandOf, routeOf } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
+import { Checks } from '../checks/checks.tsx';
 import { Button } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
-import { Labels } from '../controls/labels.tsx';
+import { Labels, Tag } from '../controls/labels.tsx';
 import { MenuButton } from '../controls/menu.tsx';
 import { Page, Path } from '../controls/page.tsx';
 import { Allowed, Empty, Loaded } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
 import { environmentsOf, pending } from '../editing/pending.ts';
 import { Timeline } from '../history/timeline.tsx';
+import { LinksTab } from '../links/links-tab.tsx';
 import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
 import { CreateDialog, DeleteDialog, LabelsDialog } from './environment-dialogs.tsx';
@@ -52,7 +54,14 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
     <Page
       title={name}
       heading={<Path name={name} />}
-      tags={shown && <Labels labels={shown.labels} />}
+      tags={
+        shown && (
+          <>
+            {shown.parents.length > 0 && <Tag>inherits {shown.parents.join(', ')}</Tag>}
+            <Labels labels={shown.labels} />
+          </>
+        )
+      }
       description={shown?.description ?? ''}
       actions={
         shown && (
@@ -85,6 +94,8 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
       tabs={{
         Variables: loaded(shown && (exists || hasPending ? <VariablesView environments={query.data!} /> : absent)),
         History: loaded(shown && <Timeline present={shown} />),
+        Links: loaded(exists ? <LinksTab seen={shown} /> : absent),
+        Checks: loaded(<Checks scope={name} />),
         Mirrors: loaded(shown && <EnvironmentMirrors environment={shown} />),
         Access: <Grants scope={name} />,
         Use: <Usage name={name} />,

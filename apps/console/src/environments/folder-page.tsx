@@ -1,5 +1,5 @@
 import { compareStages } from '@env-cli/editing';
-import { Columns3, FolderPlus } from 'lucide-react';
+import { ChevronsRight, Columns3, FolderPlus } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { Grants } from '../access/grants.tsx';
@@ -8,6 +8,7 @@ import { useMissingRight } from '../api/identity.ts';
 import { AuditLog } from '../audit/audit-log.tsx';
 import { folderOf, useParameter } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
+import { Checks } from '../checks/checks.tsx';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { Checkbox, type FormFields, Input } from '../controls/fields.tsx';
@@ -15,6 +16,7 @@ import { Page, Path } from '../controls/page.tsx';
 import { Allowed, Loaded, Skeleton } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
 import { environmentsOf, pending } from '../editing/pending.ts';
+import { PromotionDialog } from '../promotion/promotion-dialog.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
 import { CreateDialog } from './environment-dialogs.tsx';
 import { FolderList } from './folder-list.tsx';
@@ -44,10 +46,17 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
       </Loaded>
     ),
   };
+  const checks = {
+    Checks: (
+      <Allowed missing={missing('read', prefix)}>
+        <Checks scope={prefix} />
+      </Allowed>
+    ),
+  };
   const tabs =
     prefix === ''
-      ? { ...list, ...matrix }
-      : { ...matrix, ...list, Access: <Grants scope={prefix} />, Audit: <AuditLog scope={prefix} /> };
+      ? { ...list, ...matrix, ...checks }
+      : { ...matrix, ...list, ...checks, Access: <Grants scope={prefix} />, Audit: <AuditLog scope={prefix} /> };
   const [tab] = useParameter('tab');
   const isCompared = matrix !== false && (tab === 'compare' || (tab === '' && prefix !== ''));
   return (
@@ -64,6 +73,11 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
               Columns
             </Button>
           )}
+          {isCompared && columns.length > 1 && (
+            <Button icon={ChevronsRight} onClick={() => openDialog(<PromotionDialog names={columns} />)}>
+              Promote
+            </Button>
+          )}
           <Button icon={FolderPlus} blocked={missing('write', prefix)} onClick={() => openDialog(<CreateDialog name={prefix} />)}>
             New environment
           </Button>
@@ -71,10 +85,8 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
           {isCompared && Boolean(query.data?.length) && <AddVariableButton environments={query.data!} />}
         </>
       }
-      tabs={Object.keys(tabs).length > 1 ? tabs : {}}
-    >
-      {list.Environments}
-    </Page>
+      tabs={tabs}
+    />
   );
 }
 

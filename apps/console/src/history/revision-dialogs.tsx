@@ -1,9 +1,12 @@
-import type { DiffResponse } from '@env-cli/wire/messages';
+import { isDerived } from '@env-cli/editing';
+import type { DiffResponse, Links } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
 import { readEnvironments } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
 import { read } from '../api/read.ts';
 import { writeIfUnchanged } from '../api/write.ts';
@@ -12,8 +15,9 @@ import { formatNumber } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { type FormFields, Input } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
-import { Loaded } from '../controls/states.tsx';
-import { DifferenceList } from '../values/difference.tsx';
+import { Callout, Loaded } from '../controls/states.tsx';
+import { Effects } from '../editing/effects.tsx';
+import { DifferenceList, type Differences } from '../values/difference-list.tsx';
 
 interface Revisions {
   readonly name: string;
@@ -29,7 +33,7 @@ function compare({ name, home, from, to }: Revisions): Promise<DiffResponse> {
   );
 }
 
-function Comparison({ differences }: { readonly differences: DiffResponse }): ReactNode {
+function Comparison({ differences }: { readonly differences: Differences }): ReactNode {
   return (
     <div className="change">
       {differences.variables.length === 0 && <p className="change-head muted">The variables are equal.</p>}
@@ -54,7 +58,8 @@ export function RollbackDialog({
   name,
   home,
   revision,
-}: Pick<Revisions, 'name' | 'home'> & { readonly revision: bigint }): ReactNode {
+  links,
+}: Pick<Revisions, 'name' | 'home'> & { readonly revision: bigint; readonly links: Links | undefined }): ReactNode {
   const query = useQuery({
     queryKey: ['rollback', name, String(revision)],
     // The condition belongs to the differences on screen, so they must not change by themselves.
@@ -65,9 +70,21 @@ export function RollbackDialog({
       return { seen: seen!, differences: await compare({ name, home, from: seen!.modifyRevision, to: revision }) };
     },
   });
+  const action = { case: 'restore', value: { revision } } as const;
+  const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
+  const preview = usePreview(
+    `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
+    canPreview ? () => ({ operations: [{ environment: name, action }], home }) : null,
+  );
+  // Links are resolved with the present sources, so only the preview has the real result.
+  const previewed =
+    preview.result?.truncated === false
+      ? (preview.result.changes.find(({ environment }) => environment === name) ?? { variables: [] })
+      : undefined;
+  const hasLinks = links !== undefined || [...(query.data?.seen.variables.values() ?? [])].some(isDerived);
   const submit = async (fields: FormFields): Promise<void> => {
     try {
-      await writeIfUnchanged(query.data!.seen, [{ case: 'restore', value: { revision } }], fields('reason'));
+      await writeIfUnchanged(query.data!.seen, [action], fields('reason'), preview);
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();
@@ -80,7 +97,7 @@ export function RollbackDialog({
       title={`Roll back to revision ${formatNumber(revision)}`}
       isWide
       action="Roll back"
-      blocked={query.isSuccess ? null : 'The differences are not loaded.'}
+      blocked={query.isSuccess ? obstacleOf(preview) : 'The differences are not loaded.'}
       onSubmit={submit}
     >
       <Input
@@ -90,8 +107,15 @@ export function RollbackDialog({
         hint="The rollback is a new revision. It also restores labels and description."
       />
       <Loaded query={query} rows={3}>
-        {({ differences }) => <Comparison differences={differences} />}
+        {({ differences }) => <Comparison differences={previewed ?? differences} />}
       </Loaded>
+      {hasLinks && (
+        <Callout tone="neutral">
+          It restores own variables and parents ({links?.parents.join(', ') || 'none'}), but no link grants. Inherited variables
+          and templates follow their present sources{previewed === undefined && ', and can differ from this list'}.
+        </Callout>
+      )}
+      <Effects preview={preview} named={[name]} />
     </Dialog>
   );
 }

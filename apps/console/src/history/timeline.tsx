@@ -12,11 +12,12 @@ import { namespace, useParameter } from '../base/place.ts';
 import { authorOf, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
+import { EnvironmentLink } from '../controls/environment-link.tsx';
 import { Checkbox, Filter } from '../controls/fields.tsx';
 import { Tag } from '../controls/labels.tsx';
 import { Section } from '../controls/page.tsx';
 import { Empty, Loaded, More } from '../controls/states.tsx';
-import { DifferenceList } from '../values/difference.tsx';
+import { DifferenceList } from '../values/difference-list.tsx';
 import { ComparisonDialog, RollbackDialog } from './revision-dialogs.tsx';
 
 const pageSize = 25;
@@ -62,7 +63,7 @@ export function Timeline({ present }: { readonly present: Shown }): ReactNode {
               icon={RotateCcw}
               aria-label={`Roll back to revision ${revision}`}
               blocked={noWrite}
-              onClick={() => openDialog(<RollbackDialog name={name} home={home} revision={revision} />)}
+              onClick={() => openDialog(<RollbackDialog name={name} home={home} revision={revision} links={change.linksAfter} />)}
             >
               Roll back
             </Button>
@@ -75,6 +76,13 @@ export function Timeline({ present }: { readonly present: Shown }): ReactNode {
             }
           />
         </div>
+        {change.causes.map((cause) => (
+          <p key={cause.environment} className="side note">
+            <span>
+              Caused by revision {formatNumber(cause.revision)} of <EnvironmentLink name={cause.environment} tab="history" />
+            </span>
+          </p>
+        ))}
         <DifferenceList differences={change} />
       </li>
     );

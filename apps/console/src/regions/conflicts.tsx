@@ -17,7 +17,7 @@ import { Age, Tag } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
-import { DifferenceList } from '../values/difference.tsx';
+import { DifferenceList } from '../values/difference-list.tsx';
 
 const queryKey = ['conflicts'];
 

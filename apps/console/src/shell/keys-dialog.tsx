@@ -21,6 +21,8 @@ const groups = {
     Copy: 'C',
     Details: 'D',
     History: 'H',
+    Explain: 'E',
+    Uses: 'W',
     Undo: 'U',
     Delete: 'Delete',
     Menu: 'M',

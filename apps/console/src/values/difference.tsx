@@ -1,22 +1,35 @@
 import type { SeenVariable } from '@env-cli/editing';
-import { type VariableChange, VariableType } from '@env-cli/wire/messages';
+import { VariableType } from '@env-cli/wire/messages';
 import { diffLines } from 'diff';
-import { memo, type ReactNode, useState } from 'react';
+import { memo, type ReactNode } from 'react';
 
-import { counted, enumName, formatBytes } from '../base/wording.ts';
-import { Button } from '../controls/button.tsx';
+import { counted, enumName, formatBytes, formatDay } from '../base/wording.ts';
 import { Tag } from '../controls/labels.tsx';
 import { Mask, Value } from './value.tsx';
 
 /** Above this number of changed lines, both values are shown as a whole. */
 const changedLinesMax = 200;
 const equalLinesMax = 3;
-const variablesPerPage = 20;
 
 export const typeName = (type: number): string => (type === VariableType.UNSPECIFIED ? 'none' : enumName(VariableType, type));
 
 export function MaskedValue({ variable }: { readonly variable: SeenVariable | undefined }): ReactNode {
   if (variable === undefined) return <span className="muted">not set</span>;
+  if (variable.template !== undefined) {
+    const {
+      template: { text },
+      value,
+      secret,
+    } = variable;
+    return (
+      <span>
+        {text === undefined ? <Mask /> : <Value value={text} isBlock />} <Tag>template</Tag>
+        {text !== undefined && (secret || value !== undefined) && (
+          <small className="result">Result: {secret ? <Mask /> : <Value value={value!} isBlock />}</small>
+        )}
+      </span>
+    );
+  }
   if (!variable.secret && variable.value !== undefined) return <Value value={variable.value} isBlock />;
   return (
     <span>
@@ -27,7 +40,7 @@ export function MaskedValue({ variable }: { readonly variable: SeenVariable | un
 
 const sides = { before: ['bad', '-'], after: ['good', '+'], equal: ['', ' '] } as const;
 
-function Side({ side, children }: { readonly side: keyof typeof sides; readonly children: ReactNode }): ReactNode {
+export function Side({ side, children }: { readonly side: keyof typeof sides; readonly children: ReactNode }): ReactNode {
   const [tone, sign] = sides[side];
   return (
     <div className={`side ${tone}`}>
@@ -64,7 +77,22 @@ export function PropertyChanges({ before, after }: Sides): ReactNode {
   return [
     before &&
       before.secret !== after.secret &&
-      (after.secret ? 'Marked as a secret' : 'No longer a secret: each reader sees the value'),
+      (after.secret
+        ? after.template?.secret === false
+          ? 'Secret through one of its parts'
+          : 'Marked as a secret'
+        : 'No longer a secret: each reader sees the value'),
+    before?.origin !== after.origin &&
+      (after.origin === undefined ? `No longer inherited from ${before!.origin}` : `Inherited from ${after.origin}`),
+    before?.secret &&
+      after.secret &&
+      before.template &&
+      after.template &&
+      before.template.secret !== after.template.secret &&
+      (after.template.secret ? 'Marked as a secret' : 'Secret only through its parts'),
+    before?.template && !after.template && 'A fixed value replaces the template',
+    before?.expireTime?.seconds !== after.expireTime?.seconds &&
+      (after.expireTime ? `Expires on ${formatDay(after.expireTime.seconds)}` : 'Expiry removed'),
     (before?.type ?? 0) !== after.type && `Type: ${typeName(after.type)}`,
     (before?.comment ?? '') !== after.comment && (after.comment === '' ? 'Comment removed' : `Comment: ${after.comment}`),
   ].map(
@@ -79,9 +107,11 @@ export function PropertyChanges({ before, after }: Sides): ReactNode {
 
 export function Difference({ before, after, keepsValue = false }: Sides & { readonly keepsValue?: boolean }): ReactNode {
   const [left, right] = [before, after].map((side) => (side?.secret === false ? side.value : undefined));
-  const isEqualSecret = Boolean(before?.valueHash) && before?.valueHash === after?.valueHash;
+  const keepsTemplate =
+    Boolean(before?.template) === Boolean(after?.template) && before?.template?.text === after?.template?.text;
+  const isEqualSecret = keepsTemplate && Boolean(before?.valueHash) && before?.valueHash === after?.valueHash;
   const values =
-    left !== undefined && right !== undefined ? (
+    keepsTemplate && left !== undefined && right !== undefined ? (
       <Lines before={left} after={right} />
     ) : (
       <>
@@ -101,79 +131,6 @@ export function Difference({ before, after, keepsValue = false }: Sides & { read
     <div>
       {!keepsValue && !isEqualSecret && values}
       <PropertyChanges before={before} after={after} />
-    </div>
-  );
-}
-
-export interface Differences {
-  readonly variables: readonly VariableChange[];
-  readonly labelsBefore: Readonly<Record<string, string>>;
-  readonly labelsAfter: Readonly<Record<string, string>>;
-  readonly description?: string | undefined;
-}
-
-const labelList = (labels: Differences['labelsAfter']): string =>
-  Object.entries(labels)
-    .map((pair) => pair.join('='))
-    .toSorted()
-    .join(', ');
-
-/** `isComparison`: without the right `reveal`, a comparison also lists equal secrets. */
-export function DifferenceList({
-  differences,
-  isComparison = false,
-  nameOf,
-}: {
-  readonly differences: Differences;
-  readonly isComparison?: boolean;
-  readonly nameOf?: (name: string) => ReactNode;
-}): ReactNode {
-  const [count, setCount] = useState(variablesPerPage);
-  const { variables, description } = differences;
-  const [labelsBefore, labelsAfter] = [labelList(differences.labelsBefore), labelList(differences.labelsAfter)];
-  return (
-    <div className="differences">
-      {variables.slice(0, count).map(({ name, before, after }) => (
-        <div key={name}>
-          <div>
-            {nameOf?.(name) ?? <code className="name">{name}</code>}{' '}
-            {isComparison && before?.secret && after?.secret && after.valueHash === '' && <Tag>not compared</Tag>}
-          </div>
-          <Difference before={before} after={after} />
-        </div>
-      ))}
-      {labelsBefore !== labelsAfter && (
-        <div>
-          <div className="muted">Labels</div>
-          <div>
-            {labelsBefore && (
-              <Side side="before">
-                <Value value={labelsBefore} isBlock />
-              </Side>
-            )}
-            {labelsAfter && (
-              <Side side="after">
-                <Value value={labelsAfter} isBlock />
-              </Side>
-            )}
-          </div>
-        </div>
-      )}
-      {description !== undefined && (
-        <div>
-          <div className="muted">Description</div>
-          <Side side="after">
-            <Value value={description} isBlock />
-          </Side>
-        </div>
-      )}
-      {variables.length > count && (
-        <p className="more">
-          <Button look="small" onClick={() => setCount(count * 5)}>
-            Show more of {counted(variables.length, 'variable')}
-          </Button>
-        </p>
-      )}
     </div>
   );
 }

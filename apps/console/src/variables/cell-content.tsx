@@ -1,5 +1,5 @@
-import type { CellRelation } from '@env-cli/editing';
-import { Ellipsis, Equal, Lock, Plus, TriangleAlert } from 'lucide-react';
+import { type CellRelation, hasContent } from '@env-cli/editing';
+import { Braces, CornerDownRight, Ellipsis, Equal, Lock, Plus, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useRef, useState } from 'react';
 
 import { useNow } from '../base/browser-state.ts';
@@ -21,7 +21,7 @@ interface CellContentProps {
 }
 
 export function CellContent({
-  cell: { variable, stored, change },
+  cell: { variable, stored, change, finding },
   relation,
   tags,
   revealed,
@@ -31,6 +31,7 @@ export function CellContent({
 }: CellContentProps): ReactNode {
   const [firstRevision] = useState(stored?.modifyRevision);
   const isPressed = useRef(false);
+  const shown = variable?.value ?? variable?.template?.text;
   const buttons = hasButtons && (
     // The focus stays on the grid, whose keys do the same.
     <span
@@ -47,7 +48,7 @@ export function CellContent({
       }}
     >
       {actions
-        .filter(({ title }) => ['Edit', 'Reveal', 'Hide', 'Copy', 'Undo'].includes(title))
+        .filter(({ title }) => ['Edit', 'Override', 'Reveal', 'Hide', 'Copy', 'Undo'].includes(title))
         .map(({ title, icon, blocked, run }) => (
           <Button key={title} look="quiet" tabIndex={-1} icon={icon} label={title} blocked={blocked} onClick={run} />
         ))}
@@ -59,7 +60,7 @@ export function CellContent({
       <div className="cell-overlay revealed">
         <Value value={revealed.value} isBlock />
         <small>
-          {change?.edit?.value === undefined ? 'Audited' : 'Not saved'} · hides in <Seconds untilMs={revealed.untilMs} /> s
+          {hasContent(change?.edit) ? 'Not saved' : 'Audited'} · hides in <Seconds untilMs={revealed.untilMs} /> s
         </small>
         {buttons}
       </div>
@@ -70,8 +71,14 @@ export function CellContent({
       {stored?.modifyRevision !== firstRevision && <span key={stored?.modifyRevision} className="tint" />}
       {variable === undefined ? (
         <>
-          <TriangleAlert />
-          <span className="grow">Missing</span>
+          {relation.kind === 'missing' ? (
+            <>
+              <TriangleAlert />
+              <span className="grow">{finding?.policy ? 'Required' : 'Missing'}</span>
+            </>
+          ) : (
+            <span className="grow muted">not set</span>
+          )}
           {buttons}
           <Button look="quiet" tabIndex={-1} icon={Plus} blocked={actions[0]!.blocked} onClick={() => perform(actions[0]!)}>
             Add
@@ -79,9 +86,19 @@ export function CellContent({
         </>
       ) : (
         <>
+          {variable.origin !== undefined && (
+            <CornerDownRight className="inherited" role="img" aria-label={`inherited from ${variable.origin}`} />
+          )}
+          {variable.template && (
+            <Braces role="img" aria-label="template">
+              <title>Template</title>
+            </Braces>
+          )}
           {variable.secret && <Lock />}
-          {relation.kind === 'equal-to-left' && <Equal role="img" aria-label="equal to the left" />}
-          <span className="cell-value">{variable.value === undefined ? <Mask /> : <Value value={variable.value} />}</span>
+          {relation.kind === 'equal-to-left' && variable.origin === undefined && (
+            <Equal role="img" aria-label="equal to the left" />
+          )}
+          <span className="cell-value">{shown === undefined ? <Mask /> : <Value value={shown} />}</span>
           <span className="cell-tags">{tags}</span>
           {buttons}
         </>

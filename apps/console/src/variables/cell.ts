@@ -1,4 +1,5 @@
 import { keyOf, type PendingChange, type PendingChanges, type SeenVariable } from '@env-cli/editing';
+import type { Finding } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
 import { folderOf, lastSegmentOf } from '../base/place.ts';
@@ -14,20 +15,48 @@ export interface Cell {
   readonly state: ChangeState | undefined;
   /** The variable with its pending change. One that is to be deleted stays visible. */
   readonly variable: SeenVariable | undefined;
+  /** The last parent that has this variable, among those that the user can read. */
+  readonly parent: string | undefined;
+  readonly finding: Finding | undefined;
 }
 
-export function cellOf(environment: Shown, name: string, changes: PendingChanges, sent: ReadonlySet<PendingChange>): Cell {
+interface CellSources {
+  readonly changes: PendingChanges;
+  readonly sent: ReadonlySet<PendingChange>;
+  /** The environments on screen and their parents. */
+  readonly known: ReadonlyMap<string, Shown>;
+  /** By the key of the cell. */
+  readonly findings: ReadonlyMap<string, readonly Finding[]>;
+}
+
+export function cellOf(environment: Shown, name: string, { changes, sent, known, findings }: CellSources): Cell {
   const key = keyOf({ environment: environment.name, name });
   const [stored, change] = [environment.variables.get(name), changes.get(key)];
   const variable = change === undefined ? stored : (variableAfter(change) ?? stored ?? change.base);
-  return { key, name, environment, stored, change, variable, state: change && stateOf(change, environment, sent) };
+  const parent = environment.parents.findLast((each) => known.get(each)?.variables.has(name));
+  const finding = change === undefined ? findings.get(key)?.[0] : undefined;
+  return {
+    key,
+    name,
+    environment,
+    stored,
+    change,
+    variable,
+    parent,
+    finding,
+    state: change && stateOf(change, environment, sent),
+  };
 }
 
-/** The sorted names of all stored and pending variables. */
-export function variableNames(environments: readonly Shown[], changes: PendingChanges): string[] {
+/** The sorted names of all stored, pending and required variables. */
+export function variableNames(environments: readonly Shown[], changes: PendingChanges, findings: readonly Finding[]): string[] {
   const own = [...changes.values()].filter(({ environment }) => environments.some(({ name }) => name === environment));
   return [
-    ...new Set([...environments.flatMap(({ variables }) => [...variables.keys()]), ...own.map(({ name }) => name)]),
+    ...new Set([
+      ...environments.flatMap(({ variables }) => [...variables.keys()]),
+      ...own.map(({ name }) => name),
+      ...findings.flatMap(({ variable }) => variable || []),
+    ]),
   ].toSorted();
 }
 

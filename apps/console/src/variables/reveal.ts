@@ -1,28 +1,15 @@
-import { View } from '@env-cli/wire/messages';
 import { useEffect, useRef, useState } from 'react';
 
-import { api } from '../api/clients.ts';
-import { read } from '../api/read.ts';
+import { readRevealed } from '../api/revealed.ts';
 import { isTabVisible } from '../base/browser-state.ts';
-import { namespace } from '../base/place.ts';
 import { showFailure } from '../controls/dialog.tsx';
 import type { Cell } from './cell.ts';
 
 const revealMs = 30_000;
 
-/** The only call of the console with the full view. It names one variable, and its result enters no cache. */
+/** For a pending template, this is the template itself. */
 export async function valueOf({ name, environment, change, stored }: Cell): Promise<string> {
-  const known = change?.edit?.value ?? stored?.value;
-  if (known !== undefined) return known;
-  const response = await read((options, call) =>
-    api.environments.get(
-      { namespace, name: environment.name, variables: [name], options: { ...options, view: View.FULL } },
-      call,
-    ),
-  );
-  const value = response.environment?.variables[0]?.value;
-  if (value === undefined) throw new Error(`${environment.name} no longer has ${name}.`);
-  return value;
+  return change?.edit?.value ?? change?.edit?.template ?? stored?.value ?? (await readRevealed(environment.name, name)).value!;
 }
 
 export interface Revealed {

@@ -1,18 +1,16 @@
-import { type CellRelation, type ComparedRow } from '@env-cli/editing';
-import { MessageSquare } from 'lucide-react';
+import type { ComparedRow } from '@env-cli/editing';
 import { type KeyboardEvent, type ReactNode, type RefObject, useState } from 'react';
 import { useLocation } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
 import { activeCellId, Grid, type GridCell, type GridPosition } from '../controls/grid.tsx';
-import { Tag } from '../controls/labels.tsx';
 import { type Action, Menu, perform } from '../controls/menu.tsx';
 import { toneOfState } from '../editing/change-state.ts';
-import { typeName } from '../values/difference.tsx';
 import { actionsOf, type CellContext } from './cell-actions.tsx';
 import { CellContent } from './cell-content.tsx';
 import { CellEditor } from './cell-editor.tsx';
-import { type Cell, columnTitle } from './cell.ts';
+import { ComparisonTag, PropertyTags } from './cell-tags.tsx';
+import type { Cell } from './cell.ts';
 import { useReveal } from './reveal.ts';
 
 const nameEndLength = 6;
@@ -134,35 +132,4 @@ function Name({ name }: { readonly name: string }): ReactNode {
       {name.slice(-nameEndLength)}
     </code>
   );
-}
-
-function PropertyTags({ cell: { variable } }: { readonly cell: Cell }): ReactNode {
-  return (
-    variable && (
-      <>
-        {variable.comment && (
-          <small className="comment" title={variable.comment}>
-            <MessageSquare />
-            <span className="clipped">{variable.comment}</span>
-          </small>
-        )}
-        {variable.type !== 0 && <Tag>{typeName(variable.type)}</Tag>}
-      </>
-    )
-  );
-}
-
-function ComparisonTag({
-  cell: { state },
-  relation,
-  row,
-}: {
-  readonly cell: Cell;
-  readonly relation: CellRelation;
-  readonly row: readonly Cell[];
-}): ReactNode {
-  if (state !== undefined) return <Tag tone={toneOfState[state]}>{state}</Tag>;
-  if (relation.kind === 'reused-secret')
-    return <Tag tone="warn">same as {columnTitle(row[relation.column]!.environment, row)}</Tag>;
-  return relation.kind === 'not-compared' && <Tag>not compared</Tag>;
 }

@@ -1,13 +1,15 @@
-import { type ComparedRow, compareRow } from '@env-cli/editing';
-import { FilePlus, Plus, SearchX } from 'lucide-react';
+import { type ComparedRow, compareLinkedRow, keyOf } from '@env-cli/editing';
+import { FilePlus, Plus, SearchX, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react';
 import { Link } from 'wouter';
 
-import { type Shown, useRecentChanges } from '../api/environments.ts';
+import { type Shown, useOtherParents, useRecentChanges } from '../api/environments.ts';
+import { useFindings } from '../api/findings.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { commandOf, routeOf } from '../base/place.ts';
+import { commandOf, routeOf, useParameter } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { counted, formatNumber } from '../base/wording.ts';
+import { FrozenNotes } from '../checks/findings.tsx';
 import { Button, type ButtonProps, Segments } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
 import { Filter } from '../controls/fields.tsx';
@@ -43,19 +45,35 @@ export function VariablesView({
   const [edited, setEdited] = useState<Cell | null>(null);
   const grid = useRef<HTMLDivElement>(null);
   const recent = useRecentChanges(first, isMatrix ? 1 : recentChangesMax);
+  const [parents, { findings, isError }, [, showTab]] = [
+    useOtherParents(environments),
+    useFindings(environments),
+    useParameter('tab'),
+  ];
   // The row of an open editor stays, even if another write deletes its variable.
   const kept = edited !== null && environments.every(({ variables }) => !variables.has(edited.name)) ? edited.name : null;
   const all = useMemo(() => {
-    const names = variableNames(environments, changes);
+    const names = variableNames(environments, changes, findings);
+    const sources = {
+      changes,
+      sent,
+      known: new Map([...environments, ...(parents ?? [])].map((each) => [each.name, each])),
+      findings: Map.groupBy(findings, ({ environment, variable }) => keyOf({ environment, name: variable })),
+    };
     return (kept === null || names.includes(kept) ? names : [...names, kept].toSorted()).map((name) => {
-      const cells = environments.map((each) => cellOf(each, name, changes, sent));
+      const cells = environments.map((each) => cellOf(each, name, sources));
       return {
         name,
         cells,
-        compared: compareRow(cells.map(({ variable, environment }) => variable && { ...variable, home: environment.home })),
+        compared: compareLinkedRow(
+          cells.map(({ variable, environment }) => ({
+            ...environment,
+            variable: variable && { ...variable, home: environment.home },
+          })),
+        ),
       };
     });
-  }, [environments, changes, sent, kept]);
+  }, [environments, changes, sent, kept, parents, findings]);
   const word = useDeferredValue(filter).trim().toLowerCase();
   const rows = all.filter(
     ({ name, compared, cells }) =>
@@ -94,6 +112,7 @@ export function VariablesView({
     : ['Value', 'Last change'];
   return (
     <>
+      <FrozenNotes findings={findings} />
       <div className="toolbar">
         <Filter
           label="Filter variables"
@@ -104,6 +123,11 @@ export function VariablesView({
         {isMatrix && <Segments label="Rows" choices={counts} value={selection} onChange={select} />}
         <span className="grow" />
         {environments.some(({ isEventual }) => isEventual) && <Tag tone="warn">Eventual read: can be out of date</Tag>}
+        {(isError || findings.length > 0) && (
+          <Button look="small" icon={TriangleAlert} onClick={() => showTab('checks')}>
+            {isError ? 'Not checked' : counted(findings.length, 'finding')}
+          </Button>
+        )}
         {!isMatrix && <MirrorLight environment={first} />}
       </div>
       {rows.length === 0 ? (

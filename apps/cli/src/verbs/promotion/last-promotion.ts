@@ -1,14 +1,9 @@
 import { createHash } from 'node:crypto';
 
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
+import { promotionRecord } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
-
-const sourceLabel = 'promote/source';
-const revisionLabel = 'promote/revision';
-/** With the hash, the value stays within the 63 characters of a label. */
-const nameCharactersMax = 50;
-const hashDigits = 8;
 
 export interface LastPromotion {
   /** The source at the last promotion to the target. Null if there was none, or if that state was compacted or deleted. */
@@ -18,24 +13,10 @@ export interface LastPromotion {
 }
 
 export async function lastPromotion(client: Client, source: Environment, target: Environment | null): Promise<LastPromotion> {
-  // A label cannot contain a slash, and a revision has a meaning only in its region.
-  const hash = createHash('sha256')
-    .update(`${source.home ?? (await regionOf(client))} ${source.name}`)
-    .digest('hex');
-  const name = `${source.name.replaceAll('/', '.').slice(0, nameCharactersMax)}-`;
-  const id = name + hash.slice(0, hashDigits);
-  const recorded = target?.labels[sourceLabel];
-  const revision = recorded === id ? Number(target!.labels[revisionLabel]) : 0;
-  const refused = (problem: string): Error =>
-    refusedError(`${problem}, or remove the label ${sourceLabel} of ${target!.name} to start again. Nothing was written.`);
-  if (recorded !== id && recorded?.slice(0, -hashDigits) === name)
-    throw refused('the last promotion ran in another region. Run the command there');
-  if (revision > source.modifyRevision)
-    throw refused(`revision ${revision} of ${source.name} is already promoted. Use a newer state`);
-  return {
-    earlier: Number.isSafeInteger(revision) && revision >= source.createRevision ? await stateAt(client, source, revision) : null,
-    labels: { [sourceLabel]: id, [revisionLabel]: String(source.modifyRevision) },
-  };
+  const region = source.home ?? (await regionOf(client));
+  const record = promotionRecord({ ...source, region }, target, (content) => createHash('sha256').update(content).digest('hex'));
+  if (record.kind === 'refused') throw refusedError(record.message);
+  return { earlier: record.revision === null ? null : await stateAt(client, source, record.revision), labels: record.labels };
 }
 
 async function regionOf({ regions }: Client): Promise<string> {

@@ -7,9 +7,9 @@ const stages = ['dev', 'staging', 'prod'] as const;
 /** One value for all stages, or one for each. Null: the stage lacks the variable. */
 type Row = readonly [values: string | readonly (string | null)[], properties?: Omit<VariableUpdate, 'value'>];
 
-const unreal = (word: string): string => `demo-${word}-not-real`;
+export const unreal = (word: string): string => `demo-${word}-not-real`;
 const secret = (word: string): Row => [stages.map((stage) => unreal(`${word}-${stage}`)), { secret: true }];
-const address = (host: string, port: number): Row => [
+export const address = (host: string, port: number): Row => [
   [`http://localhost:${port}`, `https://${host}.staging.acme.test`, `https://${host}.acme.test`],
   { type: 'url' },
 ];
@@ -18,7 +18,7 @@ const database = (name: string): Readonly<Record<string, Row>> => ({
   DB_PASSWORD: secret(name),
 });
 
-function service(name: string, team: string, description: string, own: Readonly<Record<string, Row>>): Creation[] {
+export function service(name: string, team: string, description: string, own: Readonly<Record<string, Row>>): Creation[] {
   const rows = Object.entries<Row>({ LOG_LEVEL: [['debug', 'info', 'warn']], OTEL_SERVICE_NAME: [name], ...own });
   return stages.map((stage, at) => ({
     kind: 'create',
@@ -67,12 +67,6 @@ export const exampleEnvironments: readonly Creation[] = [
       stages.map((stage) => `-----BEGIN CERTIFICATE-----\n${unreal(stage)}\n-----END CERTIFICATE-----`),
       { secret: true },
     ],
-  }),
-  ...service('checkout', 'shop', 'Carts and orders', {
-    ...database('checkout'),
-    CART_TTL: [['1h', '7d', '30d'], { type: 'duration' }],
-    ONE_CLICK: [['true', 'true', null], { type: 'boolean' }],
-    PAYMENTS_URL: address('api', 8080),
   }),
   ...service('identity', 'platform', 'Accounts and sign-in', {
     ...database('identity'),

@@ -16,6 +16,10 @@ test('the example keeps an environment of the user, changes nothing the second t
     await loadExample(client, { mirrorDirectory: '/srv/example' });
     expect((await cluster.statusOfAll()).members).toMatchObject([{ member: { memberId: 1 }, status: { revision }, error: null }]);
     expect((await environments.get('payments/dev')).environment.variables).toMatchObject([{ name: 'OWN' }]);
+    expect(
+      (await environments.get('checkout/prod', { variables: ['DB_URL'], view: 'full' })).environment.variables,
+    ).toMatchObject([{ origin: 'checkout/base', value: expect.stringContaining('@db.internal/') }]);
+    await expect(environments.set('checkout/prod', { LOG_LEVEL: 'loud' })).rejects.toMatchObject({ reason: 'SCHEMA_VIOLATION' });
     const { value: root } = await environments.list({ delimiter: '/' }).pages().next();
     expect(root).toMatchObject({ folders: ['checkout/', 'identity/', 'ledger/', 'payments/', 'search/', 'stores/', 'web/'] });
     const { value: found } = await environments.list({ variable: 'FRAUD_MODEL' }).pages().next();

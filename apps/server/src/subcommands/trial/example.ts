@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, EnvCliError, type PlacementOptions } from '@env-cli/client';
 
 import { exampleEnvironments, exampleHistory } from './example-data.ts';
+import { exampleSchema, linkedHistory } from './example-links.ts';
 
 const fillMsMax = 120_000;
 const fillPollMs = 100;
@@ -29,12 +30,22 @@ export async function loadExample(client: Client, { mirrorDirectory, otherRegion
     const operations = all.filter(({ environment }) => created.has(environment));
     if (operations.length > 0) await client.environments.write({ operations }, { reason });
   }
+  // The schema and the link grant must not apply to an environment of the user.
+  if (await isUnused(client, exampleSchema.scope)) {
+    await client.schemas.put(exampleSchema);
+    for (const [reason, operations] of Object.entries(linkedHistory)) await client.environments.write({ operations }, { reason });
+  }
   if (mirrorDirectory !== undefined) {
     const target = { provider: 'file', directory: mirrorDirectory, format: 'json' } as const;
     await isNew(client.mirrors.create({ name: 'prod-json', selector: 'tier=1', target }));
   }
   for (const prefix of placed) await filled(client, prefix);
   if (other !== undefined && placed.includes(movedPrefix)) await client.regions.movePlacement(movedPrefix, other);
+}
+
+async function isUnused(client: Client, prefix: string): Promise<boolean> {
+  const { done } = await client.environments.list({ prefix, namesOnly: true })[Symbol.asyncIterator]().next();
+  return done === true;
 }
 
 async function isNew(creation: Promise<unknown>): Promise<boolean> {
@@ -59,8 +70,7 @@ async function placeFolders(client: Client, other: string): Promise<string[]> {
   const placed: string[] = [];
   for (const [prefix, options] of Object.entries(wanted)) {
     if (placements.some((each) => each.prefix.startsWith(prefix) || prefix.startsWith(each.prefix))) continue;
-    const { done } = await client.environments.list({ prefix, namesOnly: true })[Symbol.asyncIterator]().next();
-    if (done !== true) continue;
+    if (!(await isUnused(client, prefix))) continue;
     await client.regions.setPlacement(prefix, options);
     placed.push(prefix);
   }

@@ -1,0 +1,51 @@
+import type { Finding, Policy } from '@env-cli/wire/messages';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+
+import { namespace } from '../base/place.ts';
+import { api } from './clients.ts';
+import type { Shown } from './environments.ts';
+import { slowPollMs } from './queries.ts';
+import { read } from './read.ts';
+
+/** A cluster has at most 1,000 policies, and a page handles at least one. */
+const pagesMax = 1000;
+
+async function allPages<Page extends { readonly nextPageToken: string }>(
+  load: (token: string) => Promise<Page>,
+): Promise<Page[]> {
+  const pages = [await load('')];
+  while (pages.at(-1)!.nextPageToken !== '' && pages.length < pagesMax) pages.push(await load(pages.at(-1)!.nextPageToken));
+  return pages;
+}
+
+/** The policies that apply to an environment. */
+export async function readPolicies({ name: environment, home }: Shown): Promise<Policy[]> {
+  const pages = await allPages((pageToken) =>
+    read((options, call) => api.policies.list({ namespace, environment, pageToken, options }, call), home),
+  );
+  return pages.flatMap(({ policies }) => policies);
+}
+
+async function readFindings({ name: scope, home }: Shown): Promise<Finding[]> {
+  const pages = await allPages((pageToken) =>
+    read((options, call) => api.policies.check({ namespace, scope, pageToken, options }, call), home),
+  );
+  return pages.flatMap(({ findings }) => findings);
+}
+
+const none: readonly Finding[] = [];
+
+/** It also polls, because no watch reports a new schema, an expiry or a frozen environment. */
+export function useFindings(environments: readonly Shown[]): {
+  readonly findings: readonly Finding[];
+  readonly isError: boolean;
+} {
+  const existing = environments.filter(({ modifyRevision }) => modifyRevision > 0n);
+  const { data = none, isError } = useQuery({
+    queryKey: ['links', 'findings', existing.map(({ name, modifyRevision }) => `${name} ${modifyRevision}`)],
+    queryFn: async () => (await Promise.all(existing.map(readFindings))).flat(),
+    placeholderData: keepPreviousData,
+    refetchInterval: slowPollMs,
+  });
+  return { findings: data, isError };
+}

@@ -1,0 +1,46 @@
+import { type Finding, FindingKind } from '@env-cli/wire/messages';
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+
+import { commandOf, routeOf } from '../base/place.ts';
+import { enumName } from '../base/wording.ts';
+import { Tag } from '../controls/labels.tsx';
+import { Callout } from '../controls/states.tsx';
+
+const warnings = new Set<FindingKind>([FindingKind.EXPIRING, FindingKind.AGE_UNKNOWN]);
+
+export function FindingTag({ finding: { kind, problem } }: { readonly finding: Finding }): ReactNode {
+  return (
+    <Tag tone={warnings.has(kind) ? 'warn' : 'bad'} title={problem}>
+      {enumName(FindingKind, kind)}
+    </Tag>
+  );
+}
+
+export function FrozenNotes({ findings }: { readonly findings: readonly Finding[] }): ReactNode {
+  return (
+    <div className="section">
+      {findings
+        .filter(({ kind }) => kind === FindingKind.FROZEN)
+        .map(({ environment, problem }) => (
+          <Callout
+            key={environment}
+            tone="bad"
+            action={
+              <Link className="button small" href={routeOf(environment, { tab: 'links' })}>
+                Show the links
+              </Link>
+            }
+          >
+            <p>
+              <strong>{environment} is frozen:</strong> {problem}.
+            </p>
+            <p>
+              It gets no changes until you fix the cause. To keep its values without links, run{' '}
+              <code>{commandOf('link', 'detach', environment)}</code>.
+            </p>
+          </Callout>
+        ))}
+    </div>
+  );
+}

@@ -1,0 +1,86 @@
+import type { Policy, VariableRule } from '@env-cli/wire/messages';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { usePages } from '../api/queries.ts';
+import { read } from '../api/read.ts';
+import { isFolder, namespace, overlaps } from '../base/place.ts';
+import { formatDuration } from '../base/wording.ts';
+import { Command } from '../controls/command.tsx';
+import { Tag } from '../controls/labels.tsx';
+import { Section, Table } from '../controls/page.tsx';
+import { Loaded, More } from '../controls/states.tsx';
+import { typeName } from '../values/difference.tsx';
+
+/** `canBeRemote`: only a list for one environment reaches its home region. */
+export function Schemas({ scope, canBeRemote }: { readonly scope: string; readonly canBeRemote: boolean }): ReactNode {
+  const environment = isFolder(scope) ? '' : scope;
+  const applies = (policy: Policy): boolean => overlaps(policy.scope, scope);
+  const query = usePages(
+    ['links', 'policies', scope],
+    (pageToken) => read((options, call) => api.policies.list({ namespace, environment, pageToken, options }, call)),
+    { isEmpty: ({ policies }) => !policies.some(applies) },
+  );
+  const policies = query.pages.flatMap((page) => page.policies).filter(applies);
+  return (
+    <Loaded query={query} rows={2}>
+      {() => (
+        <>
+          {policies.map((policy) => (
+            <Rules key={`${policy.name} ${policy.scope}`} policy={policy} />
+          ))}
+          {canBeRemote && (
+            <p className="section muted">
+              Other regions can have further schemas. The tab Checks of an environment lists all that apply to it.
+            </p>
+          )}
+          {policies.length === 0 && !canBeRemote && !query.hasNextPage && (
+            <Section title="No schema applies">
+              <p className="muted">
+                A schema refuses writes with missing or invalid variables. Define one with the command line.
+              </p>
+              <Command>env-cli schema --help</Command>
+            </Section>
+          )}
+          <More query={query} />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Rules({ policy: { name, scope, kind } }: { readonly policy: Policy }): ReactNode {
+  if (kind.case !== 'schema') return null;
+  const { closed, partial, variables } = kind.value;
+  return (
+    <Section title={`Schema ${name}`}>
+      <p className="muted">
+        Applies to {scope || 'all environments'}. {closed && 'Other variables are refused. '}
+        {partial.length > 0 && `Nothing is required in ${partial.join(', ')}.`}
+      </p>
+      <Table
+        label={`Rules of ${name}`}
+        rows={variables}
+        columns={{
+          Variable: (rule) => <code className="name">{rule.name}</code>,
+          Marks: (rule) => (['required', 'secret', 'local'] as const).map((mark) => rule[mark] && <Tag key={mark}>{mark}</Tag>),
+          Value: (rule) => demandsOf(rule) && <p>{demandsOf(rule)}</p>,
+          Description: ({ description }) => description && <p className="muted">{description}</p>,
+        }}
+      />
+    </Section>
+  );
+}
+
+function demandsOf({ type, min, max, allowed, pattern, maxAge }: VariableRule): string {
+  return [
+    type !== 0 && typeName(type),
+    min && `at least ${min}`,
+    max && `at most ${max}`,
+    allowed.length > 0 && `one of ${allowed.join(', ')}`,
+    pattern && `matches ${pattern}`,
+    maxAge && `at most ${formatDuration(maxAge)} old`,
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}

@@ -1,0 +1,91 @@
+import { contentOf, hasContent, planPromotion, planSelection, promotionRecord, type PromotionStep } from '@env-cli/editing';
+import { encodeUtf8, hexOf, sha256 } from '@env-cli/support';
+import type { Variable } from '@env-cli/wire/messages';
+
+import { api } from '../api/clients.ts';
+import { readEnvironments, type Shown } from '../api/environments.ts';
+import { readPolicies } from '../api/findings.ts';
+import { problemOf } from '../api/problem.ts';
+import { read } from '../api/read.ts';
+import { readRevealed } from '../api/revealed.ts';
+import type { ActionInit } from '../api/write.ts';
+import { namespace } from '../base/place.ts';
+import { capitalized } from '../base/wording.ts';
+
+/** The masked states that decide a promotion. */
+export interface Promotion {
+  readonly from: Shown;
+  readonly to: Shown;
+  /** The source at the last promotion. Null if there was none, or if that state was compacted. */
+  readonly earlier: readonly Variable[] | null;
+  readonly local: ReadonlySet<string>;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+export async function readPromotion(names: readonly [source: string, target: string]): Promise<Promotion> {
+  const [from, to] = (await readEnvironments(names)) as [Shown, Shown];
+  const absent = [from, to].find(({ modifyRevision }) => modifyRevision === 0n);
+  if (absent) throw new Error(`${absent.name} does not exist. Create it first.`);
+  if (from.isEventual || to.isEventual)
+    throw new Error('The leader does not respond, so the values can be out of date. Try again.');
+  const region = from.home || (await api.regions.list({})).region;
+  const record = promotionRecord(
+    { name: from.name, region, createRevision: Number(from.createRevision), modifyRevision: Number(from.modifyRevision) },
+    to,
+    (content) => hexOf(sha256(encodeUtf8(content))),
+  );
+  if (record.kind === 'refused') throw new Error(capitalized(record.message));
+  const rules = (await Promise.all([from, to].map(readPolicies))).flat().flatMap(({ kind }) => kind.value?.variables ?? []);
+  return {
+    from,
+    to,
+    earlier: record.revision === null ? null : await variablesAt(from, BigInt(record.revision)),
+    local: new Set(rules.filter(({ local }) => local).map(({ name }) => name)),
+    labels: record.labels,
+  };
+}
+
+async function variablesAt(source: Shown, changedAt: bigint, revision = changedAt): Promise<Variable[] | null> {
+  try {
+    const { environment } = await read(
+      (options, call) => api.environments.get({ namespace, name: source.name, options: { ...options, revision } }, call),
+      source.home,
+    );
+    return environment!.modifyRevision === changedAt ? environment!.variables : null;
+  } catch (error) {
+    const { reason, metadata } = problemOf(error);
+    if (!['COMPACTED', 'REVISION_IN_FUTURE', 'ENVIRONMENT_NOT_FOUND'].includes(reason ?? '')) throw error;
+    // A state that was written before the compaction can have lasted beyond it.
+    return reason === 'COMPACTED' && revision === changedAt
+      ? await variablesAt(source, changedAt, BigInt(metadata['oldest']!))
+      : null;
+  }
+}
+
+/** `chosen` is null for all changes since the last promotion. */
+export function stepsOf({ from, to, earlier, local }: Promotion, chosen: readonly string[] | null): PromotionStep<Variable>[] {
+  const states = { source: from.variables, target: to.variables, local, sameParents: from.parents.join() === to.parents.join() };
+  return chosen === null
+    ? planPromotion({ ...states, earlier: new Map(earlier?.map((each) => [each.name, each])) })
+    : planSelection(states, chosen);
+}
+
+/** Reveals the chosen secrets. A promotion of chosen variables is not recorded in the labels. */
+export async function promotionActions(promotion: Promotion, chosen: readonly string[] | null): Promise<ActionInit[]> {
+  const steps = stepsOf(promotion, chosen);
+  const updates = steps
+    .filter((step) => step.kind === 'set')
+    .map(async ({ name, variable }) => {
+      const full = hasContent(contentOf(variable)) ? variable : await readRevealed(promotion.from.name, name);
+      if (full.modifyRevision !== variable.modifyRevision)
+        throw new Error(`${name} has changed in the source. Open this dialog again.`);
+      const { template, type, comment, expireTime } = variable;
+      const content = template ? { template: full.template!.text! } : { value: full.value!, type };
+      return { name, ...content, comment, expireTime, ...((template ?? variable).secret && { secret: true }) };
+    });
+  return [
+    { case: 'unset', value: { names: steps.filter(({ kind }) => kind === 'delete').map(({ name }) => name) } },
+    { case: 'set', value: { variables: await Promise.all(updates) } },
+    { case: 'label', value: { set: chosen === null ? promotion.labels : {} } },
+  ];
+}
