@@ -1,3 +1,5 @@
+import { setTimeout } from 'node:timers/promises';
+
 import { nextDue, type ResolveBody, subjectOfList, type ValueCheck } from '@env-cli/environments';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -10,6 +12,8 @@ import { type Member, MemberUnavailable } from '../../member/member.ts';
 /** Time between two searches for a propagation. A notice from apply would cost time in each write. */
 export const dueIntervalMs = 200;
 
+/** Leaves the apply threads to other writes between two commands. */
+const stepPauseMs = 8;
 const readMsMax = 5_000;
 /** Enough for the slowest patterns on all values of one command. */
 const commandMsMax = 300_000;
@@ -71,6 +75,7 @@ export class DueWorker {
         await this.#resolve({ kind: 'resolve', list: due.list, after: due.after, checks: this.#checks }),
       );
       skipped = -1;
+      await setTimeout(stepPauseMs);
     }
   }
 
