@@ -34,13 +34,15 @@ function partsOf(message: ReflectMessage): ReflectMessage[] {
 /** The fields that no sample sets, of all message types of this project that occur in the samples. */
 function unsetFieldsOf(samples: readonly (readonly [DescMessage, Message])[]): string[] {
   const parts = samples.flatMap(([schema, message]) => partsOf(reflect(schema, message)));
-  const set = new Set(parts.flatMap((part) => part.fields.filter((field) => part.isSet(field))));
+  const present = new Set(parts.flatMap((part) => part.fields.filter((field) => part.isSet(field))));
   // Generated code encodes `StuckMirror` and `Change.region`.
   set.add(wire.ChangeSchema.field.region);
   const types = [...new Set(parts.map(({ desc }) => desc))].filter(
     (desc) => desc.typeName.startsWith('envcli.') && desc !== wire.StuckMirrorSchema,
   );
-  return types.flatMap(({ name, fields }) => fields.filter((field) => !set.has(field)).map((field) => `${name}.${field.name}`));
+  return types.flatMap(({ name, fields }) =>
+    fields.filter((field) => !present.has(field)).map((field) => `${name}.${field.name}`),
+  );
 }
 
 test('the SDK can send every field of the calls in a pipeline', () => {

@@ -53,6 +53,9 @@ export class Model {
     const current = state[name];
     const blank: ModelEnvironment = { created: revision, modified: revision, version: 1, labels: {}, variables: {} };
     switch (operation.kind) {
+      case 'set-parents':
+      case 'link-grants':
+        throw new Error('the model of links is in libs/simulation');
       case 'set':
       case 'replace': {
         if (current === undefined && !operation.createIfAbsent) return null;

@@ -10,6 +10,15 @@ import { child, grant, LinkedApi, type Operation, remove, revoke, set, unset } f
 let root: LinkedApi;
 const url = 'pg://${db:USER}:${db:PASSWORD|url}@${HOST}/$${x}';
 const resolvedUrl = 'pg://pay:p%40ss%21@prod.example/${x}';
+const restore = (environment: string): Operation => ({ environment, action: { case: 'restore', value: { revision: 1n } } });
+const ifUrl = (value: string) => ({
+  conditions: [
+    {
+      environment: 'app/prod',
+      demand: { case: 'variable', value: { name: 'URL', demand: { case: 'value', value } } },
+    } as const,
+  ],
+});
 const secret = (value: string) => ({ value, secret: true });
 const variable = async (environment: string, name: string, view?: View) =>
   (await root.get(environment, view)).variables.find((each) => each.name === name)!;
@@ -95,7 +104,6 @@ test('a revocation freezes the dependents, which stay listed as uses and get no 
 
 test('a rollback restores definitions with the present sources, and no link grant', async () => {
   await root.write([child('app/prod'), revoke('app/base'), set('app/base', { URL: 'flat' }), set('db', { USER: 'now' })]);
-  const restore = (environment: string): Operation => ({ environment, action: { case: 'restore', value: { revision: 1n } } });
   await root.write([restore('app/base')]);
   expect((await root.values('app/base'))['URL']).toContain('//now:');
   expect(await root.refusalOf([restore('app/prod')])).toMatch(/^link-not-granted/);
@@ -164,14 +172,6 @@ test('hashes, conditions, comparisons and diffs use the result of a template', a
   const candidates = [{ name: 'URL', content: { case: 'value', value: resolvedUrl } } as const];
   const { results } = await calls.call(Environments.method.compareSecrets, { name: 'app/prod', candidates }, 'root');
   expect(results[0]!.match).toBe(SecretMatch.EQUAL);
-  const ifUrl = (value: string) => ({
-    conditions: [
-      {
-        environment: 'app/prod',
-        demand: { case: 'variable', value: { name: 'URL', demand: { case: 'value', value } } },
-      } as const,
-    ],
-  });
   expect(await root.refusalOf([set('a')], ifUrl('pg://:@/${x}'))).toMatch(/^condition-failed/);
   expect((await root.write([set('a')], ifUrl(resolvedUrl))).changed).toBe(true);
 });

@@ -101,7 +101,10 @@ export class EnvironmentCheck {
   /** Sorted by name. Each is decoded only when it is needed. */
   *#policiesOf({ namespace, name }: EnvironmentReader, from: string): Iterable<Policy> {
     const { policies, candidate, work } = this.#settings;
-    if (candidate !== null) return yield candidate;
+    if (candidate !== null) {
+      yield candidate;
+      return;
+    }
     const heads = policies.covering(namespace, name).filter((head) => head.name >= from);
     work.steps += heads.length;
     for (const head of heads.toSorted((a, b) => (a.name < b.name ? -1 : 1))) yield policies.policy(this.#snapshot.tables, head);
