@@ -36,7 +36,7 @@ function unsetFieldsOf(samples: readonly (readonly [DescMessage, Message])[]): s
   const parts = samples.flatMap(([schema, message]) => partsOf(reflect(schema, message)));
   const present = new Set(parts.flatMap((part) => part.fields.filter((field) => part.isSet(field))));
   // Generated code encodes `StuckMirror` and `Change.region`.
-  set.add(wire.ChangeSchema.field.region);
+  present.add(wire.ChangeSchema.field.region);
   const types = [...new Set(parts.map(({ desc }) => desc))].filter(
     (desc) => desc.typeName.startsWith('envcli.') && desc !== wire.StuckMirrorSchema,
   );

@@ -11,7 +11,7 @@ export type CheckResult = (typeof checkResults)[number];
 
 export const checkIdBytes = 16;
 
-/** A pattern of 500 instructions can take 12 ms for this length. */
+/** A pattern of 500 instructions can take 50 ms for this length. */
 export const matchedBytesMax = 4 * 1024;
 
 /** Whether a value meets a rule, as the proposer found. Apply cannot decrypt the value (docs/decisions/0115-value-checks.md). */

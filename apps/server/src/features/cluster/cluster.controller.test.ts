@@ -71,6 +71,8 @@ describe('the status of the cluster', () => {
       'access',
       'conflicts',
       'shared',
+      'links',
+      'policies',
     ]);
     await write('2');
     expect((await client.call(Cluster, 'status', {})).hashes).not.toEqual(there.hashes);

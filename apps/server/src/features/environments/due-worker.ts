@@ -16,7 +16,7 @@ export const dueIntervalMs = 200;
 const stepPauseMs = 8;
 const readMsMax = 5_000;
 /** Enough for the slowest patterns on all values of one command. */
-const commandMsMax = 300_000;
+const commandMsMax = 600_000;
 /** Searches for which a refused propagation is skipped, for example at the quota. */
 const skippedSearches = 25;
 /** The next dependents mostly need the same value checks. Up to this number, they are sent again, which saves a preview and an entry. */

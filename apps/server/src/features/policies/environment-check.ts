@@ -39,7 +39,7 @@ interface CheckSettings {
 }
 
 /** The work in the steps of `PageWork`. That of a byte is for the slowest pattern. */
-const stepsPer = { decryption: 10, compilation: 200, matchedByte: 3 } as const;
+const stepsPer = { decryption: 10, compilation: 200, matchedByte: 12 } as const;
 
 /** Collects the findings of one page. */
 export class EnvironmentCheck {

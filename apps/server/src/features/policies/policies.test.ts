@@ -100,7 +100,7 @@ test('a page of Check ends within an environment with long matches, and no findi
     findings.map(({ environment, policy, variable }) => environment + policy + variable),
   );
   expect([all.length, new Set(all).size, pages.reduce((sum, { checked }) => sum + checked, 0)]).toEqual([12, 12, 2]);
-  expect(Math.max(...pages.map(({ findings }) => findings.length))).toBe(2);
+  expect(Math.max(...pages.map(({ findings }) => findings.length))).toBe(1);
 });
 
 test('Check reports frozen environments, and values that have expired or expire within 14 days', async () => {
