@@ -165,7 +165,9 @@ test('the proposed link grant allows the write, and takes no variable from an ea
     await ok(line);
   }
   expect(await ok('link show db -n other')).toMatch(/grant +app +A, B\n/);
-  expect(await ok('link grant db app --only A --replace -n other')).toContain('1 dependent is frozen');
+  expect(await ok('link grant db app --only A --replace -n other')).toContain(
+    "1 dependent is frozen: see 'env-cli check --namespace other'",
+  );
 });
 
 test('with more dependents than one revision takes, --atomic refuses and --wait resolved waits', async () => {
@@ -178,6 +180,16 @@ test('with more dependents than one revision takes, --atomic refuses and --wait 
     pending: false,
   });
   expect(await ok('get many/n99 A')).toBe('2\n');
+  await client.schemas.put({ name: 'many', scope: 'many/n99', variables: { A: { type: 'number' } } });
+  expect(await ok('set many/base A=text --wait resolved')).toContain('1 dependent is frozen');
+});
+
+test('an import of many environments reports the dependents that it freezes, and a later wait reports them again', async () => {
+  await createFamily('bulk');
+  await client.schemas.put({ name: 'bulk', scope: 'bulk/app', variables: { A: { type: 'number' } } });
+  const line = JSON.stringify({ name: 'bulk/base', variables: { A: 'text' } });
+  expect(await ok('import - --format jsonl --freeze', line)).toContain('1 dependent is frozen');
+  expect(await ok('set bulk/base --generate KEY --wait resolved')).toContain('1 dependent is frozen');
 });
 
 test('a state that was followed or cached equals a read, with its links and expiry', async () => {
@@ -222,6 +234,7 @@ test('schema init prints a schema without values that its environment meets', as
   await ok('apply -f -', manifest);
   await ok('check init/');
   expect(await ok('schema show init')).toBe(manifest);
+  expect(await ok('schema delete init --dry-run')).toContain('The schema init of init/ would be deleted');
   expect((await cli('set init/base A=text')).exitCode).toBe(1);
   await ok('schema delete init');
   await ok('set init/base A=text');
@@ -290,7 +303,17 @@ test.each([
   ['check payments', 3],
   ['schema show none', 3],
   ['schema delete none', 3],
+  ['schema delete none --dry-run', 3],
   ['schema init', 2],
 ])('%s exits with %i, and quotes no value', async (line, exitCode) => {
   expect(await cli(line)).toEqual({ exitCode, output: expect.not.stringContaining('pasted') });
+});
+
+test.each([
+  ['link grant infra/db a//b', "'a//b'"],
+  ['link revoke infra/db a//b', "'a//b'"],
+  ['link parents infra/db Base', 'the parents'],
+  ['create wrong --parents Base', '--parents'],
+])('the refusal of %s names the argument', async (line, argument) => {
+  expect((await cli(line)).output).toContain(`env-cli: ${argument}: must be`);
 });

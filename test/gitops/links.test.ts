@@ -116,7 +116,7 @@ test('a dry run shows dependents and refusals, and writes nothing', async () => 
   expect(await cli(`${prune} --dry-run`, keyless)).toMatchObject(ends(1, /dry\/prod/));
   expect((await cli(`${prune} --dry-run --freeze`, keyless)).stdout).toMatch(/dry\/prod +freeze/);
   expect(await valuesOf('dry/prod')).toEqual(before);
-  expect(await cli(`${prune} --freeze`, keyless)).toMatchObject(ends(0, 'froze 1 dependent'));
+  expect(await cli(`${prune} --freeze`, keyless)).toMatchObject(ends(0, '1 dependent is frozen'));
 });
 
 test('the plan of a schema lists existing violations, and a wrong rule or link changes nothing', async () => {

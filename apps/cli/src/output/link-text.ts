@@ -1,5 +1,6 @@
 import type { Change, Dependents, LinkGrant, Variable } from '@env-cli/client';
 
+import { proposedCommand } from '../errors/link-advice.ts';
 import { formatCount } from './text.ts';
 
 /** The origin of a derived variable: `shop/base`, `template` or `template in shop/base`. Empty for an own value. */
@@ -23,8 +24,8 @@ export function formatCauses({ causes }: Change): string {
 }
 
 /** Empty if the write had no effect on a dependent. */
-export function formatDependents({ changed, frozen, pending }: Dependents, { isDry = false } = {}): string {
-  const froze = `${frozen === 1 ? 'is' : 'are'} frozen: see 'env-cli check'`;
+export function formatDependents({ changed, frozen, pending }: Dependents, namespace: string, { isDry = false } = {}): string {
+  const froze = `${frozen === 1 ? 'is' : 'are'} frozen: see ${proposedCommand(namespace, 'check')}`;
   return [
     changed > 0 && `${formatCount(changed, 'dependent')} ${isDry ? 'would change' : 'changed'} in the same revision.`,
     frozen > 0 && `${formatCount(frozen, 'dependent')} ${isDry ? 'would be frozen' : froze}.`,

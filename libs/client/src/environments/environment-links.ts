@@ -29,7 +29,7 @@ export interface Template {
 export interface Dependents {
   /** The number of dependents that changed in the revision of the write. */
   readonly changed: number;
-  /** The number of dependents that this revision froze. They keep their content. */
+  /** The number of dependents that this revision froze, or with `awaitResolved` all frozen ones that you can list. They keep their content. */
   readonly frozen: number;
   /** Whether the leader still has to resolve further dependents. */
   readonly pending: boolean;

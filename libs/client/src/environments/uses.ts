@@ -5,7 +5,7 @@ import { type Bounds, expiredError, within } from '../calls/bounds.ts';
 import { type Calls, wireReadOptions } from '../calls/calls.ts';
 import { deferred } from '../calls/deferred.ts';
 import { type Header, headerOf } from '../calls/header.ts';
-import type { Page } from '../calls/listing.ts';
+import { Listing, type Page } from '../calls/listing.ts';
 import type { CallOptions, NewestReadOptions } from '../calls/options.ts';
 import { numberOf } from '../encoding/numbers.ts';
 
@@ -46,6 +46,7 @@ const states: Readonly<Record<number, Use['state']>> = {
 
 export const resolvedWaitMsDefault = 60_000;
 const pollMs = { first: 20, max: 500 } as const;
+const pageSizeMax = 1_000;
 
 /** @internal */
 export function usesPages(
@@ -80,8 +81,12 @@ export function usesPages(
  *
  * @internal
  */
-export async function untilResolved(calls: Calls, sources: readonly string[], options: CallOptions): Promise<void> {
-  const bounds = calls.bounds(options, options.timeoutMs ?? resolvedWaitMsDefault);
+export async function untilResolved(
+  calls: Calls,
+  sources: readonly string[],
+  options: CallOptions,
+  bounds: Bounds = calls.bounds(options, options.timeoutMs ?? resolvedWaitMsDefault),
+): Promise<void> {
   const read = { namespace: calls.namespace(options), consistency: 'strong', pageSize: 1 } as const;
   for (const source of new Set(sources)) {
     const seen = new Set<number>();
@@ -94,4 +99,24 @@ export async function untilResolved(calls: Calls, sources: readonly string[], op
       await within(bounds, promise, () => expiredError(bounds, null, false)).finally(() => clearTimeout(timer));
     }
   }
+}
+
+/**
+ * Counts the frozen dependents of the sources that the caller can list.
+ *
+ * @internal
+ */
+export async function countFrozen(
+  calls: Calls,
+  sources: readonly string[],
+  options: CallOptions,
+  bounds: Bounds,
+): Promise<number> {
+  const read = { namespace: calls.namespace(options), consistency: 'strong', pageSize: pageSizeMax } as const;
+  const frozen = new Set<string>();
+  for (const source of new Set(sources)) {
+    for await (const { environment, state } of new Listing<Use>(() => usesPages(calls, source, read, bounds)))
+      if (state === 'frozen') frozen.add(environment);
+  }
+  return frozen.size;
 }

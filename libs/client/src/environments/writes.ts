@@ -12,7 +12,7 @@ import { changeOf } from './change.ts';
 import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
 import { dependentsOf } from './environment-links.ts';
 import { type Condition, isTemplateUpdate, type Operation } from './operation.ts';
-import { resolvedWaitMsDefault, untilResolved } from './uses.ts';
+import { countFrozen, resolvedWaitMsDefault, untilResolved } from './uses.ts';
 
 /** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
 const mirrorsWaitMsDefault = 30_000;
@@ -71,16 +71,20 @@ export class Writes {
   /** Never rejects, because the write is done. */
   async #resolved({ operations }: Write, answer: WriteAnswer, options: WriteOptions): Promise<WriteAnswer> {
     // The result of a repeated write does not report the dependents of the first one.
-    if (answer.changed && !answer.replayed && answer.dependents?.pending !== true) return answer;
+    const isResolved = answer.changed && !answer.replayed && answer.dependents?.pending !== true;
     const sources = operations.map(({ environment }) => environment);
-    const timeoutMs = options.awaitResolved?.timeoutMs ?? resolvedWaitMsDefault;
-    const pending = await untilResolved(this.#calls, sources, { ...options, timeoutMs }).then(
-      () => false,
-      ({ reason }: EnvCliError) => answer.dependents !== undefined || reason !== 'EARLIER_VERSION',
-    );
-    return pending || answer.dependents
-      ? { ...answer, dependents: { changed: 0, frozen: 0, ...answer.dependents, pending } }
-      : answer;
+    const wait = { ...options, timeoutMs: options.awaitResolved?.timeoutMs ?? resolvedWaitMsDefault };
+    const dependents = { changed: 0, frozen: 0, ...answer.dependents, pending: false };
+    try {
+      const bounds = this.#calls.bounds(wait);
+      if (!isResolved) await untilResolved(this.#calls, sources, wait, bounds);
+      // Dependents that froze before or after the revision of the write also lack its change.
+      dependents.frozen = Math.max(dependents.frozen, await countFrozen(this.#calls, sources, wait, bounds));
+    } catch (error) {
+      dependents.pending =
+        !isResolved && (answer.dependents !== undefined || (error as EnvCliError).reason !== 'EARLIER_VERSION');
+    }
+    return answer.dependents || dependents.pending || dependents.frozen > 0 ? { ...answer, dependents } : answer;
   }
 
   async #preview(request: Write, options: WriteOptions): Promise<WriteAnswer> {

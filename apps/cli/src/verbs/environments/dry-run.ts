@@ -14,7 +14,10 @@ export async function printDryRun(invocation: Invocation, response: WriteAnswer)
 }
 
 /** Prints the changes of one write among several. As data, each change is a line or a document. */
-export async function printPreview({ io, output, style }: Invocation, { preview, dependents }: WriteAnswer): Promise<void> {
+export async function printPreview(
+  { io, output, style, settings }: Invocation,
+  { preview, dependents }: WriteAnswer,
+): Promise<void> {
   for (const change of preview?.changes ?? []) {
     await printData(
       io,
@@ -22,7 +25,7 @@ export async function printPreview({ io, output, style }: Invocation, { preview,
         `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style)}`,
     );
   }
-  const note = preview && dependents && formatDependents(dependents, { isDry: true });
+  const note = preview && dependents && formatDependents(dependents, settings.namespace, { isDry: true });
   if (note) await printMessage(io, preview.frozen === undefined ? note : `${note} Frozen: ${preview.frozen.join(', ')}.`);
   if (preview?.truncated)
     await printMessage(io, 'The changes are too large to show in full: variables or their earlier values are missing.');

@@ -57,7 +57,16 @@ test('--wait resolved ends with exit code 5 if the wait fails, and succeeds for 
   member.handlers['Environments.Uses'] = () => new FakeRefusal('UNIMPLEMENTED', 'EARLIER_VERSION', 'no such call');
   expect(await set()).toMatchObject({ exitCode: 5, stderr: expect.stringContaining('the change was written') });
   const passes = [3n, 3n, 4n, 5n, 6n];
-  member.handlers['Environments.Uses'] = () => ({ pendingRevision: passes.shift() });
+  member.handlers['Environments.Uses'] = ({ pageSize }) => (pageSize === 1 ? { pendingRevision: passes.shift() } : {});
   expect(await set()).toMatchObject({ exitCode: 0 });
   expect(passes).toEqual([6n]);
+});
+
+test('a dry run of a rollback without the rights for a preview says what it did not check', async () => {
+  member.handlers['Environments.Diff'] = () => ({ leftExists: true, rightExists: true });
+  member.handlers['Environments.Preview'] = () => new FakeRefusal('PERMISSION_DENIED', 'ACCESS_DENIED', 'denied');
+  expect(await run('rollback a 1 --dry-run'.split(' '), { env: { ENV_CLI_ENDPOINT: member.address } })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('checks neither schemas nor dependents'),
+  });
 });

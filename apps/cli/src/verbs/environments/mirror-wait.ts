@@ -22,9 +22,9 @@ export function writeModeOf({ wait, dryRun, freeze, atomic }: WaitFlags): WriteO
 }
 
 /** Reports the dependents of a write. Throws if it waited in vain. */
-export async function endWrite({ io, output }: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
+export async function endWrite({ io, output, settings }: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
   if (response.preview !== undefined) return;
-  const note = response.dependents && formatDependents(response.dependents);
+  const note = response.dependents && formatDependents(response.dependents, settings.namespace);
   if (note && output === 'table') await printMessage(io, note);
   const error = waitErrorOf(response, flags);
   if (error !== null) throw error;
@@ -45,6 +45,8 @@ function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, {
 
 /** `--wait` for a verb with several writes. After the first wait in vain, later writes do not wait, because each could take 30 s. */
 export class MirrorWait {
+  /** The sum for all writes. */
+  readonly dependents = { changed: 0, frozen: 0, pending: false };
   readonly #flags: WaitFlags;
   #error: CliError | null = null;
 
@@ -55,8 +57,19 @@ export class MirrorWait {
   async write(send: (options: WriteOptions) => Promise<WriteAnswer>): Promise<WriteAnswer> {
     const { wait: _wait, ...withoutWait } = this.#flags;
     const response = await send(writeModeOf(this.#error === null ? this.#flags : withoutWait));
-    if (response.preview === undefined) this.#error ??= waitErrorOf(response, this.#flags);
+    if (response.preview !== undefined) return response;
+    this.#error ??= waitErrorOf(response, this.#flags);
+    this.dependents.changed += response.dependents?.changed ?? 0;
+    this.dependents.frozen += response.dependents?.frozen ?? 0;
+    this.dependents.pending ||= response.dependents?.pending ?? false;
     return response;
+  }
+
+  /** Like `endWrite`. The data output of an import has no dependents, so the note appears with each output format. */
+  async end({ io, settings }: Invocation): Promise<void> {
+    const note = formatDependents(this.dependents, settings.namespace);
+    if (note !== '') await printMessage(io, note);
+    this.assertMirrored();
   }
 
   assertMirrored(): void {

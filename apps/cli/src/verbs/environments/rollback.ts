@@ -76,7 +76,9 @@ async function showRollback(
   await withClient(invocation, async ({ environments }) => {
     const view = invocation.settings.reveal ? 'full' : 'masked';
     const difference = await environments.diff(environment, { otherName: environment, otherRevision: revision, view });
-    const tried = difference.rightExists ? await preview(environments).catch(nullIfUnavailable) : null;
+    const tried = difference.rightExists
+      ? await preview(environments).catch((error: EnvCliError) => skipPreview(invocation, error))
+      : null;
     if (tried === null && ifRevision !== undefined) {
       const present = difference.leftExists
         ? (await environments.get(environment, { home: false })).environment.modifyRevision
@@ -99,9 +101,11 @@ async function showRollback(
   });
 }
 
-function nullIfUnavailable(error: EnvCliError): null {
-  if (error.code === 'UNIMPLEMENTED' || error.code === 'PERMISSION_DENIED') return null;
-  throw error;
+async function skipPreview({ io }: Invocation, error: EnvCliError): Promise<null> {
+  if (error.code === 'UNIMPLEMENTED') return null;
+  if (error.code !== 'PERMISSION_DENIED') throw error;
+  await printMessage(io, 'Without the rights write and reveal, this dry run checks neither schemas nor dependents.');
+  return null;
 }
 
 function derivedNamesOf({ variables }: DiffAnswer): readonly string[] {

@@ -95,7 +95,7 @@ export async function create(
   flags: CreateFlags,
 ): Promise<void> {
   const variables = await readUpdates(invocation, assignments, flags);
-  invocation.attempt = { environment, variables: Object.keys(variables) };
+  invocation.attempt = { environment, variables: Object.keys(variables), fields: { parents: '--parents' } };
   const { label: labels = {}, description = '', reason = '', parents = [] } = flags;
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);

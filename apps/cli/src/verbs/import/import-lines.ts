@@ -127,7 +127,7 @@ export async function importLines(invocation: Invocation, file: string, prefix: 
       io,
       `Imported ${formatCount(written, 'environment')} from ${from} ${took}${changed ? '' : '; none of them changed'}.`,
     );
-  wait.assertMirrored();
+  await wait.end(invocation);
 }
 
 function checkFlags(flags: ImportFlags): void {

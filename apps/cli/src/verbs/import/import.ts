@@ -162,7 +162,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
       invocation.io,
       `Imported ${formatCount(imports.length, 'environment')} from ${folder}; ${changed === 0 ? 'none' : changed} of them changed.`,
     );
-  wait.assertMirrored();
+  await wait.end(invocation);
 }
 
 /** Returns the files to write. A file without variables, such as a `.env.local` with only comments, is skipped without `--replace`. */

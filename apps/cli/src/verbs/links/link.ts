@@ -18,7 +18,11 @@ export interface GrantFlags extends WriteFlags {
 export async function grant(invocation: Invocation, source: string, scope: string, flags: GrantFlags): Promise<void> {
   const { only = [], replace = false, ifRevision } = flags;
   assertOnlyNames('--only', only);
-  invocation.attempt = { environment: source, ifRevision, fields: { scope: `'${scope}'` } };
+  invocation.attempt = {
+    environment: source,
+    ifRevision,
+    fields: { link_grants: only.length === 0 ? `'${scope}'` : 'the scope or --only' },
+  };
   await withClient(invocation, async ({ environments, links }) => {
     const present = only.length === 0 || replace ? null : (await environments.get(source)).environment;
     const earlier = present?.links?.grants.find((each) => each.scope === scope)?.variables;
@@ -41,7 +45,7 @@ export async function grant(invocation: Invocation, source: string, scope: strin
 
 /** `env-cli link revoke SOURCE SCOPE`. A mistyped scope must not look like a success. */
 export async function revoke(invocation: Invocation, source: string, scope: string, flags: WriteFlags): Promise<void> {
-  invocation.attempt = { environment: source, ifRevision: flags.ifRevision };
+  invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
   const response = await withClient(invocation, ({ links }) => links.revoke(source, scope, setOptions(flags)));
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
   if (!response.changed) {
@@ -59,7 +63,7 @@ export async function setParents(
   flags: WriteFlags & { readonly none?: boolean },
 ): Promise<void> {
   if ((parents.length === 0) !== (flags.none === true)) throw usageError('link parents needs either the parents or --none');
-  invocation.attempt = { environment, ifRevision: flags.ifRevision };
+  invocation.attempt = { environment, ifRevision: flags.ifRevision, fields: { parents: 'the parents' } };
   const names = parents.flatMap((each) => each.split(','));
   const response = await withClient(invocation, ({ links }) => links.setParents(environment, names, setOptions(flags)));
   await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);

@@ -2,6 +2,7 @@ import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { formatDependents } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { withNothingWritten } from './located-error.ts';
@@ -52,7 +53,8 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
       });
       if (!dryRun) await writer.write(plan);
     } finally {
-      const { revisions, mirrors, schemas, dependents } = writer;
+      const { revisions, mirrors, schemas } = writer;
+      const { dependents } = writer.wait;
       await printAsData(invocation, {
         items,
         dryRun,
@@ -65,7 +67,9 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
       }).catch(ignoreClosedPipe);
     }
     const isPending = dryRun && items.length > 0;
-    const outcome = isPending ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.` : outcomeOf(writer);
+    const outcome = isPending
+      ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`
+      : outcomeOf(writer, invocation.settings.namespace);
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     writer.wait.assertMirrored();
   });
@@ -116,7 +120,7 @@ function countsOf(items: readonly PlanItem[]): string {
   return unknown === 0 ? known : `${known}, and ${formatCount(unknown, 'secret')} that you have no right to compare`;
 }
 
-function outcomeOf({ schemas, revisions, mirrors, dependents }: PlanWriter): string {
+function outcomeOf({ schemas, revisions, mirrors, wait: { dependents } }: PlanWriter, namespace: string): string {
   const parts: string[] = [];
   if (schemas.length > 0) parts.push(formatCount(schemas.length, 'schema'));
   if (revisions.length === 1) parts.push(`the environments at revision ${revisions[0]}`);
@@ -127,6 +131,6 @@ function outcomeOf({ schemas, revisions, mirrors, dependents }: PlanWriter): str
   if (dependents.changed > 0) sentences.push(`${formatCount(dependents.changed, 'dependent')} changed too.`);
   if (dependents.pending) sentences.push('Further dependents follow in later revisions.');
   if (dependents.frozen > 0)
-    sentences.push(`The write froze ${formatCount(dependents.frozen, 'dependent')}. See 'env-cli check'.`);
+    sentences.push(formatDependents({ changed: 0, frozen: dependents.frozen, pending: false }, namespace));
   return sentences.join(' ');
 }

@@ -20,8 +20,6 @@ export class PlanWriter {
   readonly mirrors: string[] = [];
   /** The names of the schemas that were created or changed. */
   readonly schemas: string[] = [];
-  /** The effects of all writes on environments that they did not name. */
-  readonly dependents = { changed: 0, frozen: 0, pending: false };
   readonly wait: MirrorWait;
   readonly #client: Client;
   readonly #flags: WriteFlags;
@@ -60,13 +58,10 @@ export class PlanWriter {
   /** The capacity of a write depends on the state and on the mirrors, so only the cluster can say whether the steps fit. */
   async #writeEnvironments(steps: readonly EnvironmentStep[]): Promise<void> {
     try {
-      const { changed, revision, dependents } = await this.wait.write((wait) =>
+      const { changed, revision } = await this.wait.write((wait) =>
         writeSteps(this.#client, steps, { reason: this.#flags.reason ?? 'env-cli apply', ...wait }),
       );
       if (changed) this.revisions.push(revision);
-      this.dependents.changed += dependents?.changed ?? 0;
-      this.dependents.frozen += dependents?.frozen ?? 0;
-      this.dependents.pending ||= dependents?.pending ?? false;
       this.#writtenObjects += steps.length;
     } catch (error) {
       if (steps.length === 1 || !exceedsOneWrite(error)) throw locatedWriteError(error, steps, this.#now());

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 
 import { scopeArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addReadOptions } from '../../arguments/command-options.ts';
+import { addDryRunOption, addExamples, addOutputOption, addReadOptions } from '../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import type { InitFlags } from './init.ts';
 
@@ -44,8 +44,10 @@ export function addSchemaVerbs(program: Command, state: ProgramState): void {
   setAction(types, state, async (invocation, { one }) => (await import('./schema.ts')).types(invocation, one(0)));
 
   const remove = schema.command('delete <schema>').description('Delete a schema');
-  addExamples(addOutputOption(remove), ['env-cli schema delete payments']);
-  setAction(remove, state, async (invocation, { one }) => (await import('./schema.ts')).remove(invocation, one(0)));
+  addExamples(addDryRunOption(addOutputOption(remove)), ['env-cli schema delete payments']);
+  setAction<{ dryRun?: boolean }>(remove, state, async (invocation, { one }, { dryRun }) =>
+    (await import('./schema.ts'))[dryRun ? 'previewRemoval' : 'remove'](invocation, one(0)),
+  );
 }
 
 export function addCheckVerb(program: Command, state: ProgramState): void {

@@ -1,6 +1,6 @@
 import type { Schema } from '@env-cli/client';
 
-import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -8,6 +8,7 @@ import { formatLinkScope } from '../../output/link-text.ts';
 import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
+import { endDryRun } from '../environments/dry-run.ts';
 import { schemaObjectOf } from '../manifests/schema-object.ts';
 import { typesModuleOf } from './types-module.ts';
 
@@ -56,6 +57,18 @@ export async function remove(invocation: Invocation, name: string): Promise<void
   const answer = await withClient(invocation, ({ schemas }) => schemas.delete(name));
   if (!answer.changed) throw missingError(name);
   if (!(await printAsData(invocation, answer))) await printMessage(invocation.io, `The schema ${name} was deleted.`);
+}
+
+/** `env-cli schema delete SCHEMA --dry-run`. */
+export async function previewRemoval(invocation: Invocation, name: string): Promise<void> {
+  const schema = await read(invocation, name);
+  const scope = formatLinkScope(schema.scope);
+  const { allowed, mode } = await withClient(invocation, ({ access }) => access.canI('grant', { environment: schema.scope }));
+  if (!allowed && mode === 'on')
+    throw refusedError(`you do not have the right "grant" for ${scope}. Ask an administrator for the role maintainer.`);
+  if (await printAsData(invocation, { changed: true, preview: { schema } })) return;
+  await printData(invocation.io, `The schema ${name} of ${scope} would be deleted\n`);
+  await endDryRun(invocation, true);
 }
 
 function read(invocation: Invocation, name: string): Promise<Schema> {
