@@ -1,0 +1,89 @@
+package envcli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func snapshotOf(t *testing.T, body string) snapshot {
+	t.Helper()
+	s, problem := snapshot{}.confirmed(&response{status: 200, header: http.Header{"Etag": {"1"}}, body: []byte(body)}, time.Now())
+	if problem != nil {
+		t.Fatal(problem)
+	}
+	return s
+}
+
+func TestRejectedTokenOfAnIssuerIsRevokedAfterFiveMinutes(t *testing.T) {
+	s, start := snapshotOf(t, `{}`), time.Now()
+	for _, step := range []struct {
+		seconds time.Duration
+		reason  string
+		want    State
+	}{{0, "TOKEN_REJECTED", Away}, {299, "TOKEN_REJECTED", Away}, {300, "TOKEN_REJECTED", Revoked}, {301, "UNREACHABLE", Revoked}} {
+		if s = s.failed(&Error{Reason: step.reason}, true, start.Add(step.seconds*time.Second)); s.status.State != step.want {
+			t.Errorf("%v: got %s", step, s.status.State)
+		}
+	}
+}
+
+func TestSlowLoopGetsTheNewestStateWithAllChangedNames(t *testing.T) {
+	live := &Live{snapshot: snapshotOf(t, `{"A":"1","B":"","C":"1"}`), replaced: make(chan struct{})}
+	for change := range live.Changes(context.Background()) {
+		if change.Values.Get("A") == "2" {
+			if !slices.Equal(change.Changed, []string{"A", "B", "D"}) {
+				t.Errorf("got %v", change.Changed)
+			}
+			break
+		}
+		live.publish(snapshotOf(t, `{"A":"2","B":"","C":"1"}`))
+		live.publish(snapshotOf(t, `{"A":"2","C":"1","D":""}`))
+	}
+}
+
+func newClient(t *testing.T) (*Client, Config) {
+	t.Helper()
+	config := Config{Addresses: []string{"https://127.0.0.1:0"}, Token: "planted"}
+	client, err := New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client, config
+}
+
+func TestCancelledContextIsTheCauseOfTheError(t *testing.T) {
+	client, _ := newClient(t)
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	if _, err := client.Load(ctx, "web"); !errors.Is(err, context.Canceled) || Reason(err) != "CANCELLED" {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTokenOptionReplacesTheIdentityOfVariables(t *testing.T) {
+	t.Setenv("ENV_CLI_CERT", "administrator.pem")
+	client, _ := newClient(t)
+	if token, _ := client.members().config.credential(); token != "planted" {
+		t.Error("the token is not used")
+	}
+}
+
+func TestNoFormatShowsASecret(t *testing.T) {
+	client, config := newClient(t)
+	s := snapshotOf(t, `{"KEY":"planted"}`)
+	for _, value := range []any{config, client, s.values, &Live{snapshot: s}} {
+		var text strings.Builder
+		fmt.Fprintf(&text, "%v %+[1]v %#[1]v %[1]s %[1]d", value)
+		slog.New(slog.NewJSONHandler(&text, nil)).Info("", "value", value)
+		if strings.Contains(text.String(), "planted") {
+			t.Errorf("%T shows the secret", value)
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package envcli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+)
+
+// Error is the type of all errors of this package. It contains no secret.
+type Error struct {
+	// Reason is stable, such as "ENVIRONMENT_NOT_FOUND". docs/errors.md lists all reasons.
+	Reason  string
+	Message string
+	// Code is the class of a refusal, such as "not_found". It is empty without a response.
+	Code     string
+	Metadata map[string]string
+	// Status is the HTTP status, or 0 without a response.
+	Status int
+
+	cause error
+}
+
+func (e *Error) Error() string { return e.Reason + ": " + e.Message }
+
+// Unwrap returns the error of the context, if the context ended the call.
+func (e *Error) Unwrap() error { return e.cause }
+
+// Reason returns the reason of the [Error] in the chain of err, or "".
+func Reason(err error) string {
+	var own *Error
+	if errors.As(err, &own) {
+		return own.Reason
+	}
+	return ""
+}
+
+func errorf(reason, format string, args ...any) *Error {
+	return &Error{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+// isTemporary reports whether another attempt is safe and can succeed.
+func (e *Error) isTemporary() bool {
+	switch e.Reason {
+	case "UNREACHABLE", "RIGHTS_CHANGED", "DEADLINE_EXCEEDED":
+		return true
+	}
+	return e.Status == http.StatusServiceUnavailable || e.Reason == "TOO_BUSY"
+}
+
+var reasonByAgentCode = map[string]string{
+	"denied":          "ACCESS_DENIED",
+	"missing":         "ENVIRONMENT_NOT_FOUND",
+	"request-refused": "REQUEST_REFUSED",
+	"not-served":      "PATH_NOT_FOUND",
+	"code-variables":  "VARIABLES_INVALID",
+	"too-many-waits":  "TOO_BUSY",
+	"waiting":         "UNREACHABLE",
+	"expired":         "UNREACHABLE",
+}
+
+// refusalOf needs a reason in the body, because the 404 of a proxy is no deletion.
+func refusalOf(r *response, isCall bool) *Error {
+	var refusal Error
+	err := json.Unmarshal(r.body, &refusal)
+	refusal.Reason = cmp.Or(refusal.Reason, reasonByAgentCode[refusal.Code])
+	if err != nil || refusal.Reason == "" {
+		if r.status >= http.StatusInternalServerError {
+			return noResponse(r.address, fmt.Sprint("HTTP status ", r.status), isCall)
+		}
+		refusal = *errorf("OTHER", "%s returned HTTP status %d. Check that it is the HTTP API of env-cli", r.address, r.status)
+	}
+	refusal.Status = r.status
+	return &refusal
+}
+
+func noResponse(address, cause string, mayBeExecuted bool) *Error {
+	if mayBeExecuted {
+		return errorf("OUTCOME_UNKNOWN", "%s: %s. The call may have been executed; read the state before you repeat it", address, cause)
+	}
+	return errorf("UNREACHABLE", "%s: %s", address, cause)
+}
+
+// malformed omits the error of the decoder, which can quote a value.
+func malformed(r *response) *Error {
+	return errorf("MALFORMED_ANSWER", "the response of %s has an unexpected form. Check that it is the HTTP API of env-cli", r.address)
+}

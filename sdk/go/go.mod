@@ -1,0 +1,3 @@
+module env-cli.invalid/sdk/go
+
+go 1.23

@@ -1,0 +1,98 @@
+// The driver of the scenarios. test/sdks/driver.ts describes its arguments and its output.
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	envcli "env-cli.invalid/sdk/go"
+)
+
+type fields = map[string]any
+
+func report(event string, line fields) {
+	line["event"] = event
+	if err := json.NewEncoder(os.Stdout).Encode(line); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func reportValues(event string, values envcli.Values, line fields) {
+	log.Printf("%v %#[1]v", values)
+	line["level"], line["keyHash"] = values.Get("LEVEL"), fmt.Sprintf("%x", sha256.Sum256([]byte(values.Get("KEY"))))
+	report(event, line)
+}
+
+func reportStatuses(live *envcli.Live) {
+	for last := ""; ; time.Sleep(20 * time.Millisecond) {
+		s := live.Status()
+		line := fields{"state": s.State, "address": s.Address, "isAged": s.Age > 0, "reason": envcli.Reason(s.Problem), "message": fmt.Sprint(s.Problem)}
+		if text := fmt.Sprint(line); text != last {
+			last = text
+			reportValues("status", live.Current(), line)
+		}
+		if s.State == envcli.Closed {
+			return
+		}
+	}
+}
+
+func follow(ctx context.Context, live *envcli.Live) {
+	go func() {
+		for change := range live.Changes(ctx) {
+			reportValues("change", change.Values, fields{"state": change.State, "changed": append([]string{}, change.Changed...)})
+		}
+	}()
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		live.Close()
+	}()
+	reportStatuses(live)
+}
+
+func run(ctx context.Context, seconds, verb, name string) error {
+	timeout, err := time.ParseDuration(seconds + "s")
+	if err != nil {
+		return err
+	}
+	client, err := envcli.New(envcli.Config{Timeout: timeout})
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	log.Printf("%+v", client)
+	switch verb {
+	case "load":
+		values, err := client.Load(ctx, name)
+		if err != nil {
+			return err
+		}
+		reportValues("result", values, fields{})
+	case "call":
+		var response fields
+		if err := client.Call(ctx, name, json.RawMessage(os.Args[4]), &response); err != nil {
+			return err
+		}
+		report("result", fields{"response": response})
+	case "live":
+		live, err := client.Live(ctx, name)
+		if err != nil {
+			return err
+		}
+		follow(ctx, live)
+	}
+	return nil
+}
+
+func main() {
+	if err := run(context.Background(), os.Args[1], os.Args[2], os.Args[3]); err != nil {
+		log.Printf("%#v", err)
+		report("result", fields{"reason": envcli.Reason(err), "message": err.Error()})
+	}
+}

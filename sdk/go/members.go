@@ -1,0 +1,95 @@
+package envcli
+
+import (
+	"context"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// A backoff doubles with each failure. Half of each pause is random.
+type backoff struct{ first, max time.Duration }
+
+var (
+	retryBackoff = backoff{20 * time.Millisecond, 2 * time.Second}
+	// Each refused attempt is a record in the audit log.
+	revokedBackoff = backoff{time.Second, 30 * time.Second}
+)
+
+func (b backoff) pause(ctx context.Context, earlierFailures int) {
+	half := min(b.max, b.first<<min(earlierFailures, 10)) / 2
+	select {
+	case <-ctx.Done():
+	case <-time.After(half + rand.N(half)):
+	}
+}
+
+// members selects the address for each attempt.
+type members struct {
+	*transport
+	preferred atomic.Int64
+}
+
+// round tries each address at most once, and starts with the last one that worked.
+func (m *members) round(ctx context.Context, r request) (*response, *Error) {
+	var refusal, certificate *Error
+	var causes []string
+	first, count := m.preferred.Load(), int64(len(m.config.Addresses))
+	for i := first; i < first+count && ctx.Err() == nil; i++ {
+		result, problem := m.send(ctx, m.config.Addresses[i%count], r)
+		if problem == nil {
+			m.preferred.Store(i % count)
+			return result, nil
+		}
+		m.preferred.Store((i + 1) % count)
+		switch {
+		case problem.Reason == "UNREACHABLE":
+			causes = append(causes, problem.Message)
+		case problem.Reason == "CERTIFICATE_REFUSED":
+			certificate = problem
+		case problem.isTemporary():
+			refusal = problem
+		default:
+			return nil, problem
+		}
+		r.wait = 0
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	if certificate != nil {
+		if len(causes) == 0 {
+			return nil, certificate
+		}
+		causes = append(causes, certificate.Message)
+	}
+	return nil, errorf("UNREACHABLE", "check that the addresses are HTTP ports of running servers: %s", strings.Join(causes, "; "))
+}
+
+// retry repeats rounds until the timeout.
+func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
+	limited, cancel := context.WithTimeout(ctx, m.config.Timeout)
+	defer cancel()
+	var last *Error
+	for failures := 0; last == nil || limited.Err() == nil; failures++ {
+		result, problem := m.round(limited, r)
+		if problem == nil {
+			return result, nil
+		}
+		if !problem.isTemporary() {
+			problem.cause = ctx.Err()
+			return nil, problem
+		}
+		// A round that the timeout has interrupted explains less than the one before it.
+		if last == nil || limited.Err() == nil {
+			last = problem
+		}
+		retryBackoff.pause(limited, failures)
+	}
+	if ctx.Err() == context.Canceled {
+		last = errorf("CANCELLED", "the context was cancelled. The request changed nothing")
+	}
+	last.cause = ctx.Err()
+	return nil, last
+}

@@ -1,0 +1,157 @@
+package envcli
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	responseBytesMax = 64 << 20
+	// A member closes an unused connection after 75 seconds.
+	idleTimeMax        = time.Minute
+	idleConnectionsMax = 100
+)
+
+// A request is a call if it has a body, and otherwise a read of values.
+type request struct {
+	target string
+	body   []byte
+	etag   string
+	wait   time.Duration
+}
+
+type response struct {
+	address string
+	status  int
+	header  http.Header
+	body    []byte
+}
+
+// A transport sends single requests. It follows no redirect and uses no proxy.
+type transport struct {
+	config      Config
+	attemptTime time.Duration
+	reads       *http.Transport
+	// Each call has a new connection. On an old one, a member that has gone would leave the outcome unknown.
+	calls *http.Transport
+}
+
+func newTransport(config Config) *transport {
+	t := &transport{config: config, attemptTime: config.Timeout / time.Duration(min(len(config.Addresses), 3))}
+	dialer := &net.Dialer{Timeout: t.attemptTime}
+	t.reads = &http.Transport{
+		IdleConnTimeout:     idleTimeMax,
+		MaxIdleConnsPerHost: idleConnectionsMax,
+		DialContext:         dialer.DialContext,
+		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			settings, problem := config.tls()
+			if problem != nil {
+				return nil, problem
+			}
+			return (&tls.Dialer{NetDialer: dialer, Config: settings}).DialContext(ctx, network, address)
+		},
+	}
+	t.calls = t.reads.Clone()
+	t.calls.DisableKeepAlives = true
+	return t
+}
+
+// send returns a successful response.
+func (t *transport) send(ctx context.Context, address string, r request) (*response, *Error) {
+	credential, problem := t.config.credential()
+	if problem != nil {
+		return nil, problem
+	}
+	result, problem := t.exchange(ctx, address, r, credential)
+	if problem == nil || (problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden) {
+		return result, problem
+	}
+	// The end of a token that was replaced during the request is no revocation.
+	newest, unreadable := t.config.credential()
+	if unreadable != nil || newest == credential {
+		return nil, problem
+	}
+	return t.exchange(ctx, address, r, newest)
+}
+
+func (t *transport) exchange(ctx context.Context, address string, r request, credential string) (*response, *Error) {
+	var mayBeExecuted atomic.Bool
+	method, via, url := http.MethodPost, t.calls, address+r.target
+	if r.body != nil {
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { mayBeExecuted.Store(true) }})
+	} else {
+		method, via, url = http.MethodGet, t.reads, fmt.Sprintf("%s&wait=%d", url, r.wait/time.Second)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.wait+t.attemptTime)
+		defer cancel()
+	}
+	sent, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(r.body))
+	if err != nil {
+		return nil, errorf("INVALID_FIELD", "%s must have the form https://HOST:PORT", address)
+	}
+	sent.Header = t.headers(r, credential)
+	received, err := via.RoundTrip(sent)
+	if err != nil {
+		return nil, connectionError(address, err, mayBeExecuted.Load())
+	}
+	defer received.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(received.Body, responseBytesMax+1))
+	if err != nil {
+		return nil, connectionError(address, err, mayBeExecuted.Load())
+	}
+	if len(body) > responseBytesMax {
+		return nil, errorf("MALFORMED_ANSWER", "the response of %s exceeds %d bytes. Request less data", address, responseBytesMax)
+	}
+	result := &response{address, received.StatusCode, received.Header, body}
+	if result.status == http.StatusOK || (result.status == http.StatusNotModified && r.etag != "") {
+		return result, nil
+	}
+	return nil, refusalOf(result, r.body != nil)
+}
+
+func (t *transport) headers(r request, credential string) http.Header {
+	header := http.Header{"X-Env-Cli": {"true"}, "Content-Type": {"application/json"}}
+	if r.etag != "" {
+		header.Set("If-None-Match", r.etag)
+	}
+	if t.config.Agent != "" {
+		header.Set("X-Env-Cli-Agent", credential)
+	} else if credential != "" {
+		header.Set("Authorization", "Bearer "+credential)
+	}
+	return header
+}
+
+// connectionError quotes no error of net/http, which can contain a part of the response.
+func connectionError(address string, err error, mayBeExecuted bool) *Error {
+	var (
+		own        *Error
+		unverified *tls.CertificateVerificationError
+		network    *net.OpError
+	)
+	cause := "no complete HTTP response"
+	switch {
+	case errors.As(err, &own):
+		return own
+	case errors.As(err, &unverified):
+		return errorf("CERTIFICATE_REFUSED", "%s: %v. Check the address and ENV_CLI_CA", address, unverified.Err)
+	case errors.Is(err, context.DeadlineExceeded):
+		cause = "no response in time"
+	case errors.As(err, &network):
+		cause = network.Err.Error()
+		if network.Op == "remote error" && strings.Contains(cause, "certificate") {
+			return errorf("CERTIFICATE_REFUSED", "%s: %s. Check ENV_CLI_CERT and ENV_CLI_KEY", address, cause)
+		}
+	}
+	return noResponse(address, cause, mayBeExecuted)
+}
