@@ -14,7 +14,7 @@ import { addIdentityVerbs } from './verbs/identities/identity-commands.ts';
 import { addMirrorVerbs } from './verbs/mirrors/mirror-commands.ts';
 import { addProgramVerbs } from './verbs/program/program-commands.ts';
 import { addFederationVerbs } from './verbs/regions/region-commands.ts';
-import { assertCommandIsSeparated } from './verbs/run/run-arguments.ts';
+import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { topics } from './help/topics.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
@@ -39,13 +39,15 @@ ${topicLines.join('\n')}`;
 /** Runs the program. `args` does not contain the program name. Returns the exit code. Rejects only if the program has a bug. */
 export async function runProgram(args: readonly string[], io: Io): Promise<number> {
   const state: ProgramState = { io, invocation: null, verb: '', exitCode: exitCodes.ok, color: 'auto' };
+  let hint: string | null = null;
   try {
     const program = createProgram(state);
     const [first, ...others] = args;
     // Most programs have this option. It does the same as the verb.
     const words = first === '--version' ? ['version', ...others] : [...args];
-    assertCommandIsSeparated(program, words);
-    await program.parseAsync(words, { from: 'user' });
+    const completed = completeRunArguments(program, words, io.env);
+    hint = completed.hint;
+    await program.parseAsync(completed.words, { from: 'user' });
     return state.exitCode;
   } catch (error) {
     // The reader has closed the pipe, as in `env-cli list | head`.
@@ -53,6 +55,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     const failure = failureOf(error, { ...state.invocation?.attempt, namespace: state.invocation?.settings.namespace }, io.now());
     await printMessage(io, `${styleFor(io.stderr, io, state.color).red('env-cli:')} ${failure.message}`).catch(() => undefined);
+    if (hint !== null) await printMessage(io, hint).catch(() => undefined);
     // A message that contains a command already says what to do next.
     const isHelpUseful = failure.exitCode === exitCodes.usage && state.verb !== '' && !failure.message.includes("'env-cli ");
     if (isHelpUseful) await printMessage(io, helpHint(state.verb)).catch(() => undefined);

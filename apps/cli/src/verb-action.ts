@@ -4,6 +4,7 @@ import type { Invocation } from './invocation.ts';
 import type { Io } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
 import { styleFor } from './output/style.ts';
+import { dotReplacerOf } from './project/dot-arguments.ts';
 import type { Color } from './settings/global-options.ts';
 import { loginChangesDone } from './settings/logins.ts';
 import { readOwnSettings, readSettings, type Flags } from './settings/settings.ts';
@@ -40,10 +41,12 @@ export function setAction<F extends object>(
 ): void {
   command.action(async (...actionArguments: unknown[]) => {
     state.verb = pathOf(command);
-    const operands = actionArguments.slice(0, -2);
-    const flags = command.optsWithGlobals<Flags & F>();
     const verb = state.verb.replace(/^\S+ /, '');
-    const settings = (verb.startsWith('context ') ? readOwnSettings : readSettings)(flags, state.io.env);
+    const parsed = { operands: actionArguments.slice(0, -2), flags: command.optsWithGlobals<Flags & F>() };
+    const replaceDots = verb === 'setup' ? null : dotReplacerOf(command, parsed);
+    const folder = replaceDots && (await (await import('./project/folder-selection.ts')).selectFolder(parsed.flags, state.io));
+    const { operands, flags } = folder === null ? parsed : replaceDots!(folder.choice.environment);
+    const settings = folder?.settings ?? (verb.startsWith('context ') ? readOwnSettings : readSettings)(flags, state.io.env);
     state.color = settings.color;
     const output = flags.output ?? 'table';
     const pager = paged && settings.pager !== null ? await pagerFor(state.io, settings.pager) : null;

@@ -113,7 +113,7 @@ export function filledNamesArgument(text: string, before: readonly string[] = []
 /** The scope of a link grant or a schema. The whole namespace must be written as `/` or `*`, and becomes the empty string. */
 export function scopeArgument(text: string): string {
   if (text === '/' || text === '*') return '';
-  if (/^[a-z0-9][a-z0-9._/-]*$/.test(text)) return text;
+  if (text === '.' || /^[a-z0-9][a-z0-9._/-]*$/.test(text)) return text;
   throw new InvalidArgumentError('Write payments/prod for one environment, payments/ for all below it, or / for all.');
 }
 

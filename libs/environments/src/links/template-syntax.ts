@@ -1,5 +1,5 @@
 import type { Reference } from '@env-cli/keyspace';
-import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
+import { decodeUtf8, encodeUtf8, percentEncoded, templateForms, templateToken } from '@env-cli/support';
 
 import { linkLimits } from './link-limits.ts';
 
@@ -9,19 +9,16 @@ export interface ParsedTemplate {
   readonly references: readonly Reference[];
 }
 
-const token = /\$\$\{|\$\{(?:(?:([a-z0-9][a-z0-9._/-]*):)?([A-Za-z_][\w.-]*)(\|url)?\})?/g;
-
 /** The problem names a position and quotes nothing, because the template can be secret. */
 export function parseTemplate(text: string): ParsedTemplate | { readonly problem: string } {
   const references: Reference[] = [];
   let [literal, end] = ['', 0];
-  for (const { 0: whole, 1: environment = '', 2: variable, 3: filter, index } of text.matchAll(token)) {
+  for (const { 0: whole, 1: environment = '', 2: variable, 3: filter, index } of text.matchAll(templateToken)) {
     literal += text.slice(end, index);
     end = index + whole.length;
     if (whole === '$${') literal += '${';
     else if (variable === undefined) {
-      const forms = '${NAME}, ${ENVIRONMENT:NAME} or ${NAME|url}, and $${ for a literal ${';
-      return { problem: `has an invalid reference at character ${index + 1}; write ${forms}` };
+      return { problem: `has an invalid reference at character ${index + 1}; write ${templateForms}` };
     } else if (references.length === linkLimits.templatePartsMax)
       return { problem: `can contain at most ${linkLimits.templatePartsMax} references` };
     else references.push({ at: encodeUtf8(literal).length, environment, variable, isUrl: filter !== undefined });
@@ -57,13 +54,5 @@ function joined(
   return (
     references.map((reference, index) => pieceBefore(index) + showReference(reference, index)).join('') +
     pieceBefore(references.length)
-  );
-}
-
-/** Leaves only the unreserved characters of RFC 3986, so that the result is valid in every part of a URL. */
-function percentEncoded(value: string): string {
-  return encodeURIComponent(value).replaceAll(
-    /[!'()*]/g,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
 }

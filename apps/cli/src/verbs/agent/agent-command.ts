@@ -5,6 +5,7 @@ import { addExamples } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addCodeVariableOptions } from '../run/code-variable-options.ts';
 import type { AgentFlags } from './agent-options.ts';
+import { addCacheOptions } from './cache-options.ts';
 
 export function addAgentVerb(program: Command, state: ProgramState): void {
   const agent = program
@@ -22,17 +23,25 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     .option('--listen-key <file>', 'private key (PEM) of --listen-cert')
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
     .option('--file <file>', 'keep a file up to date: [ENVIRONMENT=][FORMAT:]PATH; can be repeated', repeatedArgument)
-    .option('--file-mode <mode>', 'permissions of the files (default: 0600)')
-    .option('--file-owner <uid:gid>', 'owner of the files (default: that of the previous file)')
-    .option('--cache-dir <directory>', 'directory of the encrypted cache, for a start without the cluster')
-    .option('--cache-key-file <file>', 'key of the cache: 32 bytes, raw, hexadecimal or base64')
+    .option('--variable-file <file>', 'keep one value in a file: [ENVIRONMENT=]NAME:PATH; can be repeated', repeatedArgument)
     .option(
-      '--max-age <duration>',
-      'stop serving values that the cluster has not confirmed for this time (default: 7d)',
-      durationArgument,
+      '--template <files>',
+      'keep a copy of a file with ${NAME} replaced: [ENVIRONMENT=]TEMPLATE:PATH; can be repeated',
+      repeatedArgument,
     )
+    .option('--file-mode <mode>', 'permissions of the files (default: 0600)')
+    .option(
+      '--file-owner <user:group>',
+      'owner and group of the files, as names or numbers (default: those of the previous file)',
+    )
+    .addOption(
+      new Option('--reload-command <command>', 'run this shell command after files have changed').conflicts('reloadPidFile'),
+    )
+    .option('--reload-timeout <duration>', 'time limit of --reload-command (default: 30s)', durationArgument)
+    .option('--reload-pid-file <file>', 'signal the process of this file after files have changed')
+    .option('--reload-signal <name>', 'signal for --reload-pid-file (default: HUP)')
     .addOption(new Option('--once', 'write the files and exit').conflicts(['passwordFile', 'probeListen']));
-  addCodeVariableOptions(agent);
+  addCodeVariableOptions(addCacheOptions(agent));
   addExamples(
     agent,
     [
@@ -42,6 +51,8 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
       'env-cli agent payments/prod --once --file /run/payments/config.json',
       'env-cli agent payments/prod --once --file systemd:/run/payments/env',
       'env-cli agent shop/web shop/db --file shop/db=env-file:/run/shop/db',
+      'env-cli agent shop/web --variable-file TLS_KEY:/run/shop/key.pem --reload-pid-file /run/nginx.pid',
+      "env-cli agent shop/web --template shop.conf.in:/run/shop/shop.conf --reload-command 'systemctl reload shop'",
     ],
     `A name that ends with / is a prefix: the agent serves all its environments.
 Responses and files contain secrets. The formats are those of 'env-cli export'. To read the values:

@@ -7,19 +7,17 @@ import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import type { CodeVariableFlags } from '../run/code-variable-options.ts';
 import { addressDefault, isLoopbackHost, parseAddress, type Address } from './address.ts';
-import { fileOptionsOf, type FileFlags, type FileOptions } from './file-options.ts';
+import { ageMsMaxDefault, type CacheFlags, cacheOptionsOf } from './cache-options.ts';
+import { environmentsOf, type FileFlags, type FileOptions, fileOptionsOf } from './file-options.ts';
+import { type Reload, type ReloadFlags, reloadOf } from './reloader.ts';
 import type { CertificateFiles } from './site-certificate.ts';
 
-export interface AgentFlags extends FileFlags, CodeVariableFlags {
+export interface AgentFlags extends FileFlags, CodeVariableFlags, CacheFlags, ReloadFlags {
   readonly listen?: string | false;
   readonly listenCert?: string;
   readonly listenKey?: string;
   readonly passwordFile?: string;
   readonly probeListen?: string;
-  readonly cacheDir?: string;
-  readonly cacheKeyFile?: string;
-  /** In milliseconds. */
-  readonly maxAge?: number;
   readonly once?: boolean;
 }
 
@@ -34,41 +32,46 @@ export interface AgentOptions {
   readonly passwordFile: string | null;
   readonly password: string | null;
   readonly files: readonly FileOptions[];
+  readonly reload: Reload | null;
   readonly codeVariables: CodeVariableFlags;
   readonly ageMsMax: number;
   readonly live: { readonly cache?: LiveCacheOptions };
 }
 
-const ageMsMaxDefault = 7 * 86_400_000;
+const fileFlags = '--file, --variable-file or --template';
 const confirmMs = { min: 60_000, max: 86_400_000 } as const;
 const passwordLength = { min: 16, max: 1024 } as const;
 
 /** Checks the command line, and reads the password. */
 export function agentOptionsOf(names: readonly string[], flags: AgentFlags): AgentOptions {
-  const { cacheDir, cacheKeyFile, passwordFile, probeListen, maxAge: ageMsMax = ageMsMaxDefault } = flags;
+  const { cacheKeyFile, passwordFile, probeListen, maxAge: ageMsMax = ageMsMaxDefault } = flags;
   const { listenCert: certFile, listenKey: keyFile } = flags;
   const followed = [...new Set(names)];
   const prefixes = followed.filter((name) => name.endsWith('/'));
   const listen = listenOf(flags);
   const files = fileOptionsOf(flags, followed);
-  const environments = [...new Set([...followed, ...files.map(({ environment }) => environment)])].filter(
-    (name) => !name.endsWith('/'),
-  );
+  const environments = [...new Set([...followed, ...files.flatMap(environmentsOf)])].filter((name) => !name.endsWith('/'));
   if (listen === null && prefixes.length > 0)
     throw usageError(`the prefix ${prefixes[0]} is served only by HTTP. Name the environments of the files`);
   if ((certFile === undefined) !== (keyFile === undefined) || (certFile !== undefined && listen === null))
     throw usageError('--listen-cert and --listen-key require each other, and an address to listen on');
   if (listen === null && files.length === 0)
-    throw usageError(`${flags.once === true ? '--once' : '--no-listen'} requires --file`);
-  const paths = [...files.map(({ path }) => path), cacheKeyFile, passwordFile, ...new Set([certFile, keyFile])].flatMap((path) =>
-    path === undefined ? [] : [resolve(path)],
+    throw usageError(`${flags.once === true ? '--once' : '--no-listen'} requires ${fileFlags}`);
+  const reload = reloadOf(flags);
+  if (reload !== null && files.length === 0) throw usageError(`a reload requires ${fileFlags}`);
+  const templates = files.flatMap(({ format }) =>
+    typeof format === 'string' || format.source === null ? [] : [resolve(format.source)],
   );
+  const paths = [
+    ...files.map(({ path }) => path),
+    cacheKeyFile,
+    passwordFile,
+    flags.reloadPidFile,
+    ...new Set([certFile, keyFile, ...templates]),
+  ].flatMap((path) => (path === undefined ? [] : [resolve(path)]));
   const repeated = paths.find((path, index) => paths.indexOf(path) !== index);
   if (repeated !== undefined) throw usageError(`${repeated} is named twice. Use another path for each file`);
-  if ((cacheDir === undefined) !== (cacheKeyFile === undefined))
-    throw usageError(
-      '--cache-dir and --cache-key-file require each other. Create a key with (umask 077; head -c 32 /dev/urandom > cache.key)',
-    );
+  const cache = cacheOptionsOf(flags);
   return {
     environments,
     prefixes,
@@ -80,10 +83,8 @@ export function agentOptionsOf(names: readonly string[], flags: AgentFlags): Age
     files,
     codeVariables: flags,
     ageMsMax,
-    live:
-      cacheDir === undefined || cacheKeyFile === undefined
-        ? {}
-        : { cache: { directory: cacheDir, key: { file: cacheKeyFile }, ageMsMax, confirmMs: confirmMsOf(ageMsMax) } },
+    reload,
+    live: cache === null ? {} : { cache: { ...cache, confirmMs: confirmMsOf(ageMsMax) } },
   };
 }
 

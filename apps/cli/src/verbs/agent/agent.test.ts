@@ -87,6 +87,12 @@ test.each<[AgentFlags, string]>([
   [{ file: ['a=key'], cacheDir: 'cache', cacheKeyFile: 'key' }, 'named twice'],
   [{ fileMode: '666' }, 'invalid --file-mode'],
   [{ fileOwner: 'shop' }, 'Write UID:GID as numbers'],
+  [{ fileOwner: '1:no-such-group' }, 'names that this machine knows'],
+  [{ variableFile: ['KEY=x'] }, 'write NAME:PATH'],
+  [{ variableFile: ['KEY:x'] }, 'one of a, b'],
+  [{ reloadCommand: 'true' }, 'a reload requires --file'],
+  [{ reloadSignal: 'HUP' }, 'requires --reload-pid-file'],
+  [{ reloadSignal: 'KILL', reloadPidFile: 'pid' }, 'invalid --reload-signal'],
   [{ listenCert: 'site.pem' }, 'require each other'],
   [{ cacheDir: 'cache' }, 'require each other'],
 ])('the agent refuses the options %j', (flags, message) => {

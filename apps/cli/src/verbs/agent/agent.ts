@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
+import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage, type Io } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
@@ -11,6 +12,7 @@ import { FollowedEnvironment } from './followed-environment.ts';
 import { listen, type Listener } from './listener.ts';
 import { OutputFile } from './output-file.ts';
 import { Outputs } from './outputs.ts';
+import { Reloader } from './reloader.ts';
 import { writeOnce } from './write-once.ts';
 import { connectAgent, type AgentConnection } from './agent-router.ts';
 import { FollowedPrefix } from './followed-prefix.ts';
@@ -22,7 +24,8 @@ import { keepHeapSmall } from './small-heap.ts';
 export async function agent(invocation: Invocation, names: readonly string[], flags: AgentFlags): Promise<void> {
   const { io, settings } = invocation;
   const options = agentOptionsOf(names, flags);
-  const files = options.files.map((file) => new OutputFile(file));
+  const reloader = new Reloader(options.reload, io, logOf(io));
+  const files = options.files.map((file) => new OutputFile(file, () => reloader.onFileChanged()));
   // Without a listener, SIGHUP ends the program. This one covers the start and the end.
   if (flags.once !== true) process.on('SIGHUP', ignore);
   await noteIgnoredToken(io, settings);
@@ -30,9 +33,16 @@ export async function agent(invocation: Invocation, names: readonly string[], fl
   const connection = await connectAgent(invocation, options.prefixes.length > 0);
   try {
     for (const file of files) await file.prepare();
-    if (flags.once === true) await writeOnce(invocation, connection, options, files);
-    else await withInterruption(io, { endsAtSecondSignal: true }, (signal) => serve(io, connection, options, files, signal));
+    if (flags.once === true) {
+      await writeOnce(invocation, connection, options, files);
+      if (!(await reloader.flush())) throw refusedError('the files were written, but the reload failed');
+    } else
+      await withInterruption(io, { endsAtSecondSignal: true }, (signal) =>
+        serve(io, connection, options, { files, reloader }, signal),
+      );
   } finally {
+    // The next agent would find equal files, and not reload.
+    await reloader.flush();
     await connection.router.close();
     process.off('SIGHUP', ignore);
   }
@@ -40,15 +50,19 @@ export async function agent(invocation: Invocation, names: readonly string[], fl
 
 function ignore(): void {}
 
+/** The agent continues if the reader of its log has ended. */
+function logOf(io: Io): (line: string) => void {
+  return (line) => void printMessage(io, `env-cli agent: ${oneLine(line)}`).catch(ignore);
+}
+
 async function serve(
   io: Io,
   { router, client }: AgentConnection,
   options: AgentOptions,
-  files: readonly OutputFile[],
+  { files, reloader }: { readonly files: readonly OutputFile[]; readonly reloader: Reloader },
   interrupted: AbortSignal,
 ): Promise<void> {
-  // The agent continues if the reader of its log has ended.
-  const log = (line: string): void => void printMessage(io, `env-cli agent: ${oneLine(line)}`).catch(ignore);
+  const log = logOf(io);
   const { codeVariables, passwordFile, certificate } = options;
   const prefixes = options.prefixes.map((prefix) => new FollowedPrefix(prefix, options, log));
   const polls = new LongPolls();
@@ -108,6 +122,7 @@ async function serve(
       outputs.notify();
     };
     await Promise.all([
+      reloader.run(signal),
       outputs.run(signal),
       ...environments.map((each) => each.run(router, signal, () => onChange([each.name]))),
       ...prefixes.map((each) => each.run(router, signal, onChange)),

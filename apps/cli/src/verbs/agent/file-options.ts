@@ -2,23 +2,23 @@ import { type ExportFormat, exportFormats, foreignFormatOf, formatByEnding } fro
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
+import { type Owner, ownerOf } from './file-owner.ts';
+import { type FileTemplate, readTemplate, referencesOf } from './file-template.ts';
 import { formatNamed } from './served.ts';
 
 export interface FileFlags {
   readonly file?: readonly string[];
+  readonly variableFile?: readonly string[];
+  readonly template?: readonly string[];
   readonly fileMode?: string;
   readonly fileOwner?: string;
 }
 
-export interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
-
 export interface FileOptions {
+  /** For a template, the first of its environments in alphabetical order. */
   readonly environment: string;
   readonly path: string;
-  readonly format: ExportFormat;
+  readonly format: ExportFormat | FileTemplate;
   readonly mode: number;
   /** Null: the owner of the previous file. */
   readonly owner: Owner | null;
@@ -26,13 +26,24 @@ export interface FileOptions {
   readonly endingWarning: string | null;
 }
 
+type NamedFile = Omit<FileOptions, 'mode' | 'owner'>;
+
 export function fileOptionsOf(
-  { file = [], fileMode = '0600', fileOwner }: FileFlags,
+  { file = [], variableFile = [], template = [], fileMode = '0600', fileOwner }: FileFlags,
   environments: readonly string[],
 ): readonly FileOptions[] {
   const mode = modeOf(fileMode);
   const owner = fileOwner === undefined ? null : ownerOf(fileOwner);
-  return file.map((text) => ({ ...fileOf(text, environments), mode, owner }));
+  return [
+    ...file.map((text) => fileOf(text, environments)),
+    ...variableFile.map((text) => variableFileOf(text, environments)),
+    ...template.map((text) => templateFileOf(text, environments)),
+  ].map((each) => ({ ...each, mode, owner }));
+}
+
+/** The environments whose values a file contains. */
+export function environmentsOf({ environment, format }: FileOptions): readonly string[] {
+  return typeof format === 'string' ? [environment] : [...new Set(referencesOf(format).map((each) => each.environment))];
 }
 
 function modeOf(text: string): number {
@@ -40,24 +51,41 @@ function modeOf(text: string): number {
   return Number.parseInt(text, 8);
 }
 
-/** Takes only numbers, because the user can belong to another container. */
-function ownerOf(text: string): Owner {
-  const [, uid, gid] = /^(\d{1,9}):(\d{1,9})$/.exec(text) ?? [];
-  if (uid === undefined)
-    throw usageError(`invalid --file-owner '${text}'. Write UID:GID as numbers, such as "$(id -u shop):$(id -g shop)"`);
-  return { uid: Number(uid), gid: Number(gid) };
+function isFollowed(name: string, environments: readonly string[]): boolean {
+  return !name.endsWith('/') && environments.some((each) => (each.endsWith('/') ? name.startsWith(each) : name === each));
 }
 
-function fileOf(text: string, environments: readonly string[]): Omit<FileOptions, 'mode' | 'owner'> {
+function onlyOf(environments: readonly string[]): string | undefined {
+  return environments.length === 1 && !environments[0]!.endsWith('/') ? environments[0] : undefined;
+}
+
+/** `advice` starts the message if the agent does not follow the environment. */
+function environmentOf(named: string | undefined, environments: readonly string[], advice: string): string {
+  const environment = named ?? onlyOf(environments);
+  if (environment !== undefined && isFollowed(environment, environments)) return environment;
+  throw usageError(`${advice}, with one of ${environments.map((each) => each.replace(/\/$/, '/NAME')).join(', ')}`);
+}
+
+function variableFileOf(text: string, environments: readonly string[]): NamedFile {
+  const [, named, variable, path] = /^(?:([^=:]*)=)?([A-Za-z_][\w.-]*):(.+)$/s.exec(text) ?? [];
+  if (variable === undefined || path === undefined) throw usageError(`--variable-file ${text}: write NAME:PATH`);
+  const environment = environmentOf(named, environments, `--variable-file ${text}: write ENVIRONMENT=NAME:PATH`);
+  return { environment, path, format: { source: null, parts: [{ environment, variable, isUrl: false }] }, endingWarning: null };
+}
+
+function templateFileOf(text: string, environments: readonly string[]): NamedFile {
+  // The template can be on a drive of Windows.
+  const [, named, source, path] = /^(?:([^=:]*)=)?((?:[A-Za-z]:\\)?[^:]+):(.+)$/s.exec(text) ?? [];
+  if (source === undefined || path === undefined) throw usageError(`--template ${text}: write TEMPLATE:PATH`);
+  const format = readTemplate(source, named ?? onlyOf(environments), (name) => isFollowed(name, environments));
+  const names = referencesOf(format).map(({ environment }) => environment);
+  return { environment: names.toSorted()[0]!, path, format, endingWarning: null };
+}
+
+function fileOf(text: string, environments: readonly string[]): NamedFile {
   // A format has at least two letters, and a drive of Windows has one.
   const [, named, formatName, path = ''] = /^(?:([^=]*)=)?(?:([a-z-]{2,}):)?(.*)$/s.exec(text)!;
-  const environment = named ?? (environments.length === 1 ? environments[0] : undefined);
-  const isFollowed = (name: string): boolean =>
-    environments.some((each) => (each.endsWith('/') ? name.startsWith(each) : name === each));
-  if (environment === undefined || environment.endsWith('/') || !isFollowed(environment))
-    throw usageError(
-      `--file ${text}: write ENVIRONMENT=PATH, with one of ${environments.map((each) => each.replace(/\/$/, '/NAME')).join(', ')}`,
-    );
+  const environment = environmentOf(named, environments, `--file ${text}: write ENVIRONMENT=PATH`);
   if (path === '') throw usageError(`--file ${text}: the path is missing`);
   const wanted = formatName ?? formatByEnding(path) ?? foreignFormatOf(path) ?? 'dotenv';
   const format = formatNamed(wanted);

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
 
 import type { Client, LiveStatus } from '@env-cli/client';
-import { formatExport, type RevealedVariable } from '@env-cli/formats';
+import { type ExportFormat, formatExport, type RevealedVariable } from '@env-cli/formats';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { AgentOptions } from './agent-options.ts';
@@ -26,14 +26,17 @@ export class FileRemover {
   }
 
   remove(file: OutputFile, { kind }: NoValues, cache: LiveStatus['cache']): Promise<Removal> {
+    const { format } = file.options;
+    // Earlier versions had no templates.
+    if (typeof format !== 'string') return file.remove();
     return file.remove(async () => {
       if (cache !== null && this.#cacheFiles.includes(basename(cache.path))) return true;
-      return kind === 'missing' && (await this.#hasLastVariables(file).catch(() => false));
+      return kind === 'missing' && (await this.#hasLastVariables(file, format).catch(() => false));
     });
   }
 
-  async #hasLastVariables(file: OutputFile): Promise<boolean> {
-    const { environment, format } = file.options;
+  async #hasLastVariables(file: OutputFile, format: ExportFormat): Promise<boolean> {
+    const { environment } = file.options;
     if (!this.#lastVariables.has(environment)) this.#lastVariables.set(environment, this.#readBeforeDeletion(environment));
     const variables = await this.#lastVariables.get(environment)!;
     return variables !== null && (await file.contains(await formatExport(variables, format)));

@@ -16,7 +16,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { describeWhere, rootMissing } from '../../../../../test/support/capability.ts';
-import type { FileOptions } from './file-options.ts';
+import { type FileOptions, fileOptionsOf } from './file-options.ts';
 import { OutputFile } from './output-file.ts';
 
 let folder: string;
@@ -110,6 +110,16 @@ describeWhere('owners', rootMissing, () => {
     const file = await ownedBy1234();
     chmodSync(dirname(path), 0o1777);
     expect([await file.replace('A=1\n'), statSync(path).uid]).toEqual([[expect.stringContaining('--file-owner 1234:5678')], 0]);
+  });
+
+  test.each([
+    ['daemon', '1:1'],
+    ['daemon:root', '1:0'],
+    [':daemon', '0:1'],
+    ['1000680000:7', '1000680000:7'],
+  ])('--file-owner %s gives a file to %s', async (fileOwner, expected) => {
+    await (await prepared(fileOptionsOf({ file: [path], fileOwner }, ['a'])[0])).replace('A=1\n');
+    expect(ownerOf(path)).toBe(expected);
   });
 
   test('--file-owner changes the owner of an equal file', async () => {

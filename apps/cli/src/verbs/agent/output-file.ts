@@ -3,8 +3,11 @@ import type { Stats } from 'node:fs';
 import { lchown, lstat, mkdir, open, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
-import { refusedError } from '../../errors/cli-error.ts';
-import type { FileOptions, Owner } from './file-options.ts';
+import { CliError, refusedError } from '../../errors/cli-error.ts';
+import type { CodeVariableRule } from '../run/code-variables.ts';
+import { contentOf, type FileContent, type FileValues, isVariableGone } from './file-content.ts';
+import type { FileOptions } from './file-options.ts';
+import type { Owner } from './file-owner.ts';
 import { FileRecord } from './file-record.ts';
 
 /** `kept`: nothing shows that an agent wrote the file. */
@@ -19,12 +22,15 @@ export function describeRemoval({ path, environment }: FileOptions, removal: Exc
 export class OutputFile {
   readonly options: FileOptions;
   readonly #record: FileRecord;
+  readonly #onChanged: () => void;
   readonly #temporaryPrefix: string;
   /** Outlasts a removal of the file. */
   #previousOwner: Owner | null = null;
   #ownerWarning: string | null = null;
 
-  constructor(options: FileOptions) {
+  /** `onChanged` is called after each write and each removal. */
+  constructor(options: FileOptions, onChanged: () => void = () => undefined) {
+    this.#onChanged = onChanged;
     this.options = options;
     this.#record = new FileRecord(options);
     this.#temporaryPrefix = `.${basename(options.path)}.env-cli-`;
@@ -41,6 +47,16 @@ export class OutputFile {
         if (name.startsWith(this.#temporaryPrefix)) await rm(join(dirname(path), name), { force: true });
       }
     });
+  }
+
+  /** Like {@link contentOf}, but removes the file of a variable that is gone. */
+  async contentFrom(values: FileValues, rule: CodeVariableRule): Promise<FileContent> {
+    try {
+      return await contentOf(this.options, values, rule);
+    } catch (error) {
+      if (!isVariableGone(this.options, error) || (await this.remove()) !== 'removed') throw error;
+      throw new CliError(error.exitCode, `${error.message}. ${this.options.path} was removed`);
+    }
   }
 
   /** Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload. */
@@ -66,7 +82,7 @@ export class OutputFile {
   }
 
   /** Removes the file only if an agent wrote it for this environment. `isUnrecorded` decides that for a file without a record. */
-  remove(isUnrecorded: () => Promise<boolean>): Promise<Removal> {
+  remove(isUnrecorded: () => Promise<boolean> = () => Promise.resolve(false)): Promise<Removal> {
     return this.#withPath(async () => {
       const stats = await this.#stats();
       if (stats === null) return 'absent';
@@ -74,6 +90,7 @@ export class OutputFile {
       if (writer === 'other' || (writer === 'unknown' && !(this.#hasMode(stats) && (await isUnrecorded())))) return 'kept';
       this.#previousOwner ??= stats;
       await rm(this.options.path, { force: true });
+      this.#onChanged();
       await this.#record.remove();
       return 'removed';
     });
@@ -92,6 +109,7 @@ export class OutputFile {
       this.#ownerWarning = await this.#setOwner(file);
       await file.sync();
       await rename(temporaryPath, path);
+      this.#onChanged();
       return await file.stat();
     } finally {
       await file.close();

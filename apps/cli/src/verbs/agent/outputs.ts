@@ -1,13 +1,12 @@
-import { FormatError } from '@env-cli/formats';
+import { FormatError, type RevealedVariable } from '@env-cli/formats';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { codeVariableNotice, type CodeVariableRule } from '../run/code-variables.ts';
 import { UpdateNotices } from '../run/update-notices.ts';
-import { contentOf } from './file-content.ts';
+import { environmentsOf } from './file-options.ts';
 import type { FileRemover } from './file-remover.ts';
 import type { FollowedEnvironment } from './followed-environment.ts';
 import { describeRemoval, type OutputFile } from './output-file.ts';
-import type { Served } from './served.ts';
 import type { FollowedPrefix } from './followed-prefix.ts';
 
 /** Interval of the checks without a change. They repeat failed writes, restore files and notice outages. */
@@ -20,6 +19,12 @@ export interface OutputParts {
   readonly remover: FileRemover;
   readonly codeVariables: CodeVariableRule;
   readonly log: (line: string) => void;
+}
+
+/** An environment at the start of a check. All files of one check have the same state, as a key and its certificate need. */
+interface CheckedState extends Pick<FollowedEnvironment, 'served' | 'description' | 'outage'> {
+  readonly environment: FollowedEnvironment;
+  readonly codeNotice: string | null;
 }
 
 /** Keeps the files equal to the environments, and logs each change of their state once. */
@@ -62,7 +67,7 @@ export class Outputs {
         const woken = new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
-        for (const environment of this.#parts.environments) await this.#check(environment);
+        await this.#check();
         for (const each of this.#parts.prefixes) this.#report(each, [`${each.prefix}: ${each.description}`]);
         await woken;
       }
@@ -71,43 +76,52 @@ export class Outputs {
     }
   }
 
-  async #check(environment: FollowedEnvironment): Promise<void> {
-    const { name, served, description, outage } = environment;
-    const codeNotice = served.kind === 'values' ? codeVariableNotice(name, served.variables, this.#parts.codeVariables) : null;
-    for (const file of this.#parts.files.filter(({ options }) => options.environment === name))
-      this.#report(file, await this.#update(file, served, environment, codeNotice));
-    this.#report(environment, [`${name}: ${description}`, ...(codeNotice === null ? [] : [codeNotice])]);
-    // Without values, the description states the cause.
-    if (served.kind !== 'values') return;
-    if (outage === null) this.#notices.get(environment)!.resumed();
-    else this.#notices.get(environment)!.stopped(outage);
+  async #check(): Promise<void> {
+    const { environments, files, codeVariables } = this.#parts;
+    const states = new Map<string, CheckedState>();
+    for (const environment of environments) {
+      const { name, served, description, outage } = environment;
+      const codeNotice = served.kind === 'values' ? codeVariableNotice(name, served.variables, codeVariables) : null;
+      states.set(name, { environment, served, description, outage, codeNotice });
+    }
+    for (const file of files) {
+      const own = environmentsOf(file.options).map((name) => states.get(name)!);
+      this.#report(file, await this.#update(file, own).catch((error: unknown) => this.#onFailure(file, error)));
+    }
+    for (const [name, { environment, served, description, outage, codeNotice }] of states) {
+      this.#report(environment, [`${name}: ${description}`, ...(codeNotice === null ? [] : [codeNotice])]);
+      // Without values, the description states the cause.
+      if (served.kind !== 'values') continue;
+      if (outage === null) this.#notices.get(environment)!.resumed();
+      else this.#notices.get(environment)!.stopped(outage);
+    }
   }
 
-  /** Returns the lines for the log, without `codeNotice`, which is logged once for the environment. */
-  async #update(
-    file: OutputFile,
-    served: Served,
-    { cache }: FollowedEnvironment,
-    codeNotice: string | null,
-  ): Promise<readonly string[]> {
+  /** Returns the lines for the log, without a `codeNotice`, which is logged once for its environment. */
+  async #update(file: OutputFile, states: readonly CheckedState[]): Promise<readonly string[]> {
     const { options } = file;
-    // A program may still use the file of the previous agent.
-    if (served.kind === 'waiting') return [];
-    try {
-      if (served.kind !== 'values') {
+    const values = new Map<string, readonly RevealedVariable[]>();
+    for (const { served, environment } of states) {
+      if (served.kind === 'values') values.set(environment.name, served.variables);
+      else if (served.kind !== 'waiting') {
         this.#written.delete(file);
-        const removal = await this.#parts.remover.remove(file, served, cache);
+        const removal = await this.#parts.remover.remove(file, served, environment.cache);
         return removal === 'absent' ? [] : [describeRemoval(options, removal)];
       }
-      const { text, warnings } = await contentOf(options, served.variables, this.#parts.codeVariables);
-      const lines = ['written', ...(await file.replace(text)), ...warnings.filter((warning) => warning !== codeNotice)];
-      this.#written.add(file);
-      return lines.map((line) => `${options.path}: ${line}`);
-    } catch (error) {
-      if (!(error instanceof CliError || error instanceof FormatError)) throw error;
-      this.#written.delete(file);
-      return [`${options.path} is not up to date: ${error.message}`];
     }
+    // A program may still use the file of the previous agent.
+    if (values.size < states.length) return [];
+    const { text, warnings } = await file.contentFrom(values, this.#parts.codeVariables);
+    const isNew = (warning: string): boolean => states.every(({ codeNotice }) => codeNotice !== warning);
+    const lines = ['written', ...(await file.replace(text)), ...warnings.filter(isNew)];
+    this.#written.add(file);
+    return lines.map((line) => `${options.path}: ${line}`);
+  }
+
+  #onFailure(file: OutputFile, error: unknown): readonly string[] {
+    if (!(error instanceof CliError || error instanceof FormatError)) throw error;
+    this.#written.delete(file);
+    return [`${file.options.path} is not up to date: ${error.message}`];
   }
 
   #report(subject: object, lines: readonly string[]): void {

@@ -1,11 +1,12 @@
 import type { EnvCliError } from '@env-cli/client';
+import type { RevealedVariable } from '@env-cli/formats';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import type { AgentOptions } from './agent-options.ts';
-import { contentOf, type FileContent } from './file-content.ts';
+import { environmentsOf } from './file-options.ts';
 import { FileRemover } from './file-remover.ts';
 import { describeRemoval, type OutputFile } from './output-file.ts';
 import { withdrawalOf } from './served.ts';
@@ -21,7 +22,7 @@ export async function writeOnce(
   const print = (line: string): Promise<void> => printMessage(invocation.io, oneLine(line));
   const remover = await FileRemover.open(client, options);
   const environments = options.environments.map((name) => router.live(name, options.live));
-  const filesOf = (name: string): OutputFile[] => files.filter((file) => file.options.environment === name);
+  const filesOf = (name: string): OutputFile[] => files.filter((file) => environmentsOf(file.options).includes(name));
   const lines: string[] = [];
   for (const live of environments) {
     const withdrawal = await live.ready.then(
@@ -36,13 +37,15 @@ export async function writeOnce(
     }
   }
   for (const line of lines.splice(0)) await print(line);
-  const contents = new Map<OutputFile, FileContent>();
+  const values = new Map<string, readonly RevealedVariable[]>();
   for (const { name, ready } of environments) {
     invocation.attempt = { environment: name };
-    const variables = requireRevealed(name, (await ready).environment.variables);
-    for (const file of filesOf(name)) contents.set(file, await contentOf(file.options, variables, options.codeVariables));
+    values.set(name, requireRevealed(name, (await ready).environment.variables));
   }
-  for (const [file, { text, warnings }] of contents) {
+  const pending = files.map(async (file) => ({ file, ...(await file.contentFrom(values, options.codeVariables)) }));
+  // One failure must not interrupt the removal of another file.
+  await Promise.allSettled(pending);
+  for (const { file, text, warnings } of await Promise.all(pending)) {
     for (const warning of [...(await file.replace(text)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
   }
   for (const line of lines) await print(line);

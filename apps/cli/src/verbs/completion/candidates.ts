@@ -158,7 +158,7 @@ async function completeOperand(
   if (argument === undefined || (operands.length >= declared.length && !argument.variadic)) return noCandidates;
   const name = argument.name();
   const group = command.parent?.name();
-  if (onlyOperands && name === 'command') return { kind: 'files' };
+  if (onlyOperands && (name === 'command' || command.name() === 'run')) return { kind: 'files' };
   if (group === 'mirror' && (name === 'name' || name === 'names')) {
     return command.name() === 'create' ? noCandidates : filterNamesByPrefix(await names.mirrors(), current, 'mirror');
   }

@@ -2,6 +2,8 @@ import type { Client } from '@env-cli/client';
 import { parseDurationMs } from '@env-cli/support';
 import type { Command } from 'commander';
 
+import { nearestOf, readChoices } from '../../project/choices.ts';
+import { type FolderSelection, selectionOf } from '../../project/folder-selection.ts';
 import { findCandidates, optionValueIn, type NameSource } from './candidates.ts';
 import { completionScripts, filesMarker, type Shell } from './shell-scripts.ts';
 import { readContexts } from '../../settings/contexts.ts';
@@ -35,9 +37,11 @@ export async function complete(invocation: Invocation, program: Command, words: 
 
 /** Gets names from the cluster that the options before the cursor select, or else the settings. */
 function namesFor(invocation: Invocation, words: readonly string[]): NameSource {
+  const hasChoice = (): boolean => nearestOf(readChoices(invocation.io.env)) !== undefined;
+  const folder = (): FolderSelection => selectionOf(flagsIn(words), invocation.io.env);
   const fetchNames = async (work: (client: Client) => Promise<readonly string[]>): Promise<readonly string[]> => {
     try {
-      const settings = readSettings(flagsIn(words), invocation.io.env);
+      const settings = words.includes('.') && hasChoice() ? folder().settings : readSettings(flagsIn(words), invocation.io.env);
       const timeoutMs = parseDurationMs(invocation.io.env['ENV_CLI_COMPLETION_TIMEOUT'] ?? '') ?? namesTimeoutMsDefault;
       const quickSettings = { ...settings, consistency: 'eventual', timeoutMs, connectTimeoutMs: timeoutMs } as const;
       // With explicit credentials, the time limit includes the wait for an issuer that cannot be reached.
@@ -54,7 +58,10 @@ function namesFor(invocation: Invocation, words: readonly string[]): NameSource 
           return items.map(({ name }) => name);
         return [];
       }),
-    variables: (name) => fetchNames(async ({ environments }) => namesOf((await environments.get(name)).environment.variables)),
+    variables: (name) =>
+      fetchNames(async ({ environments }) =>
+        namesOf((await environments.get(name === '.' ? folder().choice.environment : name)).environment.variables),
+      ),
     mirrors: () => fetchNames(async ({ mirrors }) => namesOf((await mirrors.list()).mirrors)),
     schemas: () =>
       fetchNames(async ({ schemas }) => {

@@ -8,6 +8,7 @@ import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
 import { addRunVerb } from '../run/run-command.ts';
 import { addCheckVerb, addSchemaVerbs } from '../schemas/schema-commands.ts';
+import { addSetupVerb } from '../setup/setup-command.ts';
 import { addDiffVerb, addExportVerb, addGetVerb, addHistoryVerb, addListVerb, addWatchVerb } from './read-commands.ts';
 import {
   addCopyVerb,
@@ -44,6 +45,7 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addExportVerb,
     addApplyVerb,
     addSealVerb,
+    addSetupVerb,
     addRunVerb,
     addLinkVerbs,
     addSchemaVerbs,

@@ -116,7 +116,10 @@ export function addWatchVerb(program: Command, state: ProgramState): void {
 }
 
 export function addExportVerb(program: Command, state: ProgramState): void {
-  const exportVerb = program.command('export <environment>').description('Print the variables in a format for files or for eval');
+  const exportVerb = program
+    .command('export')
+    .argument('[environment]', "name of an environment; for the dot, see 'env-cli setup'", '.')
+    .description('Print the variables in a format for files or for eval');
   addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell', 'systemd', 'properties')
     .addOption(
       new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts([

@@ -1,13 +1,13 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { accessSync, constants as fileConstants, existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
-import { delimiter, join } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { ProcessTree } from './process-tree.ts';
+import { programProblem } from './program-path.ts';
 
 /** The exit codes of a shell: 127 if a command does not exist, 126 if it cannot start. */
 const exitCodeNotFound = 127;
@@ -15,9 +15,6 @@ const exitCodeNotStarted = 126;
 
 /** The longest string, `NAME=value`, that Linux gives a process (MAX_ARG_STRLEN less the zero byte, with pages of 4 KiB). */
 const variableBytesMax = 131_071;
-
-/** Search path for commands if PATH is not set. */
-const defaultPath = '/bin:/usr/bin';
 
 export type ProcessEnv = Readonly<Record<string, string | undefined>>;
 
@@ -104,19 +101,8 @@ export function assertStartable([file = '', ...args]: readonly string[], env: Pr
   // The limits depend on the system and on `ulimit`. This test process has the same arguments and variables, and ends immediately.
   const { error } = spawnSync(process.execPath, ['--version', ...args], { env: { ...env }, stdio: 'ignore' });
   if (error !== undefined) throw toStartError(error as NodeJS.ErrnoException, file, env);
-  const paths = file.includes('/') ? [file] : (env['PATH'] ?? defaultPath).split(delimiter).map((folder) => join(folder, file));
-  if (process.platform !== 'win32' && !paths.some(isExecutable)) {
-    throw toStartError({ code: paths.some((path) => existsSync(path)) ? 'EACCES' : 'ENOENT' }, file, env);
-  }
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, fileConstants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
+  const code = programProblem(file, env['PATH']);
+  if (code !== null) throw toStartError({ code }, file, env);
 }
 
 type StartFailure = Pick<NodeJS.ErrnoException, 'code' | 'errno'>;
@@ -138,7 +124,7 @@ function reasonOf({ code, errno }: StartFailure, file: string, env: ProcessEnv):
 function tooLargeReason(env: ProcessEnv): string {
   const sizes = Object.entries(env).map(([name, value]) => ({ name, bytes: Buffer.byteLength(`${name}=${value ?? ''}`) }));
   const tooLong = process.platform === 'linux' ? sizes.filter(({ bytes }) => bytes > variableBytesMax) : [];
-  const next = "Write long values to files with 'env-cli get ENVIRONMENT NAME > FILE', and pass the paths to the command.";
+  const next = 'Pass long values as files with --secret-file NAME, or select variables with --only.';
   if (tooLong.length > 0) {
     const names = tooLong.map(({ name, bytes }) => `${name} (${bytes} bytes)`).join(', ');
     return `${names} is too long. The limit is ${variableBytesMax} bytes for each variable, including its name. ${next}`;

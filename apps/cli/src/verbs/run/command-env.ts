@@ -1,31 +1,74 @@
-import type { Client, TrafficRouter } from '@env-cli/client';
-import type { RevealedVariable } from '@env-cli/formats';
-
-import { requireRevealed } from '../../formats/require-revealed.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
-import { refusedError } from '../../errors/cli-error.ts';
-import { readOptions, type Invocation } from '../../invocation.ts';
+import type { CodeVariableFlags } from './code-variable-options.ts';
+import { checkCodeVariables } from './code-variables.ts';
+import type { SecretFile } from './secret-files.ts';
+import type { Source } from './source.ts';
 
-export interface CommandEnv {
-  /** The variables of this process, overridden by those of the environment. */
-  readonly env: ProcessEnv;
-  /** Only the variables of the environment. */
-  readonly variables: readonly RevealedVariable[];
-  /** The revision of the state that they were read from. */
-  readonly revision: number;
+export interface CommandEnvFlags extends CodeVariableFlags {
+  readonly only?: readonly string[];
+  readonly preserveEnv?: boolean;
+  readonly preserveNames?: readonly string[];
 }
 
-export async function readCommandEnv(
-  invocation: Invocation,
-  client: Client | TrafficRouter,
-  environment: string,
-): Promise<CommandEnv> {
-  const reader = 'environments' in client ? client.environments : client;
-  const { environment: found, header } = await reader.get(environment, readOptions(invocation, 'full'));
-  const variables = requireRevealed(environment, found.variables);
-  const zero = variables.find(({ value }) => value.includes('\0'));
-  if (zero !== undefined)
-    throw refusedError(`the value of ${zero.name} contains a zero byte, which environment variables do not support`);
-  const env = { ...invocation.io.env, ...Object.fromEntries(variables.map(({ name, value }) => [name, value])) };
-  return { env, variables, revision: header.revision };
+export interface CommandEnv {
+  readonly env: ProcessEnv;
+  /** The content of each secret file, by its path. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly warnings: readonly string[];
+}
+
+interface SourcedValue {
+  readonly value: string;
+  readonly environment: string;
+}
+
+/** Combines the local variables with the environments, of which a later one wins. Throws if the command must not get the result. */
+export function commandEnvOf(
+  local: ProcessEnv,
+  sources: readonly Pick<Source, 'name' | 'variables'>[],
+  flags: CommandEnvFlags,
+  secretFiles: readonly SecretFile[],
+): CommandEnv {
+  const { only, preserveEnv = false, preserveNames = [] } = flags;
+  const all = new Map<string, SourcedValue>(
+    sources.flatMap(({ name: environment, variables }) =>
+      variables.map(({ name, value }) => [name, { value, environment }] as const),
+    ),
+  );
+  const isPreserved = (name: string): boolean => Object.hasOwn(local, name) && (preserveEnv || preserveNames.includes(name));
+  const wanted = secretFiles.filter(({ pathVariable }) => !isPreserved(pathVariable));
+  const isPathVariable = (name: string): boolean => wanted.some(({ pathVariable }) => pathVariable === name);
+  const needed = [...(only ?? []).filter((name) => !isPathVariable(name)), ...wanted.map(({ variable }) => variable)];
+  const missing = [...new Set(needed)].filter((name) => !all.has(name) && !isPreserved(name));
+  if (missing.length > 0) {
+    const where = sources.map(({ name }) => name).join(' or ');
+    throw new CliError(
+      exitCodes.notFound,
+      `there is no variable ${missing.join(', ')} in ${where}. Set it, or correct --only or --secret-file.`,
+    );
+  }
+
+  const env = new Map(Object.entries(local));
+  const given = new Map([...all].filter(([name]) => (only?.includes(name) ?? true) && !isPreserved(name)));
+  for (const { variable } of secretFiles) {
+    given.delete(variable);
+    if (!isPreserved(variable)) env.delete(variable);
+  }
+  const files = new Map<string, string>();
+  for (const { variable, pathVariable, path } of wanted) {
+    const stored = all.get(variable);
+    files.set(path, isPreserved(variable) ? local[variable]! : stored!.value);
+    given.set(pathVariable, { value: path, environment: stored?.environment ?? '' });
+  }
+  for (const [name, { value }] of given) {
+    if (value.includes('\0'))
+      throw refusedError(`the value of ${name} contains a zero byte, which environment variables do not support`);
+    env.set(name, value);
+  }
+  const warnings = sources.flatMap((source) => {
+    const own = [...given].flatMap(([name, { value, environment }]) => (environment === source.name ? [{ name, value }] : []));
+    return checkCodeVariables(source.name, own, flags) ?? [];
+  });
+  return { env: Object.fromEntries(env), files, warnings };
 }

@@ -2,40 +2,70 @@ import { shellWord } from '@env-cli/support';
 import type { Command, Option } from 'commander';
 
 import { usageError } from '../../errors/cli-error.ts';
+import type { Io } from '../../output/io.ts';
+import { isEnvironmentName, nearestOf, readChoices } from '../../project/choices.ts';
+import { programProblem } from './program-path.ts';
+
+export interface RunArguments {
+  readonly words: readonly string[];
+  /** Explains a failure, if the user may have meant something else. */
+  readonly hint: string | null;
+}
+
+/**
+ * Adds the dot to `env-cli run -- COMMAND`. Scripts can also have written `env-cli run -- ENVIRONMENT COMMAND`. That form keeps its meaning,
+ * unless the user has set up the folder and a program has the name of the environment.
+ */
+export function completeRunArguments(program: Command, words: readonly string[], env: Io['env']): RunArguments {
+  const { operands, end } = operandsOfRun(program, words);
+  if (operands.length === 3) assertCommandIsSeparated(words, { environment: operands[1]!, command: operands[2]! });
+  if (operands.length !== 1 || words[end] !== '--') return { words, hint: null };
+  const [first, second] = words.slice(end + 1);
+  if (isEnvironmentName(first) && second !== undefined) {
+    const hint = `${first} was read as the name of an environment, because`;
+    if (nearestOf(readChoices(env)) === undefined)
+      return { words, hint: `${hint} this folder has none. To choose one, run 'env-cli setup'.` };
+    if (programProblem(first, env['PATH']) === 'ENOENT') return { words, hint: `${hint} no such program exists.` };
+  }
+  return { words: words.toSpliced(end, 0, '.'), hint: null };
+}
 
 /**
  * Rejects `env-cli run ENVIRONMENT COMMAND --option` without `--` before the command. The parser would remove the options that it knows, and every
  * later `--`, from the arguments of the command.
  */
-export function assertCommandIsSeparated(program: Command, args: readonly string[]): void {
-  const operands = operandsOfRun(program, args);
-  if (operands === null || !args.slice(operands.command).some(isOption)) return;
+function assertCommandIsSeparated(
+  args: readonly string[],
+  operands: { readonly environment: number; readonly command: number },
+): void {
+  if (!args.slice(operands.command).some(isOption)) return;
   const [environment, command] = [shellWord(args[operands.environment]!), shellWord(args[operands.command]!)];
+  const several = args.includes('--') ? ' Separate several environments by commas, without spaces.' : '';
   // The message does not contain the arguments of the command, because they may contain a password.
   throw usageError(
-    `the command has its own options. Write -- before the command, and the options of env-cli before the --: 'env-cli run ${environment} -- ${command} …'.`,
+    `the command has its own options. Write -- before the command, and the options of env-cli before the --: 'env-cli run ${environment} -- ${command} …'.${several}`,
   );
 }
 
-/** Returns the positions of the environment and the command of `run`. Null: another verb, or `--` comes before the command. */
+/** Returns the positions of `run` and of up to two operands before `--`, and where the search ended. No positions: another verb. */
 function operandsOfRun(
   program: Command,
   args: readonly string[],
-): { readonly environment: number; readonly command: number } | null {
+): { readonly operands: readonly number[]; readonly end: number } {
   const run = program.commands.find((each) => each.name() === 'run');
   const options = [...program.options, ...(run?.options ?? [])];
   const found: number[] = [];
-  for (let index = 0; index < args.length && args[index] !== '--'; index += 1) {
+  let index = 0;
+  for (; found.length < 3 && index < args.length && args[index] !== '--'; index += 1) {
     const arg = args[index]!;
     if (isOption(arg)) {
       if (options.some((option) => takesNextArgument(option, arg))) index += 1;
       continue;
     }
     found.push(index);
-    if (args[found[0]!] !== 'run') return null;
-    if (found.length === 3) return { environment: found[1]!, command: found[2]! };
+    if (args[found[0]!] !== 'run') return { operands: [], end: index };
   }
-  return null;
+  return { operands: found, end: index };
 }
 
 /** Like the parser, it treats a negative number as an argument. */

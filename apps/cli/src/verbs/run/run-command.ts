@@ -1,25 +1,43 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 
-import { durationArgument } from '../../arguments/argument-parsers.ts';
+import { durationArgument, filledNamesArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addReadOptions } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
+import { addCacheOptions } from '../agent/cache-options.ts';
 import { addCodeVariableOptions } from './code-variable-options.ts';
 import type { RunFlags } from './run.ts';
 
 export function addRunVerb(program: Command, state: ProgramState): void {
   const run = program
     .command('run <environment> <command...>')
-    .usage('[options] <environment> -- <command> [arguments...]')
+    .usage('[options] [environment,...] -- <command> [arguments...]')
     .description('Run a command with the variables of an environment');
   addReadOptions(run)
+    .option('--only <names>', 'only these variables of the environments: A,B', filledNamesArgument)
+    .option('--preserve-env', 'variables that are already set win over the environments')
+    .addOption(
+      new Option('--preserve-names <names>', 'like --preserve-env, for only these variables: A,B')
+        .argParser(filledNamesArgument)
+        .conflicts('preserveEnv'),
+    )
+    .option(
+      '--secret-file <name>',
+      'pass a variable as a file in memory: NAME (sets NAME_FILE) or PATH_VARIABLE=NAME; can be repeated',
+      repeatedArgument,
+    )
+    .option('--secret-dir <directory>', 'tmpfs or RAM disk for --secret-file (default: $XDG_RUNTIME_DIR, or /dev/shm)')
     .option('--watch', 'restart or signal the command when the environment changes')
     .option('--on-change <what>', 'with --watch: restart, or signal=HUP (default: restart)')
+    .option('--debounce <duration>', 'with --watch: wait until the changes pause for this time (default: 1s)', durationArgument)
     .option('--grace <duration>', 'with --watch: time between SIGTERM and SIGKILL at a restart (default: 10s)', durationArgument);
-  addCodeVariableOptions(run);
+  addCodeVariableOptions(addCacheOptions(run));
   addExamples(
     run,
     [
       'env-cli run payments/dev -- node server.js',
+      'env-cli run -- npm start                          # after env-cli setup',
+      'env-cli run shop/base,shop/dev -- npm start       # a later environment wins',
+      'env-cli run shop/dev --only DB_URL --secret-file TLS_KEY -- ./server',
       'env-cli run payments/prod --revision 12 -- ./migrate --dry-run',
       'env-cli run payments/dev --watch -- node server.js',
       'env-cli run payments/dev --watch --on-change signal=HUP -- ./server',

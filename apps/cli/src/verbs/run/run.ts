@@ -1,69 +1,114 @@
-import { constants } from 'node:os';
-
-import type { Client, TrafficRouter } from '@env-cli/client';
+import type { Client, LiveCacheOptions, TrafficRouter } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import { Child, type ProcessEnv } from './child.ts';
-import type { CodeVariableFlags } from './code-variable-options.ts';
-import { checkCodeVariables } from './code-variables.ts';
-import { readCommandEnv } from './command-env.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
-import { printMessage } from '../../output/io.ts';
-import { SignalForwarder } from './signal-forwarder.ts';
-import { WatchedRun } from './watched-run.ts';
+import type { Io } from '../../output/io.ts';
 import { withRouter } from '../../routing/router.ts';
+import { cacheOptionsOf, type CacheFlags } from '../agent/cache-options.ts';
+import { quietMsDefault } from './bursts.ts';
+import { withCachedSources } from './cached-sources.ts';
+import { Child } from './child.ts';
+import { ClusterSource } from './cluster-source.ts';
+import { commandEnvOf, type CommandEnv, type CommandEnvFlags } from './command-env.ts';
+import { SecretFiles, type SecretFileFlags } from './secret-files.ts';
+import { SignalForwarder } from './signal-forwarder.ts';
+import { signalNamed } from './signal-name.ts';
+import type { Source } from './source.ts';
+import { printNotice } from './update-notices.ts';
+import { WatchedRun, type ChangeRule } from './watched-run.ts';
 
-export interface RunFlags extends CodeVariableFlags {
+export interface RunFlags extends CommandEnvFlags, SecretFileFlags, CacheFlags {
   readonly watch?: boolean;
   /** `restart`, or `signal=HUP`. */
   readonly onChange?: string;
   /** Time between SIGTERM and SIGKILL at a restart, in milliseconds. */
   readonly grace?: number;
+  /** Pause that ends a burst of changes, in milliseconds. */
+  readonly debounce?: number;
 }
 
 /** Default of `--grace`, in milliseconds. */
 const graceMsDefault = 10_000;
+const quietMsMax = 3_600_000;
+const environmentsMax = 16;
 
-/** `env-cli run ENVIRONMENT -- COMMAND…`. Returns the exit code of the command. */
+/** `env-cli run ENVIRONMENT,… -- COMMAND…`. Returns the exit code of the command. */
 export async function run(
   invocation: Invocation,
-  environment: string,
+  environments: string,
   command: readonly string[],
   flags: RunFlags,
 ): Promise<number> {
-  invocation.attempt = { environment, atRevision: invocation.settings.revision };
-  const { watch = false, grace = graceMsDefault } = flags;
-  if (command[0] === '') throw usageError(`the command is empty. Use 'env-cli run ${shellWord(environment)} -- COMMAND'.`);
-  if (!watch && (flags.onChange !== undefined || flags.grace !== undefined))
-    throw usageError('--on-change and --grace require --watch');
-  if (watch && invocation.settings.revision !== 0)
-    throw usageError('--watch cannot be used with --revision, because it follows the newest state');
-  const signal = signalOf(flags.onChange ?? 'restart');
+  const { io, settings } = invocation;
+  if (command[0] === '') throw usageError(`the command is empty. Use 'env-cli run ${shellWord(environments)} -- COMMAND'.`);
+  const names = namesOf(environments);
+  const rule = changeRuleOf(invocation, flags);
+  const cache = cacheOf(invocation, flags);
+  const secretFiles = new SecretFiles(flags, io.env);
+  const start = async (sources: readonly Source[]): Promise<number> => {
+    const combine = (): CommandEnv => commandEnvOf(io.env, sources, flags, secretFiles.files);
+    try {
+      if (rule === null) return await runOnce(io, command, combine(), secretFiles);
+      return await WatchedRun.run({ ...rule, io, command, sources, combine, secretFiles });
+    } finally {
+      secretFiles.remove();
+    }
+  };
+  if (cache !== null) return await withCachedSources(invocation, names, cache, start);
   const withConnection: <T>(of: Invocation, work: (client: Client | TrafficRouter) => Promise<T>) => Promise<T> =
-    invocation.settings.regions.length === 0 ? withClient : withRouter;
+    settings.regions.length === 0 ? withClient : withRouter;
+  if (rule === null)
+    return await start(await withConnection(invocation, (client) => ClusterSource.readAll(invocation, client, names)));
+  return await withConnection(invocation, async (client) => start(await ClusterSource.readAll(invocation, client, names)));
+}
+
+function namesOf(list: string): readonly string[] {
+  const names = list.split(',');
+  if (names.length > environmentsMax || (names.length > 1 && names.includes('')))
+    throw usageError(`write at most ${environmentsMax} environments with commas and no spaces, such as shop/base,shop/dev`);
+  return names.filter((name, at) => names.lastIndexOf(name) === at);
+}
+
+/** Null without `--watch`. */
+function changeRuleOf({ settings }: Invocation, { watch = false, onChange, grace, debounce }: RunFlags): ChangeRule | null {
   if (!watch) {
-    const { env, variables } = await withConnection(invocation, (client) => readCommandEnv(invocation, client, environment));
-    const warning = checkCodeVariables(environment, variables, flags);
-    if (warning !== null) await printMessage(invocation.io, `env-cli: ${warning}`).catch(() => undefined);
-    return await runOnce(command, env);
+    if (onChange !== undefined || grace !== undefined) throw usageError('--on-change and --grace require --watch');
+    if (debounce !== undefined) throw usageError('--debounce requires --watch');
+    return null;
   }
-  return await withConnection(invocation, (client) =>
-    WatchedRun.run({ invocation, client, environment, command, signal, graceMs: grace, codeVariables: flags }),
-  );
+  if (settings.revision !== 0) throw usageError('--watch cannot be used with --revision, because it follows the newest state');
+  const quietMs = debounce ?? quietMsDefault;
+  if (quietMs > quietMsMax) throw usageError('--debounce can be at most 1h');
+  return { signal: signalOf(onChange ?? 'restart'), graceMs: grace ?? graceMsDefault, quietMs };
 }
 
 /** Returns the signal of `signal=NAME`, or null for `restart`. */
 function signalOf(onChange: string): NodeJS.Signals | null {
   if (onChange === 'restart') return null;
-  const name = /^signal=(?:SIG)?(?<name>[A-Z0-9]+)$/i.exec(onChange)?.groups?.['name'];
-  const signal = `SIG${name?.toUpperCase()}`;
-  if (name === undefined || !Object.hasOwn(constants.signals, signal) || signal === 'SIGKILL' || signal === 'SIGSTOP')
-    throw usageError(`invalid --on-change '${onChange}'. Use restart or signal=NAME, such as signal=HUP`);
-  return signal as NodeJS.Signals;
+  const signal = signalNamed(/^signal=(.*)$/i.exec(onChange)?.[1] ?? '');
+  if (signal === null) throw usageError(`invalid --on-change '${onChange}'. Use restart or signal=NAME, such as signal=HUP`);
+  return signal;
 }
 
-async function runOnce(command: readonly string[], env: ProcessEnv): Promise<number> {
+function cacheOf({ settings: { revision, token, consistency } }: Invocation, flags: CacheFlags): LiveCacheOptions | null {
+  const cache = cacheOptionsOf(flags);
+  if (cache === null && flags.maxAge !== undefined) throw usageError('--max-age requires --cache-dir');
+  if (cache !== null && (revision !== 0 || token !== undefined || typeof consistency === 'object'))
+    throw usageError(
+      '--cache-dir cannot be used with --revision, --token or --max-lag, because the cache can have another state',
+    );
+  return cache;
+}
+
+async function runOnce(
+  io: Io,
+  command: readonly string[],
+  { env, files, warnings }: CommandEnv,
+  secretFiles: SecretFiles,
+): Promise<number> {
+  for (const warning of warnings) await printNotice(io, warning);
+  await secretFiles.write(files);
   const signals = new SignalForwarder();
   try {
     const child = await Child.start(command, env, { graceMs: graceMsDefault, isRestartable: false });

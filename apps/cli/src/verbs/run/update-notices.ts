@@ -1,6 +1,7 @@
 import type { EnvCliError } from '@env-cli/client';
 
 import { failureOf } from '../../errors/failure.ts';
+import { type Io, printMessage } from '../../output/io.ts';
 import { withdrawalOf } from '../agent/served.ts';
 
 /** Reports once that the updates of a long-running verb have stopped, and once that they have resumed. */
@@ -30,4 +31,9 @@ export class UpdateNotices {
     if (this.#reported.size > 0) this.#print('updates have resumed');
     this.#reported.clear();
   }
+}
+
+/** The command of `run` continues if the reader of standard error has ended. */
+export function printNotice(io: Io, sentence: string): Promise<void> {
+  return printMessage(io, `env-cli: ${sentence}`).catch(() => undefined);
 }

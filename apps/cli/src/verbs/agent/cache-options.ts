@@ -1,0 +1,35 @@
+import type { LiveCacheOptions } from '@env-cli/client';
+import type { Command } from 'commander';
+
+import { durationArgument } from '../../arguments/argument-parsers.ts';
+import { usageError } from '../../errors/cli-error.ts';
+
+export interface CacheFlags {
+  readonly cacheDir?: string;
+  readonly cacheKeyFile?: string;
+  /** In milliseconds. */
+  readonly maxAge?: number;
+}
+
+export const ageMsMaxDefault: number = 7 * 86_400_000;
+
+export function addCacheOptions(command: Command): Command {
+  return command
+    .option('--cache-dir <directory>', 'directory of the encrypted cache, for a start without the cluster')
+    .option('--cache-key-file <file>', 'key of the cache: 32 bytes, raw, hexadecimal or base64')
+    .option(
+      '--max-age <duration>',
+      'provide no values that the cluster has not confirmed for this time (default: 7d)',
+      durationArgument,
+    );
+}
+
+/** Null without a cache. */
+export function cacheOptionsOf({ cacheDir, cacheKeyFile, maxAge = ageMsMaxDefault }: CacheFlags): LiveCacheOptions | null {
+  if (cacheDir === undefined && cacheKeyFile === undefined) return null;
+  if (cacheDir !== undefined && cacheKeyFile !== undefined)
+    return { directory: cacheDir, key: { file: cacheKeyFile }, ageMsMax: maxAge };
+  throw usageError(
+    '--cache-dir and --cache-key-file require each other. Create a key with (umask 077; head -c 32 /dev/urandom > cache.key)',
+  );
+}

@@ -1,0 +1,19 @@
+import type { RevealedVariable } from '@env-cli/formats';
+
+export interface SourceListener {
+  readonly signal: AbortSignal;
+  /** The variables may have changed. */
+  readonly onChange: () => void;
+  readonly onDeleted: () => void;
+  readonly onStopped: (error: unknown) => void;
+  readonly onResumed: () => void;
+}
+
+/** One environment of `run`. It keeps its last variables after a deletion or a refusal. */
+export interface Source {
+  readonly name: string;
+  readonly variables: readonly RevealedVariable[];
+  readonly revision: number;
+  /** Keeps the variables current. Rejects when the signal aborts. */
+  follow(listener: SourceListener): Promise<never>;
+}
