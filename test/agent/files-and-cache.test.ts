@@ -92,7 +92,7 @@ test('a revocation removes the cache of run: at the next start, and while a comm
 
 test('run uses its cache while the issuer is unavailable, and removes it when the login has ended', async () => {
   const consumer = await world.consumerOf('login');
-  const line = `run login --timeout=1m ${cacheOf('login')} -- true`;
+  const line = `run login ${cacheOf('login')} -- true`;
   await cli(consumer, line);
   mkdirSync(pathOf('env-cli'));
   const withLogin = (refreshToken: string | null): Promise<RunResult> => {

@@ -3,11 +3,10 @@ import { setTimeout } from 'node:timers/promises';
 
 import type { Live, LiveCacheOptions } from '@env-cli/client';
 
-import { CliError } from '../../errors/cli-error.ts';
 import { requireRevealed } from '../../formats/require-revealed.ts';
-import type { Invocation } from '../../invocation.ts';
+import { type Invocation, lazyClient } from '../../invocation.ts';
 import { formatAge } from '../../output/text.ts';
-import { noteIgnoredToken } from '../../settings/credentials.ts';
+import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { readLogins } from '../../settings/logins.ts';
 import { requireContextFiles } from '../../settings/settings.ts';
 import { connectAgent } from '../agent/agent-router.ts';
@@ -30,21 +29,27 @@ export async function withCachedSources<T>(
   const { io, settings } = invocation;
   requireContextFiles(settings);
   await noteIgnoredToken(io, settings);
-  const { router } = await connectAgent(invocation, false);
+  // With a cache, a router reads eventually, and could miss the write that the user has just made.
+  const client =
+    settings.regions.length === 0
+      ? await lazyClient(settings, credentialsOf(io, settings))
+      : (await connectAgent(invocation, false)).router;
+  const lives: Live<unknown>[] = [];
   try {
-    const lives = names.map((name) => router.live(name, { cache: { ...cache, afterMs: settings.connectTimeoutMs } }));
-    const starts = lives.map((live) => start(invocation, live));
+    for (const name of names) lives.push(client.live(name, { cache: { ...cache, afterMs: settings.connectTimeoutMs } }));
     // The first refusal must not cancel the others, because each removes its own cache.
-    await Promise.allSettled(starts);
-    for (const [at, environment] of names.entries()) {
-      invocation.attempt = { environment };
-      await starts[at];
+    await Promise.allSettled(lives.map(({ ready }) => ready));
+    const cached = lives.filter(({ status }) => status.source === 'cache');
+    if (cached.length > 0) await refuseEndedLogin(invocation, cached);
+    for (const { name, ready } of lives) {
+      invocation.attempt = { environment: name };
+      await ready;
     }
-    for (const { name, status } of lives.filter((live) => live.status.source === 'cache')) {
+    for (const { name, status } of cached) {
       const age = formatAge(new Date(io.now().getTime() - status.ageMs!), io.now());
       await printNotice(
         io,
-        `using revision ${status.revision} of ${name} from the cache, confirmed ${age}: ${status.problem?.message}`,
+        `using revision ${status.revision} of ${name} from the cache, confirmed ${age}: ${status.problem?.message ?? 'the cluster was slow'}`,
       );
     }
     const result = await work(lives.map(sourceOf));
@@ -55,20 +60,28 @@ export async function withCachedSources<T>(
     }
     return result;
   } finally {
-    await router.close();
+    // The client does not wait for a refused environment, which can still be removing its cache.
+    await Promise.all(lives.map((live) => live.close()));
+    await client.close();
   }
 }
 
 /** For the SDK, a missing token is an outage. A login that cannot be renewed counts as a revocation, because the issuer may have removed the user. */
-async function start({ io, settings }: Invocation, live: Live<unknown>): Promise<void> {
-  const { problem, cache } = (await live.ready).status;
-  // Only a login fails with an error of this program.
-  if (!(problem?.cause instanceof CliError)) return;
-  const logins = readLogins(io.env);
-  if ([settings, ...settings.regions].some(({ endpoint }) => typeof logins[endpoint]?.refreshToken === 'string')) return;
-  await live.close();
-  await rm(cache!.path, { force: true });
-  throw problem.cause;
+async function refuseEndedLogin({ io, settings }: Invocation, cached: readonly Live<unknown>[]): Promise<void> {
+  const isFinal = (): boolean => readLogins(io.env)[settings.endpoint]?.refreshToken === null;
+  const credentials = credentialsOf(io, settings);
+  if (typeof credentials !== 'function' || !isFinal()) return;
+  try {
+    // This waits for a renewal that is in progress.
+    await credentials(io.interrupted);
+  } catch (error) {
+    if (!isFinal()) return;
+    for (const live of cached) {
+      await live.close();
+      await rm(live.status.cache!.path, { force: true });
+    }
+    throw error;
+  }
 }
 
 function sourceOf(live: Live<unknown>): Source {
