@@ -72,6 +72,7 @@ async function costsOf({ member, user, read }: Leader): Promise<string> {
     binary: sending(path, { body: requestSerialize(request), headers: { 'content-type': 'application/proto' } }),
     JSON: sending(path, { body: JSON.stringify(request), headers: { 'content-type': 'application/json' } }),
     values: sending(values, { headers }),
+    Vault: sending('/v1/secret/data/web', { headers: { 'x-vault-token': 'trial' } }),
     'values, 304': sending(values, { headers: { ...headers, 'if-none-match': etag! } }, 304),
   }).map(([name, call]) => ({ name, call, timesUs: [] as number[] }));
   for (let round = -cost.warmRounds; round < cost.rounds; round++) {

@@ -46,6 +46,7 @@ const patterns = {
     'test/observability/{otlp,rules,traces}',
     'test/platforms/orchestrators',
     'test/tls/{client-authorities,login}',
+    'test/vault/programs',
   ],
   platforms: [
     'apps/operator/**',
@@ -55,6 +56,7 @@ const patterns = {
     'test/{clients,deploy,gitops,kubernetes,metrics,mirrors,observability,platforms,support}/**',
     'test/readme/package',
     'test/secrets/key-services',
+    'test/vault/manual',
   ],
   system: [
     // These suites start processes or threads, use disks and sockets, or try many cases.
@@ -69,6 +71,7 @@ const patterns = {
     'libs/simulation/src/links/*',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/regions/sdk-calls',
+    'test/vault/*',
     'libs/simulation/src/{regions/{copies,gossip,refusals,residency,restores,seeds,shared/scenarios},shrink,state-store}',
     // These suites need Linux, root or openssl.
     'apps/cli/src/verbs/{agent/output-file,run/child}',

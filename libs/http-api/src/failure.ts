@@ -61,3 +61,10 @@ export function tooBusy(problem: string): Failure {
 export function deadlinePassed(): Failure {
   return new Failure(create(StatusSchema, { code: statusNames.indexOf('DEADLINE_EXCEEDED'), message: 'Deadline exceeded' }));
 }
+
+/** Returns the region to which a member offers to forward a refused read. Throws any other error again. */
+export function offeredHome(error: unknown): string | undefined {
+  const info = error instanceof Failure ? error.info : undefined;
+  if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
+  return info.metadata['home'];
+}

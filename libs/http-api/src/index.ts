@@ -9,3 +9,4 @@ export { type Login, loginRoute, noLogin } from './login/login.ts';
 export { methodsRoute } from './methods/methods-route.ts';
 export { consoleRoute, documentRoute } from './pages.ts';
 export { valuesRoute } from './values/values-route.ts';
+export { vaultRoute } from './vault/vault-route.ts';

@@ -28,4 +28,8 @@ export const limits = {
   /** Longer than the 60 s for which most proxies keep an unused connection, so that they close it first. */
   idleMsMax: 75_000,
   waitMsMax: 300_000,
+  /** For clients of Vault: entries and pages of one list, and the changes that are searched for a version. */
+  vaultKeysMax: 10_000,
+  vaultPagesMax: 1_000,
+  vaultChangesMax: 1_000,
 } as const;

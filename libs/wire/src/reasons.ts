@@ -1016,6 +1016,16 @@ export const httpReasons = {
     meaning: 'The format cannot express a name or a value of the environment.',
     next: 'Use the format `json`.',
   },
+  VERSION_UNAVAILABLE: {
+    code: 'OUT_OF_RANGE',
+    meaning: 'A client of Vault requested a version that does not exist, was compacted, or is too many changes ago.',
+    next: 'Read the newest version, or find the state with `env-cli history`.',
+  },
+  LIST_TOO_LONG: {
+    code: 'OUT_OF_RANGE',
+    meaning: 'The folder has too many entries for a client of Vault, which cannot read pages.',
+    next: 'List a smaller folder, or use `env-cli list`.',
+  },
   LOGIN_FAILED: {
     code: 'UNAUTHENTICATED',
     meaning: 'A login of the console was refused or has ended.',

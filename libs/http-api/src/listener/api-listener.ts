@@ -147,7 +147,7 @@ export class ApiListener {
     open.requests.add(end);
     response.on('close', end);
     request.on('aborted', end);
-    this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, error));
+    this.#serve(exchange, route).catch((error: unknown) => this.#fail(exchange, route, error));
   }
 
   async #serve(exchange: Exchange, route: Route | undefined): Promise<void> {
@@ -165,7 +165,7 @@ export class ApiListener {
     await route.serve(exchange);
   }
 
-  #fail(exchange: Exchange, error: unknown): void {
+  #fail(exchange: Exchange, route: Route | undefined, error: unknown): void {
     const failure = error instanceof Failure ? error : refusal('INTERNAL', 'internal error. Please report it with the log');
     if (failure !== error) this.#options.onFault(error);
     const { response } = exchange;
@@ -173,6 +173,7 @@ export class ApiListener {
       if (!response.writableEnded) response.destroy();
       return;
     }
+    if (route?.respondToFailure !== undefined) return route.respondToFailure(exchange, failure);
     if (failure.httpStatus === 401) response.setHeader('www-authenticate', 'Bearer');
     exchange.respondJson(failure.httpStatus, failure);
   }

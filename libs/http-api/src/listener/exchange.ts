@@ -1,7 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 
 import type { Caller } from '../backend.ts';
-import { refusal, tooBusy } from '../failure.ts';
+import { type Failure, refusal, tooBusy } from '../failure.ts';
 import { limits } from '../limits.ts';
 import type { Conversions, Step } from './conversions.ts';
 
@@ -9,13 +9,15 @@ import type { Conversions, Step } from './conversions.ts';
 export interface Route {
   /** The label in metrics. */
   readonly name: string;
-  readonly methods: readonly ('GET' | 'HEAD' | 'POST')[];
+  readonly methods: readonly ('GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE')[];
   /** Set if the responses contain no data of the cluster, so that other sites may link to them. */
   readonly isPublic?: true;
   /** `path` is neither decoded nor normalized. */
   matches(path: string): boolean;
   /** Responds, or throws a `Failure`. */
   serve(exchange: Exchange): void | Promise<void>;
+  /** For a protocol with its own form of errors. It also receives the refusals of the listener. */
+  respondToFailure?(exchange: Exchange, failure: Failure): void;
 }
 
 /** What all requests of a listener share. */

@@ -11,7 +11,7 @@ import {
 } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';
-import { Failure } from '../failure.ts';
+import { offeredHome } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 import type { ValuesQuery } from './values-query.ts';
 
@@ -48,9 +48,7 @@ export class EnvironmentReader {
     try {
       return await this.#readAt(undefined);
     } catch (error) {
-      const info = error instanceof Failure ? error.info : undefined;
-      if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
-      return this.#readAt(info.metadata['home']);
+      return this.#readAt(offeredHome(error));
     }
   }
 

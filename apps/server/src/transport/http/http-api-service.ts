@@ -11,6 +11,7 @@ import {
   methodsRoute,
   noLogin,
   valuesRoute,
+  vaultRoute,
 } from '@env-cli/http-api';
 import { hexOf } from '@env-cli/support';
 import { openapiJson } from '@env-cli/wire/openapi';
@@ -66,6 +67,7 @@ function listenerOf(get: Providers): ApiListener {
     routes: [
       methodsRoute(backend, login),
       valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
+      vaultRoute(backend, hasTls),
       loginRoute(login, { tls: hasTls, endpoint: showAddress(options['server.advertise'] ?? options['server.listen']) }),
       consoleRoute(),
       documentRoute(openapiJson),

@@ -1,0 +1,96 @@
+import { create, type DescMethod, fromBinary, type MessageInitShape, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import { type Environment, Environments, type View } from '@env-cli/wire';
+
+import type { Backend, Caller } from '../backend.ts';
+import { offeredHome, refusal } from '../failure.ts';
+import type { Exchange } from '../listener/exchange.ts';
+
+/** Clients of Vault need some token. A program that is tricked into fetching a URL sends none. */
+const trialToken = 'trial';
+
+const emptyResponse = {
+  request_id: '',
+  lease_id: '',
+  renewable: false,
+  lease_duration: 0,
+  data: null,
+  warnings: null,
+  auth: null,
+};
+
+/** A request of a client of Vault. It makes ordinary calls with the rights of its token. */
+export class VaultRequest {
+  readonly exchange: Exchange;
+  readonly method: string | undefined;
+  /** The part after `/v1/`, without a final slash. */
+  readonly path: string;
+  readonly namespace: string;
+  /** A login replaces it with the token in its body. */
+  token: string;
+  /** The region that serves all further reads, because revisions and page tokens are valid only there. Undefined for this one. */
+  #home: string | undefined;
+  readonly #backend: Backend;
+  readonly #hasTls: boolean;
+  /** Size of the last binary response, which counts as buffered. */
+  #bytes = 0;
+
+  constructor(exchange: Exchange, backend: Backend, hasTls: boolean) {
+    this.exchange = exchange;
+    this.method = exchange.request.method;
+    this.path = exchange.path.slice('/v1/'.length).replaceAll(/%2F/gi, '/').replace(/\/$/, '');
+    this.namespace = exchange.header('x-vault-namespace')?.replaceAll(/^\/|\/$/g, '') ?? '';
+    this.token = exchange.header('x-vault-token') ?? '';
+    this.#backend = backend;
+    this.#hasTls = hasTls;
+  }
+
+  async call<M extends DescMethod>(method: M, request: MessageInitShape<M['input']>): Promise<MessageShape<M['output']>> {
+    const { exchange } = this;
+    exchange.signal.throwIfAborted();
+    const call = { method, caller: this.#caller(), deadlineMs: Infinity, signal: exchange.signal };
+    const response = await this.#backend.unary(call, toBinary(method.input, create<M['input']>(method.input, request)));
+    exchange.hold(-this.#bytes);
+    this.#bytes = response.length;
+    exchange.reserve(response.length);
+    return exchange.convert(response.length, (step) => step(() => fromBinary<M['output']>(method.output, response)));
+  }
+
+  /** Like {@link call}, but reads at the home if this region has no copy and offers to forward the call. */
+  async read<M extends DescMethod>(
+    method: M,
+    requestFor: (home: string | undefined) => MessageInitShape<M['input']>,
+  ): Promise<MessageShape<M['output']>> {
+    try {
+      return await this.call(method, requestFor(this.#home));
+    } catch (error) {
+      this.#home = offeredHome(error);
+      return this.call(method, requestFor(this.#home));
+    }
+  }
+
+  async environment(name: string, view: View, revision = 0n): Promise<Environment> {
+    const { namespace } = this;
+    const response = await this.read(Environments.method.get, (home) => ({ namespace, name, options: { view, revision, home } }));
+    return response.environment!;
+  }
+
+  async respond(fields: { readonly data?: object; readonly auth?: object; readonly warnings?: string[] }): Promise<void> {
+    const { exchange } = this;
+    const body = await exchange.convert(this.#bytes, (step) => step(() => JSON.stringify({ ...emptyResponse, ...fields })));
+    exchange.hold(Buffer.byteLength(body) - this.#bytes);
+    exchange.respond(200, { 'content-type': 'application/json' }, body);
+  }
+
+  #caller(): Caller {
+    const { token, exchange } = this;
+    if (!this.#hasTls) {
+      if (token === trialToken) return exchange.caller;
+      throw refusal('TOKEN_UNENCRYPTED', `this member has no TLS, so it accepts no access tokens. Use the token "${trialToken}"`);
+    }
+    // The gate would ignore a malformed token, and use the certificate of the connection.
+    if (token === '')
+      throw refusal('UNIDENTIFIED', 'the request has no token. Send one of env-cli or of an issuer in X-Vault-Token');
+    if (/[^!-~]/.test(token)) throw refusal('TOKEN_REJECTED', 'the token contains spaces or special characters. Copy it again');
+    return { ...exchange.caller, authorization: `Bearer ${token}` };
+  }
+}
