@@ -34,14 +34,14 @@ export async function withCachedSources<T>(
     settings.regions.length === 0
       ? await lazyClient(settings, credentialsOf(io, settings))
       : (await connectAgent(invocation, false)).router;
-  const lives: Live<unknown>[] = [];
+  const environments: Live<unknown>[] = [];
   try {
-    for (const name of names) lives.push(client.live(name, { cache: { ...cache, afterMs: settings.connectTimeoutMs } }));
+    for (const name of names) environments.push(client.live(name, { cache: { ...cache, afterMs: settings.connectTimeoutMs } }));
     // The first refusal must not cancel the others, because each removes its own cache.
-    await Promise.allSettled(lives.map(({ ready }) => ready));
-    const cached = lives.filter(({ status }) => status.source === 'cache');
+    await Promise.allSettled(environments.map(({ ready }) => ready));
+    const cached = environments.filter(({ status }) => status.source === 'cache');
     if (cached.length > 0) await refuseEndedLogin(invocation, cached);
-    for (const { name, ready } of lives) {
+    for (const { name, ready } of environments) {
       invocation.attempt = { environment: name };
       await ready;
     }
@@ -52,8 +52,8 @@ export async function withCachedSources<T>(
         `using revision ${status.revision} of ${name} from the cache, confirmed ${age}: ${status.problem?.message ?? 'the cluster was slow'}`,
       );
     }
-    const result = await work(lives.map(sourceOf));
-    for (const live of lives) {
+    const result = await work(environments.map(sourceOf));
+    for (const live of environments) {
       await live.close();
       const problem = live.status.cache?.problem ?? null;
       if (problem !== null) await printNotice(io, `${live.name}: ${problem}`);
@@ -61,7 +61,7 @@ export async function withCachedSources<T>(
     return result;
   } finally {
     // The client does not wait for a refused environment, which can still be removing its cache.
-    await Promise.all(lives.map((live) => live.close()));
+    await Promise.all(environments.map((live) => live.close()));
     await client.close();
   }
 }
