@@ -6,7 +6,7 @@
  * that uses both forms has each class once. Packages from the registry stay dependencies. The script generates the manifest,
  * because the package.json of the workspace refers to other workspaces, which are not published.
  */
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -96,6 +96,7 @@ function manifestOf(imported) {
       // Only bundlers use the condition `module`, also for `require`.
       '.': { module: './index.js', require: './index.cjs', default: './index.js' },
       './package.json': './package.json',
+      './proto/*': './proto/*',
     },
     dependencies,
   };
@@ -115,4 +116,5 @@ const manifest = manifestOf(new Set([...code.packages, ...typed.packages]));
 writeFileSync(`${target}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);
 copyFileSync('libs/client/README.md', `${target}/README.md`);
 copyFileSync('LICENSE', `${target}/LICENSE`);
+for (const folder of ['proto/envcli', 'proto/google']) cpSync(folder, join(target, folder), { recursive: true });
 process.stdout.write(`${packFolder(`./${target}`, tarballs)}\n`);

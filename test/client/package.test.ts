@@ -10,6 +10,7 @@ import { build } from 'esbuild';
 
 import { pathOf } from '../clients/tools.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { nestjsRecipes, nestPackages } from './nestjs-recipes.ts';
 import { oldestNode } from './oldest-node.ts';
 
 const tsc = resolve('node_modules/typescript/bin/tsc');
@@ -19,6 +20,7 @@ const programs: readonly (readonly [name: string, node: string])[] = [
   ['the Node.js of this repository', process.execPath],
 ];
 let folder: string;
+let tarball: string;
 
 /** Runs the same npm that started the test. */
 function npm(args: readonly string[], cwd: string): string {
@@ -32,14 +34,21 @@ function npm(args: readonly string[], cwd: string): string {
   return child.stdout;
 }
 
+/** Creates a project with the packed SDK and other packages, and returns its folder. */
+function install(name: string, others: readonly string[] = []): string {
+  const project = join(folder, name);
+  mkdirSync(project);
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ name, private: true, type: 'module' }));
+  npm(['install', '--prefer-offline', '--no-audit', '--no-fund', tarball, ...others], project);
+  return project;
+}
+
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-package-'));
   const packed = spawnSync(process.execPath, ['tools/pack-client.mjs', folder], { encoding: 'utf8' });
   if (packed.status !== 0) throw new Error(packed.stderr);
-  const user = join(folder, 'user');
-  mkdirSync(user);
-  writeFileSync(join(user, 'package.json'), JSON.stringify({ name: 'user', private: true, type: 'module' }));
-  npm(['install', '--prefer-offline', '--no-audit', '--no-fund', packed.stdout.trim()], user);
+  tarball = packed.stdout.trim();
+  install('user');
 }, 180_000);
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
@@ -48,7 +57,7 @@ afterAll(() => {
 const installed = (...path: readonly string[]): string => join(folder, 'user', 'node_modules', '@env-cli', 'client', ...path);
 
 describe('the SDK package can be installed without other workspaces', () => {
-  test('the package contains one program, its types, its README and its license', () => {
+  test('the package contains one program, its types, the protos, its README and its license', () => {
     expect(readdirSync(installed()).toSorted()).toEqual([
       'LICENSE',
       'README.md',
@@ -57,6 +66,7 @@ describe('the SDK package can be installed without other workspaces', () => {
       'index.d.ts',
       'index.js',
       'package.json',
+      'proto',
       'require.js',
     ]);
   });
@@ -239,4 +249,8 @@ describe('the ways to load the package', () => {
     },
     120_000,
   );
+});
+
+describe('docs/nestjs.md', () => {
+  nestjsRecipes(() => install('nest', nestPackages));
 });
