@@ -51,6 +51,25 @@ export function editingJourneys(stage: Stage): void {
     await expect(stage.stored('new/dev')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
   });
 
+  test('a pasted export keeps its secret marks, and the dialog offers the options that it needs', async () => {
+    await stage.admin.environments.create('moved', { variables: { KEY: 'equal' } });
+    const visitor = await stage.holder('developer', 'moved');
+    await visitor.select('KEY');
+    await visitor.paste('{"lease_duration": 0, "renewable": false, "data": {"KEY": "equal", "DB": {"port": 1}}}');
+    await visitor.page.getByLabel('Lists and objects').selectOption('json');
+    await visitor.page.getByRole('dialog').getByText('2 variables').waitFor();
+    await visitor.reach(visitor.page.getByRole('checkbox'));
+    await visitor.press('Space');
+    await visitor.push('Review changes');
+    await visitor.sees('2 pending changes');
+    await visitor.save();
+    expect(await stage.stored('moved')).toEqual({ KEY: 'secret:equal', DB: 'secret:{"port":1}' });
+    await visitor.select('KEY');
+    await visitor.paste('services:\n a: {environment: [A=1]}\n b: {environment: [B=1, C=2, D=3]}');
+    await visitor.page.getByLabel('Service (--select)').fill('b');
+    await visitor.sees('3 variables');
+  });
+
   test('a reveal reads one secret, is audited, and ends after 30 seconds, in a hidden tab and on another screen', async () => {
     await stage.admin.environments.create('reveal', { variables: { KEY: secret, OTHER: secret } });
     const visitor = await stage.person('/environments/reveal');

@@ -154,3 +154,30 @@ fuzz(
     expect(await readLines(bytes, chunkBytes)).toEqual(await readLines(bytes, bytes.length));
   },
 );
+
+fuzz('any JSON value is kept by --nested json', fc.array(fc.jsonValue()), async (value) => {
+  const bytes = Buffer.from(JSON.stringify({ A: value }, null, 1));
+  const { values } = await parseVariables('a', bytes, { format: 'json', resolveReferences: false, nested: 'json' });
+  expect(values).toEqual({ A: JSON.stringify(value) });
+});
+
+const exportTexts = fc.constantFrom(
+  `apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret, data: {A: YQ==}, stringData: {B: b}}`,
+  'x: &x {A: 1}\nservices:\n a:\n  environment:\n   <<: [*x]\n   B: $$b',
+  '[{"key": "a/b", "flags": 0, "value": "YQ=="}, {"key": "a/", "flags": 0, "value": ""}]',
+  String.raw`{"SecretValues": [{"ARN": "a", "Name": "a/b", "SecretString": "{\"A\": 1}"}], "Errors": []}`,
+);
+
+fuzz(
+  'a damaged export gives variables or a refusal with a line',
+  mutated(exportTexts.map((text) => Buffer.from(text))),
+  async (bytes) => {
+    for (const format of ['json', 'yaml'] as const) {
+      const outcome = await parseVariables('a', bytes, { format, resolveReferences: false }).then(
+        () => 'read',
+        (error: unknown) => (error as Error).message,
+      );
+      expect(outcome).toMatch(/^read$|^a, line \d+: /);
+    }
+  },
+);

@@ -38,7 +38,7 @@ const patterns = {
     'test/clients/{go,grpcurl,python,unary-ways}',
     'test/deploy/{cloud-member,container,mesh-proxies}',
     'test/gitops/{apply,controllers,sealed}',
-    'test/import/{import,limits,real-readers}',
+    'test/import/{import,limits,moving-programs,real-readers}',
     'test/kubernetes/{chart-release,end-to-end,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
     'test/kubernetes/real-node/*',
     'test/metrics/metrics',

@@ -1308,7 +1308,7 @@ describe('errors', () => {
 
   test.each<[string, string, string]>([
     ['bad.env', 'A=1\nB="two\nthree\n', 'bad.env, line 2: the quote " is not closed. Nothing was written.'],
-    ['bad.json', '{"A": {}}', 'bad.json, line 1: A is an object, not a string. Nothing was written.'],
+    ['bad.json', '{"A": {}}', 'bad.json, line 1: A is an object, not a string. For names such as A__B, add --nested flatten.'],
     ['worse.json', '{"A": 1,}', 'worse.json, line 1: invalid JSON: expected a name in double quotes;'],
     ['cut.json', '{"A": 1,\n"B": [', 'cut.json, line 2: invalid JSON'],
     ['word.json', '{\n"A": "x",\n"B": yes\n}\n', 'word.json, line 3: invalid JSON'],

@@ -1,4 +1,6 @@
+import { assumedFormat } from './assumed-format.ts';
 import type { DotenvVariable } from './dotenv.ts';
+import { conversionAdvice } from './foreign-forms.ts';
 import { findUnresolved } from './references.ts';
 import { endsWithBackslash, textLinesOf } from './text-file.ts';
 import type { FileVariable } from './variable-limits.ts';
@@ -39,13 +41,14 @@ export function formatAdvice(
 ): string | null {
   if (format === 'json' && /^\s*\{[^\n]*"variables" *: *[[{]/.test(file))
     return 'For one environment per line, add --format jsonl.';
-  if (format !== 'dotenv') return null;
+  const conversion = conversionAdvice(file);
+  if (conversion !== null || format !== 'dotenv') return conversion;
   for (const before of textLinesOf(file)) {
     if (before.line >= line) break;
     if (before.line === line - 1 && endsWithBackslash(before.text))
       return `Line ${before.line} ends with a backslash. ${joinAdvice}`;
   }
-  if (/^\s*\{/.test(file)) return 'For JSON, add --format json.';
+  if (assumedFormat(file) === 'json') return 'For JSON, add --format json.';
   return isAssumed
     ? 'The input was read as dotenv. For another format, add --format yaml, properties, systemd or env-file.'
     : null;

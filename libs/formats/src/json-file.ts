@@ -1,7 +1,5 @@
-import { checkJsonLimits, namesIn } from './json-text.ts';
 import { LineError } from './line-error.ts';
 import { lineCount } from './text-file.ts';
-import { Assignments, type FileVariable } from './variable-limits.ts';
 
 /** Parses JSON. Numbers become strings as the text writes them, because a long one would lose digits. Throws a {@link LineError}. */
 export function parseJson(text: string): unknown {
@@ -12,33 +10,6 @@ export function parseJson(text: string): unknown {
   } catch (error) {
     throw new LineError(lineOfError(text, error as Error), `invalid JSON${causeOf(error as Error)}`);
   }
-}
-
-/** Parses one object of names and strings. Numbers and booleans become strings as the file writes them. Throws a {@link LineError}. */
-export function parseJsonFile(text: string): readonly FileVariable[] {
-  checkJsonLimits(text);
-  const parsed = parseJson(text);
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    throw new LineError(lineCount(text.slice(0, text.search(/\S/))), 'expected one object with names and values');
-  }
-  const values = new Map<string, unknown>(Object.entries(parsed));
-  const assignments = new Assignments();
-  let line = 1;
-  let countedUpTo = 0;
-  for (const { name, position, depth } of namesIn(text)) {
-    if (depth > 1) continue;
-    line += lineCount(text.slice(countedUpTo, position)) - 1;
-    countedUpTo = position;
-    const value = values.get(name);
-    assignments.add(name, typeof value === 'string' || typeof value === 'boolean' ? String(value) : '', line);
-  }
-  for (const variable of assignments.variables) {
-    const value = values.get(variable.name);
-    if (typeof value !== 'object') continue;
-    const kind = value === null ? 'null' : Array.isArray(value) ? 'a list' : 'an object';
-    throw new LineError(variable.line, `${variable.name} is ${kind}, not a string`);
-  }
-  return assignments.variables;
 }
 
 /** Causes by the start of the parser message. The rest of that message can contain a part of the file. */

@@ -2,9 +2,9 @@ import { LineError } from './line-error.ts';
 import { lineAt } from './text-file.ts';
 
 /** An environment with 4,096 variables and all their fields has 40,000 values. */
-const valuesMax = 100_000;
+export const valuesMax = 100_000;
 /** An environment needs 4. */
-const depthMax = 64;
+export const depthMax = 64;
 
 /** Throws a {@link LineError} for a text whose values would need much memory or stack. The text need not be valid JSON. */
 export function checkJsonLimits(text: string): void {
@@ -26,18 +26,8 @@ export function checkJsonLimits(text: string): void {
   }
 }
 
-/** A name of an object in JSON. */
-interface JsonName {
-  readonly name: string;
-  readonly position: number;
-  /** 1 for the outermost object. */
-  readonly depth: number;
-  /** Whether the same object has this name at an earlier position. The parser keeps only the last value. */
-  readonly isRepeated: boolean;
-}
-
-/** Returns the names of all objects in valid JSON. */
-export function* namesIn(text: string): Generator<JsonName> {
+/** Returns the first name that an object of valid JSON has twice, or null. The parser keeps only the last value. */
+function firstRepeatedName(text: string): string | null {
   /** The names of each open object. A list has none. */
   const open: Set<string>[] = [];
   for (let at = 0; at < text.length; at++) {
@@ -49,12 +39,13 @@ export function* namesIn(text: string): Generator<JsonName> {
       if (isBeforeColon(text, end)) {
         const name = JSON.parse(text.slice(at, end)) as string;
         const names = open.at(-1)!;
-        yield { name, position: at, depth: open.length, isRepeated: names.has(name) };
+        if (names.has(name)) return name;
         names.add(name);
       }
       at = end - 1;
     }
   }
+  return null;
 }
 
 /** Returns a name that occurs twice in one object of valid JSON, or null. `parsed`: the result of the parser. */
@@ -64,8 +55,7 @@ export function duplicateName(text: string, parsed: unknown): string | null {
   let pairs = 0;
   for (const pair = /"\s*:/g; pair.test(text);) pairs++;
   if (pairs === countNames(parsed)) return null;
-  for (const { name, isRepeated } of namesIn(text)) if (isRepeated) return name;
-  return null;
+  return firstRepeatedName(text);
 }
 
 function countNames(value: unknown): number {
@@ -75,7 +65,7 @@ function countNames(value: unknown): number {
 }
 
 /** Returns the position after the closing quote of the string that starts at `start`. */
-function endOfString(text: string, start: number): number {
+export function endOfString(text: string, start: number): number {
   let at = start + 1;
   while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
   return at + 1;

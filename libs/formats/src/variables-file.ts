@@ -1,5 +1,6 @@
 import { isUtf8, unreachable } from '@env-cli/support';
 
+import { assumedFormat } from './assumed-format.ts';
 import { decodeLatin1 } from './encodings.ts';
 import { FormatError } from './format-error.ts';
 import { parseDotenv } from './dotenv.ts';
@@ -7,14 +8,14 @@ import { assertNotEncoded, encrypterOf, hasSopsChecksum, sopsError } from './enc
 import { parseEnvFile } from './env-file.ts';
 import { formatByEnding } from './file-endings.ts';
 import { dotenvWarnings, formatAdvice, warning, type FileWarning } from './file-warnings.ts';
-import { parseJsonFile } from './json-file.ts';
 import { LineError } from './line-error.ts';
 import { parseProperties } from './properties.ts';
 import { resolveReferences } from './references.ts';
+import type { StructureOptions } from './structured/found-variables.ts';
 import { parseSystemd } from './systemd.ts';
 import { templatesOf } from './templates.ts';
 import { decodeText, detectUtf16 } from './text-file.ts';
-import { Assignments, type FileVariable } from './variable-limits.ts';
+import type { FileVariable } from './variable-limits.ts';
 
 /** Signs in a value that the author of a .properties file meant dotenv. */
 const dotenvSigns: readonly (readonly [RegExp, string])[] = [
@@ -29,12 +30,16 @@ export interface FileVariables {
   readonly values: Readonly<Record<string, string>>;
   /** With the option `templates`: the variables of a dotenv file that have references, in the syntax of templates. */
   readonly templates?: Readonly<Record<string, string>>;
+  /** The variables that an export marks as secrets. It does not declare the others as plain. */
+  readonly secretNames?: ReadonlySet<string>;
+  /** The variables that contain a nested value as JSON. */
+  readonly jsonNames?: ReadonlySet<string>;
   /** Values that the author of the file probably meant in another way. */
   readonly warnings: readonly FileWarning[];
 }
 
-export interface FileOptions {
-  /** Null: the ending of the name decides. Without a known ending, a file that starts with `{` is JSON, and any other is dotenv. */
+export interface FileOptions extends StructureOptions {
+  /** Null: the ending of the name decides. Without a known ending, the content decides. */
   readonly format: ImportFormat | null;
   /** Whether references in a dotenv file are replaced by the values of earlier lines. */
   readonly resolveReferences: boolean;
@@ -53,13 +58,17 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
   const command = `env-cli import - ENVIRONMENT${named === null ? '' : ` --format ${named}`}`;
   assertNotEncoded(from, bytes, command);
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
-  const format = named === null || named === 'jsonl' ? (/^\s*\{/.test(text) ? 'json' : 'dotenv') : named;
+  const format = named === null || named === 'jsonl' ? assumedFormat(text) : named;
   try {
-    const { variables, warnings = [], templates } = await parse(text, format, options);
+    const { variables, warnings = [], templates, secretNames, jsonNames } = await parse(text, format, options);
+    if (options.select !== undefined && format !== 'json' && format !== 'yaml')
+      throw new LineError(1, '--select requires JSON or YAML');
     if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
     return {
       values: Object.fromEntries(variables.map(({ name, value }) => [name, value])),
       ...(templates && { templates }),
+      ...(secretNames && { secretNames }),
+      ...(jsonNames && { jsonNames }),
       warnings: [...warnings, ...variables.flatMap(warningIfEncrypted)],
     };
   } catch (error) {
@@ -85,7 +94,7 @@ function warningIfEncrypted(variable: FileVariable): readonly FileWarning[] {
   ];
 }
 
-interface Parsed extends Pick<FileVariables, 'templates'> {
+interface Parsed extends Pick<FileVariables, 'templates' | 'secretNames' | 'jsonNames'> {
   readonly variables: readonly FileVariable[];
   readonly warnings?: readonly FileWarning[];
 }
@@ -102,9 +111,8 @@ async function parse(text: string, format: ImportFormat, options: FileOptions): 
       };
     }
     case 'json':
-      return { variables: parseJsonFile(text) };
     case 'yaml':
-      return { variables: await fromYaml(text) };
+      return await (await import('./structured/structured-file.ts')).parseStructured(text, format, options);
     case 'env-file':
       return { variables: parseEnvFile(text) };
     case 'properties': {
@@ -122,14 +130,4 @@ async function parse(text: string, format: ImportFormat, options: FileOptions): 
     default:
       return unreachable(format);
   }
-}
-
-async function fromYaml(text: string): Promise<readonly FileVariable[]> {
-  const { parseYaml } = await import('./yaml.ts');
-  const assignments = new Assignments();
-  for (const { name, value, line } of parseYaml(text)) {
-    if (typeof value !== 'string') throw new LineError(line, `${name} is a mapping, not a string`);
-    assignments.add(name, value, line);
-  }
-  return assignments.variables;
 }

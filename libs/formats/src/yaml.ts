@@ -137,6 +137,8 @@ export function stringOf({ value }: Scalar): string {
 /** Tags that do not change the meaning of the visible text. `!` alone marks a string. */
 const stringTags = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|timestamp))$/;
 
+export const nullProblem = `is null, not a string. Write '' for an empty value, or quote the value`;
+
 /** Returns why the value of a scalar differs from its visible text, or null if it does not. */
 export function stringProblem({ value, tag, anchor, type, source, range }: Scalar, text: string): string | null {
   if (anchor !== undefined) return 'starts with &, which is an anchor in YAML. Quote the value';
@@ -144,8 +146,7 @@ export function stringProblem({ value, tag, anchor, type, source, range }: Scala
   if (tag === '!vault') return 'is encrypted by Ansible Vault. Decrypt the value';
   if (tag !== undefined && !stringTags.test(tag)) return 'starts with !, which is a tag in YAML. Quote the value';
   if (type !== 'PLAIN') return null;
-  if (/^(?:~|null|Null|NULL)$/.test(source ?? ''))
-    return `is null, not a string. Write '' for an empty value, or quote the value`;
+  if (/^(?:~|null|Null|NULL)$/.test(source ?? '')) return nullProblem;
   const isComment = source === '' && range != null && /^#\S/.test(text.slice(range[0], range[0] + 2));
   return isComment ? 'is empty, because # starts a comment. Quote the value' : null;
 }

@@ -16,12 +16,17 @@ import { FileButton } from '../controls/file-button.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DerivedDialog } from './derived-dialog.tsx';
-import { changesOfImport, parseFile, proposedName } from './imported-file.ts';
+import { changesOfImport, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
 import { pending, stage } from './pending.ts';
 
 const filesMax = 8;
 const warningsShownMax = 10;
 const formats = [['', 'By the name of the file'], 'dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd'] as const;
+const nestedModes = [
+  ['', 'Refuse them'],
+  ['flatten', 'flatten: names such as A__B'],
+  ['json', 'json: one value each'],
+] as const;
 
 export function ImportButton({
   place,
@@ -65,20 +70,22 @@ export function useDroppedFiles(): void {
 }
 
 function ImportDialog({ place, files }: { readonly place: string; readonly files: readonly File[] }): ReactNode {
-  const [format, setFormat] = useState<ImportFormat | ''>('');
+  const [options, setOptions] = useState<ReadingOptions>({ format: null });
   const [missing, [, navigate]] = [useMissingRight(), useLocation()];
   const {
     data: parsed = [],
     error,
     mutate: parse,
   } = useMutation({
-    mutationFn: async (chosen: ImportFormat | null) => {
+    mutationFn: async (chosen: ReadingOptions) => {
       if (files.length > filesMax)
         throw new Error(`Import at most ${filesMax} files at a time, or use 'env-cli import' for a folder.`);
       return await Promise.all(files.map((file) => parseFile(file, chosen)));
     },
   });
-  useEffect(() => parse(format || null), [parse, format]);
+  useEffect(() => parse(options), [parse, options]);
+  // These fields appear when a refusal names their option.
+  const offers = (option: 'nested' | 'select'): boolean => option in options || error?.message.includes(`--${option}`) === true;
 
   const submit = async (fields: FormFields): Promise<void> => {
     const names = files.map((_, at) => fields(`environment-${at}`).trim());
@@ -142,9 +149,27 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
           <Select
             label="Format"
             choices={formats}
-            value={format}
-            onChange={({ target }) => setFormat(target.value as ImportFormat)}
+            value={options.format ?? ''}
+            onChange={({ target }) => setOptions({ ...options, format: (target.value as ImportFormat | '') || null })}
           />
+          {offers('nested') && (
+            <Select
+              label="Lists and objects (--nested)"
+              choices={nestedModes}
+              value={options.nested ?? ''}
+              onChange={({ target }) =>
+                setOptions({ ...options, nested: (target.value as 'flatten' | 'json' | '') || undefined })
+              }
+            />
+          )}
+          {offers('select') && (
+            <Input
+              label="Service (--select)"
+              className="mono"
+              value={options.select ?? ''}
+              onChange={({ target }) => setOptions({ ...options, select: target.value || undefined })}
+            />
+          )}
           <Checkbox
             label="New variables are secrets"
             hint="You can unmark each of them in the review"

@@ -1,16 +1,23 @@
-import { type PendingChange, startOf } from '@env-cli/editing';
-import { type FileVariables, type ImportFormat, parseVariables, requestBytesMax } from '@env-cli/formats';
-import { SecretMatch } from '@env-cli/wire/messages';
+import { type Edit, type PendingChange, startOf } from '@env-cli/editing';
+import { type FileVariables, type ImportFormat, parseVariables, requestBytesMax, type StructureOptions } from '@env-cli/formats';
+import { SecretMatch, VariableType } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import { readEnvironments } from '../api/environments.ts';
 import { isFolder, namespace } from '../base/place.ts';
 import { formatBytes } from '../base/wording.ts';
 
-export async function parseFile(file: File, format: ImportFormat | null): Promise<FileVariables> {
+export interface ReadingOptions extends StructureOptions {
+  readonly format: ImportFormat | null;
+}
+
+export async function parseFile(file: File, options: ReadingOptions): Promise<FileVariables> {
   if (file.size > requestBytesMax)
     throw new Error(`${file.name} has ${formatBytes(file.size)}. The limit is ${formatBytes(requestBytesMax)}.`);
-  const parsed = await parseVariables(file.name, new Uint8Array(await file.arrayBuffer()), { format, resolveReferences: false });
+  const parsed = await parseVariables(file.name, new Uint8Array(await file.arrayBuffer()), {
+    ...options,
+    resolveReferences: false,
+  });
   if (Object.keys(parsed.values).length === 0) throw new Error(`${file.name} contains no variables.`);
   return parsed;
 }
@@ -26,7 +33,11 @@ export function proposedName(place: string, fileName: string): string {
 }
 
 /** An import deletes nothing, and unmarks no secret. Secrets that are known to be equal are no changes. */
-export async function changesOfImport(name: string, { values }: FileVariables, areNewSecret: boolean): Promise<PendingChange[]> {
+export async function changesOfImport(
+  name: string,
+  { values, secretNames, jsonNames }: FileVariables,
+  areNewSecret: boolean,
+): Promise<PendingChange[]> {
   const [present] = await readEnvironments([name]);
   const all = Object.entries(values).map(([variable, value]) => ({ start: startOf(present!, variable), value }));
   const candidates = all
@@ -34,7 +45,16 @@ export async function changesOfImport(name: string, { values }: FileVariables, a
     .map(({ start, value }) => ({ name: start.name, content: { case: 'value', value } as const }));
   const results = candidates.length === 0 ? [] : (await api.environments.compareSecrets({ namespace, name, candidates })).results;
   const equal = new Set(results.filter(({ match }) => match === SecretMatch.EQUAL).map((result) => result.name));
-  return all
-    .filter(({ start, value }) => !equal.has(start.name) && start.base?.value !== value)
-    .map(({ start, value }) => ({ ...start, edit: start.base === undefined ? { value, secret: areNewSecret } : { value } }));
+  return all.flatMap(({ start, value }) => {
+    const { base } = start;
+    const getsMark = secretNames?.has(start.name) === true && base?.secret !== true;
+    const getsType = jsonNames?.has(start.name) === true && base?.type !== VariableType.JSON;
+    if (!getsMark && !getsType && (equal.has(start.name) || base?.value === value)) return [];
+    const edit: Edit = {
+      value,
+      ...((getsMark || base === undefined) && { secret: getsMark || areNewSecret }),
+      ...(getsType && { type: VariableType.JSON }),
+    };
+    return [{ ...start, edit }];
+  });
 }

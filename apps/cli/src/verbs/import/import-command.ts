@@ -39,6 +39,16 @@ export function addImportVerb(program: Command, state: ProgramState): void {
         'jsonl',
       ]),
     )
+    .addOption(
+      new Option(
+        '--nested <mode>',
+        'in JSON or YAML, turn lists and objects into names such as A__B, or keep them as JSON',
+      ).choices(['flatten', 'json']),
+    )
+    .option(
+      '--select <part>',
+      'read only this service of Compose, Kubernetes objects of this name, or this folder of AWS or Consul',
+    )
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
       new Option('--templates', 'in a dotenv file, store values with references as templates').conflicts('resolveReferences'),
@@ -50,12 +60,16 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       'env-cli import .env payments/dev --create',
       'env-cli import prod.json payments/prod --secret-names API_KEY,DB_PASSWORD',
       'env-cli import - payments/dev < .env',
+      'env-cli import appsettings.json payments/dev --nested flatten',
+      'env-cli import compose.yaml payments/dev --select api',
       'env-cli import ./envs payments/ --create      # ./envs/eu/prod.env becomes payments/eu/prod',
       'env-cli import ./web shop/web/ --create       # ./web/.env.production becomes shop/web/production',
       'env-cli import all.jsonl --create             # one environment per line',
     ],
     `Each file of a directory becomes an environment; .properties files need --format properties. The prefix / stands for no prefix.
-Without a known extension, a file that starts with { is JSON, and any other is dotenv. Encrypted and compressed files are refused.
+Without a known extension, JSON, manifests and Compose files are recognized, and any other file is dotenv.
+Secrets and ConfigMaps, and JSON of Vault, Doppler, Infisical, Parameter Store, Secrets Manager and Consul need no option,
+and keep their secret marks. Encrypted and compressed files are refused.
 The verb names values that look like secrets. 'env-cli mark' marks them.
 Inherited variables and templates keep their links if the file has their present values.
 

@@ -1,8 +1,8 @@
-import type { ImportFormat } from '@env-cli/formats';
+import type { ImportFormat, StructureOptions } from '@env-cli/formats';
 
 import type { WriteFlags } from '../environments/write.ts';
 
-export interface ImportFlags extends WriteFlags {
+export interface ImportFlags extends WriteFlags, StructureOptions {
   readonly create?: boolean;
   readonly replace?: boolean;
   /** With `replace`: accept a file without variables, which removes all variables. */

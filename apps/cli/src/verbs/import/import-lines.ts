@@ -137,6 +137,8 @@ function checkFlags(flags: ImportFlags): void {
     ['--secret-names', flags.secretNames, 'each line marks its own secrets'],
     ['--resolve-references', flags.resolveReferences, 'it requires a dotenv file'],
     ['--templates', flags.templates, 'it requires a dotenv file'],
+    ['--nested', flags.nested, 'it requires a JSON or YAML file'],
+    ['--select', flags.select, 'it requires a JSON or YAML file'],
   ] as const;
   for (const [name, value, reason] of unsupported)
     if (value !== undefined) throw usageError(`${name} cannot be used with JSON Lines, because ${reason}`);

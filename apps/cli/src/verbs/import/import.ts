@@ -233,10 +233,14 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
     values,
     warnings,
     templates = {},
+    secretNames: marked,
+    jsonNames,
   } = await parseVariables(from, bytes, {
     format,
     resolveReferences: flags.resolveReferences === true,
     templates: flags.templates === true,
+    nested: flags.nested,
+    select: flags.select,
   });
   const { secretNames = [] } = flags;
   const unknown = secretNames.filter((name) => !Object.hasOwn(values, name));
@@ -244,7 +248,8 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
     throw refusedError(`--secret-names contains ${unknown.join(', ')}, but ${from} does not. Nothing was written.`);
   const variables: Updates = Object.fromEntries(
     Object.entries(values).map(([name, value]) => {
-      const secret = secretNames.includes(name) || flags.secret;
+      const secret = secretNames.includes(name) || marked?.has(name) === true || flags.secret;
+      if (jsonNames?.has(name) === true) return [name, { value, type: 'json', ...(secret !== undefined && { secret }) }];
       if (Object.hasOwn(templates, name)) return [name, { template: templates[name]!, ...(secret !== undefined && { secret }) }];
       return [name, secret === undefined ? value : { value, secret }];
     }),

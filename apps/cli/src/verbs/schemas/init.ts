@@ -42,11 +42,11 @@ export async function init(
 async function ofFile({ io }: Invocation, file: string, scope: string | undefined): Promise<Omit<Schema, 'name'>> {
   if (scope === undefined) throw usageError('--from-file needs --scope, such as --scope payments/');
   const bytes = await readInput(io, file, inputLimits.variables);
-  const { values } = await parseVariables(inputName(file), bytes, { format: null, resolveReferences: false });
+  const { values, secretNames } = await parseVariables(inputName(file), bytes, { format: null, resolveReferences: false });
   // An example usually leaves its secrets empty.
   const rules = Object.entries(values).map(([name, value]) => [
     name,
-    ruleOf(looksLikeSecret(name, value || 'example') ? null : value),
+    ruleOf(secretNames?.has(name) === true || looksLikeSecret(name, value || 'example') ? null : value),
   ]);
   return { scope, variables: Object.fromEntries(rules) };
 }

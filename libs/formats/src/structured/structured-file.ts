@@ -1,0 +1,61 @@
+import { warning } from '../file-warnings.ts';
+import { LineError } from '../line-error.ts';
+import { Assignments } from '../variable-limits.ts';
+import { readParameterStore, readSecretsManager } from './aws.ts';
+import { readCompose } from './compose.ts';
+import { FoundVariables, type StructureOptions } from './found-variables.ts';
+import { readConsul, readVault } from './hashicorp.ts';
+import { readDoppler, readInfisical } from './hosted-stores.ts';
+import { jsonTreeOf } from './json-tree.ts';
+import { readKubernetes } from './kubernetes.ts';
+import { assertNoSelection } from './selection.ts';
+import { fieldOf, hasFields, textOf, type Tree } from './tree.ts';
+
+const exportReaders = [readVault, readParameterStore, readSecretsManager, readConsul, readInfisical, readDoppler, readCompose];
+
+type FlatVariables = Pick<FoundVariables, 'variables' | 'warnings'>;
+
+/** Reads names and values in JSON or YAML, or the export of a known program. Throws a {@link LineError}. */
+export async function parseStructured(
+  text: string,
+  format: 'json' | 'yaml',
+  options: StructureOptions,
+): Promise<FoundVariables | FlatVariables> {
+  const documents = format === 'json' ? [jsonTreeOf(text)] : (await import('./yaml-tree.ts')).yamlTreesOf(text);
+  const [root, second] = documents;
+  const found = new FoundVariables(options);
+  if (root === undefined) return found;
+  // An object of scalars is never an export, whatever its names are. Earlier versions read only these files.
+  if (second === undefined && root.kind === 'object' && [...root.fields.values()].every(({ kind }) => kind === 'scalar')) {
+    assertNoSelection(options.select, root.line);
+    return flatVariables(root.fields);
+  }
+  const encrypted = documents.find((document) => hasFields(fieldOf(document, 'sops'), 'mac'));
+  if (encrypted !== undefined) throw new LineError(encrypted.line, "the file is encrypted by SOPS. Decrypt it with 'sops -d'");
+  if (readKubernetes(documents, found, options)) return found;
+  if (second !== undefined)
+    throw new LineError(second.line, 'the file contains more than one document. Import each of them separately');
+  if (exportReaders.some((read) => read(root, found, options))) return found;
+  if (root.kind !== 'object')
+    throw new LineError(root.line, `expected one object with names and values. ${conversionOf(root, format)}`);
+  assertNoSelection(options.select, root.line);
+  // Without the option, this loop names the first value that is not a string.
+  for (const [name, value] of root.fields) found.addNested(name, value, false);
+  return found;
+}
+
+function flatVariables(fields: ReadonlyMap<string, Tree>): FlatVariables {
+  const assignments = new Assignments();
+  for (const [name, tree] of fields) assignments.add(name, textOf(name, tree), tree.line);
+  const { variables } = assignments;
+  const problem =
+    'this is a part of an export of Secrets Manager, and was read as names and values. Import the whole export instead.';
+  return { variables, warnings: variables.filter(({ name }) => name === 'SecretString').map((each) => warning(each, problem)) };
+}
+
+function conversionOf({ kind }: Tree, format: 'json' | 'yaml'): string {
+  if (kind === 'list') return `Convert a list of names and values with '${format === 'json' ? 'jq' : 'yq'} from_entries'`;
+  return format === 'json'
+    ? "If a string contains the JSON, unpack it with 'jq -r .'"
+    : 'For lines with NAME=value, add --format dotenv';
+}
