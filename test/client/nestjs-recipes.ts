@@ -9,7 +9,7 @@ import { LocalCluster } from '../support/cluster.ts';
 import { replaced } from '../support/examples.ts';
 
 const page = readFileSync('docs/nestjs.md', 'utf8');
-const [setup, sdk, grpc] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
+const [setup, sdk, grpc, start] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block!);
 
 /** The packages of the recipes, at the versions of this repository. */
 export const nestPackages: readonly string[] = [
@@ -28,9 +28,8 @@ export const nestPackages: readonly string[] = [
 /** Starts a recipe, and prints its value before and after a change. */
 const main = `
   import { execFileSync } from 'node:child_process';
-  import { NestFactory } from '@nestjs/core';
   const { AppModule, Payments, Settings } = await import(process.argv[2]);
-  const app = await NestFactory.createApplicationContext(AppModule, { logger: ['error'] });
+  ${start}
   console.log(await app.get(Payments).apiKey());
   const changed = Settings && new Promise((done) => app.get(Settings).live.onChange(({ kind }) => kind === 'values' && done()));
   execFileSync('env-cli', ['set', 'shop/prod', 'API_KEY=second']);
