@@ -24,6 +24,7 @@ import { measureRegions } from './regions.ts';
 import { ratioOf, formatReport, type BenchReport } from './report.ts';
 import { comparedRuns, measureRound } from './round.ts';
 import { measureScale } from './scale.ts';
+import { measureSdks } from './sdks.ts';
 import { measureStretched } from './stretched.ts';
 import { figure } from './text-table.ts';
 import { ourRuns, timesOf, type EtcdRun, type OurRun, type WatchRun } from './workloads.ts';
@@ -198,6 +199,7 @@ if (options.help) {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
     else if (options.http) printLine(await measureHttp(data));
+    else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));
     else if (options.console) printLine(await measureConsole(data));
     else

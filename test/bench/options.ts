@@ -25,6 +25,8 @@ export interface BenchOptions {
   readonly stretched: boolean;
   /** Measure the HTTP API instead of comparing with etcd. */
   readonly http: boolean;
+  /** Measure the SDKs for Python and Go instead of comparing with etcd. */
+  readonly sdks: boolean;
   /** Measure inheritance instead of comparing with etcd. */
   readonly links: boolean;
   /** Measure the console in Chromium instead of comparing with etcd. */
@@ -58,6 +60,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
                  (three minutes; --only and --seconds apply)
   --stretched    measure latencies and the loss of regions in a cluster over three regions instead (six minutes)
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
+  --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
@@ -88,6 +91,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       access: { type: 'boolean', default: false },
       stretched: { type: 'boolean', default: false },
       http: { type: 'boolean', default: false },
+      sdks: { type: 'boolean', default: false },
       links: { type: 'boolean', default: false },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
@@ -125,6 +129,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     access,
     stretched: values.stretched,
     http: values.http,
+    sdks: values.sdks,
     links: values.links,
     console: values.console,
     counters: values.counters,

@@ -5,9 +5,9 @@ import sys
 import threading
 
 import grpc
+from envcli.v1 import common_pb2, environments_pb2_grpc, sessions_pb2, sessions_pb2_grpc
+from envcli.v1 import environments_pb2 as env
 from google.rpc import error_details_pb2, status_pb2
-
-from envcli.v1 import common_pb2, environments_pb2 as env, environments_pb2_grpc, sessions_pb2, sessions_pb2_grpc
 
 channel = grpc.insecure_channel(sys.argv[1])
 environments = environments_pb2_grpc.EnvironmentsStub(channel)

@@ -3,8 +3,10 @@
  * program early, so that the downloads do not delay the tests, and two suites do not install the same tool at the same time.
  */
 import { buildPorcupine } from '../faults/porcupine.ts';
+import { pythonTools } from '../sdks/tools.ts';
 import { emulator } from './aws-emulators.ts';
 import { dockerOrSkip } from './docker-engine.ts';
+import { goFindings } from './go-checks.ts';
 import { hashicorpOrSkip } from './hashicorp-servers.ts';
 import { kubernetesOrSkip } from './kubernetes-server.ts';
 
@@ -14,3 +16,6 @@ emulator('moto');
 kubernetesOrSkip();
 dockerOrSkip();
 for (const name of ['consul', 'nomad', 'vault'] as const) hashicorpOrSkip(name);
+pythonTools();
+// This compiles the standard library once for all suites.
+await goFindings('sdk/go');

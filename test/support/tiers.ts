@@ -55,6 +55,7 @@ const patterns = {
     'libs/providers/{aws,azure,docker,google,hashicorp,kubernetes}/**',
     'test/{clients,deploy,gitops,kubernetes,metrics,mirrors,observability,platforms,support}/**',
     'test/readme/package',
+    'test/sdks/*',
     'test/secrets/key-services',
     'test/vault/manual',
   ],

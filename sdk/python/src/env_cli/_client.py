@@ -1,0 +1,87 @@
+import json
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import closing
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from ._config import Config, FilePath
+from ._connection import Connection, Request
+from ._error import EnvCliError, invalid
+from ._live import Live
+from ._members import Members
+from ._response import Response
+from ._values import Values
+
+
+class Client:
+    """Reads from the members of one cluster, or from an agent. It keeps no connection, and is safe for threads and forks.
+
+    Absent options come from the variables in docs/http-sdks.md. `timeout` limits a call with all attempts, in seconds.
+    """
+
+    def __init__(
+        self,
+        addresses: str | Sequence[str] = (),
+        *,
+        agent: str | None = None,
+        agent_password_file: FilePath | None = None,
+        namespace: str | None = None,
+        ca_file: FilePath | None = None,
+        cert_file: FilePath | None = None,
+        key_file: FilePath | None = None,
+        token: str | None = None,
+        token_file: FilePath | None = None,
+        timeout: float = 10,
+    ) -> None:
+        self._config = Config(
+            addresses=addresses.split(",") if isinstance(addresses, str) else list(addresses),
+            agent=agent,
+            agent_password_file=agent_password_file,
+            namespace=namespace,
+            ca_file=ca_file,
+            cert_file=cert_file,
+            key_file=key_file,
+            token=token,
+            token_file=token_file,
+            timeout=timeout,
+        )
+        self._members = Members(self._config)
+
+    def load(self, name: str) -> Values:
+        """Returns the newest values of an environment, with its secrets."""
+        return self._send(Request(self._target(name))).values()
+
+    def live(self, name: str) -> Live:
+        """Loads an environment, and follows it until `close`."""
+        return Live(self._members, name, self._target(name))
+
+    def call(self, method: str, request: Mapping[str, object] | None = None) -> dict[str, Any]:
+        """Calls a unary method, such as `Environments/Write`. It adds no namespace.
+
+        It never repeats a call that may have been executed, but raises OUTCOME_UNKNOWN.
+        """
+        if self._config.agent:
+            raise EnvCliError("REQUEST_UNSUPPORTED", "an agent only serves values. Use the addresses of members")
+        if not re.fullmatch(r"\w+/\w+", method, re.ASCII):
+            raise invalid("the method must have a form such as Environments/Get")
+        return self._send(Request(f"/envcli.v1.{method}", json.dumps(dict(request or {})).encode())).content()
+
+    def _send(self, request: Request) -> Response:
+        with closing(Connection(self._config)) as connection:
+            return self._members.retry(connection, request)
+
+    def _target(self, name: str) -> str:
+        # With any other consistency, a member that is behind would return earlier values.
+        query = {} if self._config.agent else {"consistency": "strong", "namespace": self._config.namespace}
+        return f"/v1/environments/{quote(name, safe='')}?{urlencode({'format': 'json', **query})}"
+
+
+def load(name: str) -> Values:
+    """Short for `Client().load(name)`."""
+    return Client().load(name)
+
+
+def live(name: str) -> Live:
+    """Short for `Client().live(name)`."""
+    return Client().live(name)

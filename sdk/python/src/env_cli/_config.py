@@ -1,0 +1,99 @@
+import os
+import re
+import ssl
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from ._error import EnvCliError, invalid
+
+FilePath = str | os.PathLike[str]
+
+TOKEN_BYTES_MAX = 32 * 1024
+TIMEOUT_SECONDS_MAX = 86_400
+ADDRESS = re.compile(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:\d{1,5})?", re.ASCII)
+
+
+@dataclass(repr=False, kw_only=True)
+class Config:
+    """The options of `Client`, completed by the variables and checked."""
+
+    addresses: list[str]
+    agent: str | None
+    agent_password_file: FilePath | None
+    namespace: str | None
+    ca_file: FilePath | None
+    cert_file: FilePath | None
+    key_file: FilePath | None
+    token: str | None
+    token_file: FilePath | None
+    timeout: float
+
+    def __post_init__(self) -> None:
+        if not self.addresses and not self.agent:
+            self.agent = os.getenv("ENV_CLI_AGENT_URL")
+            self.addresses = [] if self.agent else os.getenv("ENV_CLI_URL", "").split(",")
+        if self.agent:
+            if self.addresses or self.namespace or self._has_identity():
+                raise invalid("an agent has its own members, namespace and identity. Remove these options")
+            self.addresses = [self.agent]
+            self.agent_password_file = self.agent_password_file or os.getenv("ENV_CLI_AGENT_PASSWORD_FILE")
+        elif not self._has_identity():
+            self.cert_file, self.key_file = os.getenv("ENV_CLI_CERT"), os.getenv("ENV_CLI_KEY")
+            self.token, self.token_file = os.getenv("ENV_CLI_TOKEN"), os.getenv("ENV_CLI_TOKEN_FILE")
+        self.namespace = self.namespace or os.getenv("ENV_CLI_NAMESPACE") or "default"
+        self.ca_file = self.ca_file or os.getenv("ENV_CLI_CA")
+        if not 0 < self.timeout <= TIMEOUT_SECONDS_MAX:
+            raise invalid(f"the timeout must be positive, and at most {TIMEOUT_SECONDS_MAX} seconds")
+        self.addresses = [address.strip().removesuffix("/") for address in self.addresses]
+        for number, address in enumerate(self.addresses, 1):
+            if not ADDRESS.fullmatch(address):
+                # A wrong address can contain a password.
+                raise invalid(f"address {number} must have the form https://HOST:PORT. Set ENV_CLI_URL or ENV_CLI_AGENT_URL")
+            if self._has_identity() and address.startswith("http:"):
+                raise invalid(f"{address}: a token or a certificate needs TLS. Use https://")
+
+    def _has_identity(self) -> bool:
+        return any((self.cert_file, self.key_file, self.token, self.token_file))
+
+    def credential(self) -> str:
+        """Returns the present token or password, or an empty string."""
+        text, path = ("true", self.agent_password_file) if self.agent else (self.token or "", self.token_file)
+        if self.cert_file or not (text or path):
+            return ""
+        if path and not self.token:
+            text = _read_token(path)
+        token = text.strip("\ufeff \t\r\n")
+        if len(text) > TOKEN_BYTES_MAX or not re.fullmatch("[ -~]+", token):
+            form = f"one line of 1 to {TOKEN_BYTES_MAX} ASCII characters"
+            raise EnvCliError("TOKEN_UNAVAILABLE", f"the token or password must be {form}")
+        return token
+
+    def has_issued_token(self) -> bool:
+        try:
+            token = self.credential()
+        except EnvCliError:
+            return False
+        return token != "" and not token.startswith("envcli_")
+
+    def tls(self) -> ssl.SSLContext:
+        """Reads the files again, so that a new connection uses renewed certificates."""
+        try:
+            context = ssl.create_default_context(cafile=self.ca_file or None)
+        except OSError:
+            raise invalid("cannot load the CA. Set ENV_CLI_CA or its option to the path of a PEM file") from None
+        if self.cert_file or self.key_file:
+            try:
+                # Without a password, OpenSSL would ask for one at the terminal.
+                context.load_cert_chain(self.cert_file or "", self.key_file or "", password="")
+            except OSError:
+                advice = "Set ENV_CLI_CERT and ENV_CLI_KEY, or their options, to matching PEM files"
+                raise invalid(f"cannot load the client certificate. {advice}") from None
+        return context
+
+
+def _read_token(path: FilePath) -> str:
+    with suppress(OSError), Path(path).open(encoding="utf-8", errors="replace") as file:
+        return file.read(TOKEN_BYTES_MAX + 1)
+    # The path can be a token in the wrong variable.
+    raise EnvCliError("TOKEN_UNAVAILABLE", "cannot read the file of the token or password. Check its path and its mode")

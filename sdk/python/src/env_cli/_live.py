@@ -1,0 +1,165 @@
+import logging
+import os
+import threading
+import time
+import traceback
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import dataclass
+from typing import Literal
+
+from ._connection import Connection, Request
+from ._error import EnvCliError
+from ._members import RETRY_BACKOFF, REVOKED_BACKOFF, Members
+from ._status import Snapshot, Status
+from ._values import Values
+
+# Most proxies end a request after a minute.
+WAIT_SECONDS_MAX = 30
+# Limits the rate of requests if a server does not wait.
+REQUEST_INTERVAL_SECONDS_MIN = 0.01
+
+logger = logging.getLogger("env_cli")
+
+
+@dataclass(frozen=True)
+class Change:
+    """New values, a revocation or a deletion."""
+
+    state: Literal["following", "revoked", "deleted"]
+    values: Values
+    changed: tuple[str, ...]
+    """The sorted names of the variables that differ from the previous change."""
+
+
+Callback = Callable[[Change], object]
+
+
+@dataclass
+class _Listener:
+    callback: Callback
+    last: Change | None = None
+
+    def notify(self, snapshot: Snapshot) -> None:
+        values, state = snapshot.values, snapshot.status.state
+        before = self.last.values if self.last else Values({})
+        changed = tuple(sorted(name for name in {*before, *values} if before.get(name) != values.get(name)))
+        change = Change(state if state in ("revoked", "deleted") else "following", values, changed)
+        if self.last and self.last.state == change.state and not changed:
+            return
+        self.last = change
+        try:
+            self.callback(change)
+        except KeyboardInterrupt:
+            raise
+        except BaseException as error:
+            # The message can quote a value, as that of int() does. SystemExit would silently end only this thread.
+            logger.error("a callback raised %s:\n%s", type(error).__name__, "".join(traceback.format_tb(error.__traceback__)))
+
+
+class Live:
+    """Follows one environment in a daemon thread, also in a forked child. `Client.live` creates it."""
+
+    def __init__(self, members: Members, name: str, target: str) -> None:
+        self._members = members
+        self._name = name
+        self._target = target
+        self._listeners: list[_Listener] = []
+        connection = Connection(members.config)
+        try:
+            self._snapshot = Snapshot.of(members.retry(connection, Request(target)), None, time.monotonic())
+        except BaseException:
+            connection.close()
+            raise
+        self._start(connection)
+        _open.add(self)
+
+    @property
+    def current(self) -> Values:
+        """The last values, without a request. They stay available in all states."""
+        return self._snapshot.values
+
+    @property
+    def status(self) -> Status:
+        return self._snapshot.status_at(time.monotonic(), is_closed=self._connection.ended.is_set())
+
+    def on_change(self, callback: Callback) -> Callback:
+        """Calls `callback` now with the present state, and then in the thread for each change. Usable as a decorator.
+
+        Callbacks never overlap, and a slow one delays updates. An exception is logged without its message.
+        """
+        listener = _Listener(callback)
+        with self._notifying:
+            self._listeners.append(listener)
+            listener.notify(self._snapshot)
+        return callback
+
+    def close(self) -> None:
+        """Stops following. It does not wait for a running callback."""
+        _open.discard(self)
+        self._connection.end()
+
+    def __enter__(self) -> "Live":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __repr__(self) -> str:
+        return f"Live({self._name!r})"
+
+    def _start(self, connection: Connection) -> None:
+        self._connection = connection
+        self._notifying = threading.RLock()
+        threading.Thread(target=self._follow, args=[connection], name=f"env-cli {self._name}", daemon=True).start()
+
+    def _follow(self, connection: Connection) -> None:
+        failures = 0
+        with closing(connection):
+            while not connection.ended.is_set():
+                began = time.monotonic()
+                snapshot = self._poll(connection)
+                if connection.ended.is_set():
+                    return
+                self._publish(snapshot)
+                if snapshot.status.state == "following":
+                    failures = 0
+                    connection.ended.wait(began + REQUEST_INTERVAL_SECONDS_MIN - time.monotonic())
+                else:
+                    backoff = REVOKED_BACKOFF if snapshot.status.state == "revoked" else RETRY_BACKOFF
+                    connection.ended.wait(backoff.seconds(failures))
+                    failures += 1
+
+    def _poll(self, connection: Connection) -> Snapshot:
+        config, before = self._members.config, self._snapshot
+        wait_seconds = min(max(int(config.timeout), 1), WAIT_SECONDS_MAX) if before.status.state == "following" else 0
+        try:
+            response = self._members.round(connection, Request(self._target, etag=before.etag, wait_seconds=wait_seconds))
+            return Snapshot.of(response, before, time.monotonic())
+        except EnvCliError as error:
+            # The frames refer to the previous snapshot, so an outage would collect all of its errors.
+            return before.failed(error.with_traceback(None), time.monotonic(), has_issued_token=config.has_issued_token())
+
+    def _publish(self, snapshot: Snapshot) -> None:
+        status, before = snapshot.status, self._snapshot.status
+        self._snapshot = snapshot
+        if status.state != before.state:
+            level = logging.WARNING if status.problem else logging.INFO
+            logger.log(level, "%s: %s (%s)", self._name, status.state, status.problem or status.address)
+        with self._notifying:
+            for listener in self._listeners:
+                if not self._connection.ended.is_set():
+                    listener.notify(snapshot)
+
+
+_open: set[Live] = set()
+
+
+def _continue_in_child() -> None:
+    for live in tuple(_open):
+        live._connection.abandon()
+        live._start(Connection(live._members.config))
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_continue_in_child)

@@ -1,0 +1,29 @@
+import os
+import pickle
+import unittest
+from unittest.mock import patch
+
+from env_cli import Client, EnvCliError, Status, Values
+from env_cli._status import Snapshot
+
+
+class ClientTest(unittest.TestCase):
+    def test_rejected_token_of_an_issuer_is_revoked_after_five_minutes(self) -> None:
+        snapshot = Snapshot(Status("following", 0, ""), Values({}), "", 0)
+        for now, reason, state in [
+            (0, "TOKEN_REJECTED", "away"),
+            (299, "TOKEN_REJECTED", "away"),
+            (300, "TOKEN_REJECTED", "revoked"),
+            (301, "UNREACHABLE", "revoked"),
+        ]:
+            snapshot = snapshot.failed(EnvCliError(reason, ""), now, has_issued_token=True)
+            status = snapshot.status_at(now, is_closed=False)
+            self.assertEqual((status.state, status.age_seconds), (state, now))
+
+    def test_token_option_replaces_the_identity_of_variables(self) -> None:
+        with patch.dict(os.environ, ENV_CLI_CERT="administrator.pem"):
+            self.assertEqual(Client("https://127.0.0.1:0", token="own")._config.credential(), "own")
+
+    def test_error_and_values_can_pass_to_another_process(self) -> None:
+        error, values = pickle.loads(pickle.dumps((EnvCliError("OTHER", "", 404), Values({"A": "1"}, 7))))
+        self.assertEqual((error.reason, error.status, values, values.revision), ("OTHER", 404, {"A": "1"}, 7))

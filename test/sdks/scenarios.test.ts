@@ -1,0 +1,178 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { createAuthority } from '@env-cli/certificates';
+import { eventually } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { HttpUser } from '../http/requests.ts';
+import { describeWhere } from '../support/capability.ts';
+import { keyHash } from './driver.ts';
+import { Scene } from './scene.ts';
+import { SecuredCluster } from './secured-cluster.ts';
+import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
+
+let cluster: SecuredCluster;
+
+const tokenOf = ({ name }: Scene): string => readFileSync(cluster.tokenFile(name), 'utf8').trim();
+const remove = ({ name }: Scene) => cluster.admin.environments.write({ operations: [{ kind: 'delete', environment: name }] });
+
+const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Promise<void>>> = {
+  'a program starts with a token file, a token or a certificate': async (scene) => {
+    const token = { ENV_CLI_TOKEN: tokenOf(scene), ENV_CLI_TOKEN_FILE: join(cluster.directory, 'absent') };
+    const certificate = { ...cluster.env(null), ENV_CLI_TOKEN: 'ignored' };
+    for (const env of [{}, token, certificate]) await scene.returns({ level: '0', keyHash }, { env });
+  },
+
+  'a start without an identity, a right or the environment fails with its reason': async (scene) => {
+    await scene.returns({ reason: 'UNIDENTIFIED' }, { env: { ENV_CLI_TOKEN_FILE: '' } });
+    await scene.returns({ reason: 'ACCESS_DENIED' }, { args: ['live', 'payroll'] });
+    await scene.returns({ reason: 'ENVIRONMENT_NOT_FOUND' }, { env: { ...cluster.env(null), ENV_CLI_NAMESPACE: 'other' } });
+    await scene.returns({ reason: 'INVALID_FIELD' }, { args: ['load', `${scene.name}?variable=KEY#`], env: cluster.env(null) });
+  },
+
+  'members with a certificate of another CA are refused': async (scene) => {
+    writeFileSync(cluster.pem('other'), (await createAuthority()).certificate);
+    await scene.returns({ reason: 'CERTIFICATE_REFUSED' }, { env: { ENV_CLI_CA: cluster.pem('other') } });
+  },
+
+  'a change arrives with the changed names, also one that a call has written': async (scene) => {
+    await scene.follow();
+    await scene.delivers('1');
+    const write = { operations: [{ environment: scene.name, set: { variables: [{ name: 'EMPTY', value: '' }] } }] };
+    const args = ['call', 'Environments/Write', JSON.stringify(write)];
+    await scene.returns({ reason: 'ACCESS_DENIED' }, { args });
+    await scene.returns({ response: { header: {} } }, { args, env: cluster.env(null) });
+    await scene.changes({ level: '1', changed: ['EMPTY'] });
+  },
+
+  'a revoked grant stops the updates until it is given again': async (scene) => {
+    await scene.follow();
+    await cluster.allow(scene.name, false);
+    await cluster.set(scene.name, '1');
+    await scene.changes({ state: 'revoked', level: '0', changed: [] });
+    await scene.reports({ state: 'revoked', reason: 'ACCESS_DENIED', level: '0' });
+    await cluster.allow(scene.name, true);
+    await scene.changes({ level: '1' });
+  },
+
+  'a deleted environment keeps its values, and is followed when it exists again': async (scene) => {
+    await scene.follow();
+    await remove(scene);
+    await scene.changes({ state: 'deleted', level: '0' });
+    await scene.delivers('1');
+  },
+
+  'the deletion of a replaced token has no effect, and that of the present one is a revocation': async (scene, tokenId) => {
+    await scene.follow();
+    const newId = await cluster.replaceToken(scene.name);
+    await cluster.admin.identities.deleteToken(tokenId);
+    await scene.delivers('1');
+    await cluster.admin.identities.deleteToken(newId);
+    await scene.changes({ state: 'revoked', level: '1' });
+  },
+
+  'after a fork of Python, the parent and the child get each change': async (scene) => {
+    await scene.follow();
+    const driver = scene.drivers.find(({ sdk }) => sdk.name === 'Python')!;
+    driver.fork();
+    const pids = [(await driver.next('forked')).pid, (await driver.next('forked')).pid];
+    for (const level of ['1', '2']) {
+      await cluster.set(scene.name, level);
+      const lines = [await driver.next('change'), await driver.next('change')];
+      expect(lines).toEqual(expect.arrayContaining(pids.map((pid) => expect.objectContaining({ pid, level }))));
+    }
+  },
+
+  'an agent serves changes, a deletion and a revocation': async (scene) => {
+    const env = await scene.startAgent();
+    await scene.returns({ reason: 'REQUEST_REFUSED' }, { env: { ...env, ENV_CLI_AGENT_PASSWORD_FILE: '' } });
+    await scene.follow({ env });
+    await scene.delivers('1');
+    await remove(scene);
+    await scene.changes({ state: 'deleted', level: '1' });
+    await scene.delivers('2');
+    await cluster.allow(scene.name, false);
+    await scene.changes({ state: 'revoked', level: '2' });
+  },
+
+  'programs leave a member that hangs': async (scene) => {
+    const leaderId = (await cluster.admin.cluster.status()).leaderId!;
+    const id = (leaderId % 3) + 1;
+    await scene.follow({ env: cluster.env(scene.name, id), timeoutSeconds: 2 });
+    const writer = await cluster.connect(cluster.members.member(leaderId).apiAddress);
+    cluster.members.signal(id, 'SIGSTOP');
+    try {
+      await cluster.set(scene.name, '1', writer);
+      await scene.changes({ level: '1' });
+    } finally {
+      cluster.members.signal(id, 'SIGCONT');
+      await writer.close();
+    }
+  },
+
+  'programs leave a killed member': async (scene) => {
+    await scene.follow();
+    await cluster.kill(1);
+    await scene.delivers('1');
+    await scene.returns({ response: { principal: `service:default/${scene.name}` } }, { args: ['call', 'Access/WhoAmI', '{}'] });
+  },
+
+  'programs keep their values in an outage, and take no earlier ones from a member that is behind': async (scene) => {
+    await scene.follow();
+    // A graceful shutdown stores the applied state.
+    await cluster.members.end(1, 'SIGTERM');
+    await scene.delivers('1');
+    await cluster.kill(2, 3);
+    await scene.reports({ state: 'away', reason: 'UNREACHABLE', isAged: true, level: '1', keyHash });
+    await scene.returns({ reason: 'UNREACHABLE' }, { timeoutSeconds: 0.2 });
+    cluster.members.startMember(1);
+    const user = new HttpUser(cluster.origins[0]!, { ca: readFileSync(cluster.pem('ca'), 'utf8') });
+    const read = () => user.send(`/v1/environments/${scene.name}`, { headers: { authorization: `Bearer ${tokenOf(scene)}` } });
+    await eventually('member 1 serves earlier values', async () => (await read()).json['LEVEL'] === '0', 60_000);
+    await scene.reports({ state: 'away', reason: 'NO_LEADER', level: '1' });
+    await cluster.startStopped();
+    await scene.reports({ state: 'following', isAged: false, level: '1' });
+    await scene.delivers('2');
+  },
+
+  'after a restore, programs get the restored values despite their later ETag': async (scene) => {
+    await scene.follow();
+    const backup = await cluster.backUp();
+    await scene.delivers('1');
+    await cluster.restore(backup);
+    await scene.changes({ level: '0', changed: ['LEVEL'] });
+    await scene.delivers('2');
+  },
+};
+
+describeWhere('the SDKs for Python and Go at three members with TLS and access control', sdksMissing, () => {
+  let sdks: readonly Sdk[];
+  let count = 0;
+
+  beforeAll(async () => {
+    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-sdks-')));
+    sdks = await buildDrivers(cluster.directory);
+    await cluster.start();
+  }, 600_000);
+  afterAll(async () => {
+    await cluster.close();
+    rmSync(cluster.directory, { recursive: true });
+  });
+
+  test.each(Object.entries(scenarios))(
+    '%s',
+    async (_title, play) => {
+      await cluster.startStopped();
+      const scene = new Scene(cluster, sdks, `shop/${++count}`);
+      try {
+        await play(scene, await cluster.create(scene.name));
+      } finally {
+        await scene.close();
+      }
+      for (const { log } of cluster.members.members) expect(log).not.toContain('planted');
+    },
+    300_000,
+  );
+});
