@@ -53,6 +53,9 @@ func (m *members) round(ctx context.Context, r request) (*response, *Error) {
 		default:
 			return nil, problem
 		}
+		if !r.hasTime(ctx) {
+			break
+		}
 		r.wait = 0
 	}
 	if refusal != nil {
@@ -64,15 +67,18 @@ func (m *members) round(ctx context.Context, r request) (*response, *Error) {
 		}
 		causes = append(causes, certificate.Message)
 	}
-	return nil, errorf("UNREACHABLE", "check that the addresses are HTTP ports of running servers: %s", strings.Join(causes, "; "))
+	return nil, errorf("UNREACHABLE", "check the HTTP addresses, and that a majority of the members runs: %s", strings.Join(causes, "; "))
 }
 
 // retry repeats rounds until the timeout.
 func (m *members) retry(ctx context.Context, r request) (*response, *Error) {
 	limited, cancel := context.WithTimeout(ctx, m.config.Timeout)
 	defer cancel()
+	if deadline, _ := limited.Deadline(); r.body != nil {
+		r.latestStart = deadline.Add(-time.Until(deadline) / 4)
+	}
 	var last *Error
-	for failures := 0; last == nil || limited.Err() == nil; failures++ {
+	for failures := 0; last == nil || r.hasTime(limited); failures++ {
 		result, problem := m.round(limited, r)
 		if problem == nil {
 			return result, nil

@@ -28,6 +28,12 @@ type request struct {
 	body   []byte
 	etag   string
 	wait   time.Duration
+	// A later attempt of a call could time out, which would turn a refusal into an unknown outcome.
+	latestStart time.Time
+}
+
+func (r request) hasTime(ctx context.Context) bool {
+	return ctx.Err() == nil && (r.latestStart.IsZero() || time.Now().Before(r.latestStart))
 }
 
 type response struct {
@@ -100,6 +106,10 @@ func (t *transport) exchange(ctx context.Context, address string, r request, cre
 		return nil, errorf("INVALID_FIELD", "%s must have the form https://HOST:PORT", address)
 	}
 	sent.Header = t.headers(r, credential)
+	if deadline, isSet := ctx.Deadline(); isSet && r.body != nil {
+		// The member ends a call first, because only it knows whether the call was executed.
+		sent.Header.Set("Connect-Timeout-Ms", fmt.Sprint(max(1, time.Until(deadline).Milliseconds()*9/10)))
+	}
 	received, err := via.RoundTrip(sent)
 	if err != nil {
 		return nil, connectionError(address, err, mayBeExecuted.Load())

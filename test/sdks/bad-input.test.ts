@@ -54,7 +54,9 @@ describeWhere('bad options and responses', sdksMissing, () => {
   let host: string;
   let replies: readonly string[] = [];
   let requestCount = 0;
+  let timeoutMs = NaN;
   const server = createServer((request) => {
+    timeoutMs = Number(request.headers['connect-timeout-ms']);
     request.resume().on('end', () => request.socket.end(replies[requestCount++] ?? values));
   });
 
@@ -80,6 +82,12 @@ describeWhere('bad options and responses', sdksMissing, () => {
       [replies, requestCount] = [script, 0];
       expect(await result(args, { ENV_CLI_URL: `http://${host}, http://${host}/` })).toMatchObject(expected);
       expect(requestCount).toBe(script.length);
+    });
+
+    test('a call asks the member to respond before the timeout of the client', async () => {
+      [replies, requestCount] = [[reply(200, '{}')], 0];
+      await result(write, { ENV_CLI_URL: `http://${host}` });
+      expect(timeoutMs).toBeLessThanOrEqual(54_000);
     });
 
     test.each(mistakes)('a client with %s is refused with the next step', async (_title, url, env, message) => {

@@ -81,8 +81,9 @@ class Connection:
             http = self._open(address, deadline)
             sock = http.sock
             sock.settimeout(self._seconds_until(deadline))
+            headers = self._headers(request, credential, deadline)
             may_be_executed = is_call
-            http.request(method, target, request.body, self._headers(request, credential))
+            http.request(method, target, request.body, headers)
             sock.settimeout(self._seconds_until(deadline))
             with http.getresponse() as received:
                 response = Response(address, received.status, received.headers, self._read(received, sock, deadline))
@@ -105,8 +106,11 @@ class Connection:
             self._http.connect()
         return self._http
 
-    def _headers(self, request: Request, credential: str) -> dict[str, str]:
+    def _headers(self, request: Request, credential: str, deadline: float) -> dict[str, str]:
         headers = {"X-Env-Cli": "true", "Content-Type": "application/json"}
+        if request.body is not None:
+            # The member ends a call first, because only it knows whether the call was executed.
+            headers["Connect-Timeout-Ms"] = str(max(1, int(self._seconds_until(deadline) * 900)))
         if request.etag:
             headers["If-None-Match"] = request.etag
         if self._config.agent:

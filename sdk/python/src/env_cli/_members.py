@@ -47,7 +47,7 @@ class Members:
             if not is_temporary(result) and result.reason != "CERTIFICATE_REFUSED":
                 raise result
             errors.append(result)
-            if time.monotonic() >= deadline or connection.ended.is_set():
+            if not self._has_time(request, deadline) or connection.ended.is_set():
                 break
             request = replace(request, wait_seconds=0)
         raise _summary(errors)
@@ -57,7 +57,7 @@ class Members:
         deadline = time.monotonic() + self.config.timeout
         failures = 0
         last: EnvCliError | None = None
-        while last is None or time.monotonic() < deadline:
+        while last is None or self._has_time(request, deadline):
             try:
                 return self.round(connection, request, deadline)
             except EnvCliError as error:
@@ -70,6 +70,10 @@ class Members:
             failures += 1
         raise last
 
+    def _has_time(self, request: Request, deadline: float) -> bool:
+        # A later attempt of a call could time out, which would turn a refusal into an unknown outcome.
+        return time.monotonic() < deadline - (0 if request.body is None else self.config.timeout / 4)
+
 
 def _summary(errors: list[EnvCliError]) -> EnvCliError:
     for error in errors:
@@ -78,4 +82,4 @@ def _summary(errors: list[EnvCliError]) -> EnvCliError:
     if all(error.reason == "CERTIFICATE_REFUSED" for error in errors):
         return errors[-1]
     causes = "; ".join(error.message for error in errors)
-    return EnvCliError("UNREACHABLE", f"check that the addresses are HTTP ports of running servers: {causes}")
+    return EnvCliError("UNREACHABLE", f"check the HTTP addresses, and that a majority of the members runs: {causes}")
