@@ -11,6 +11,11 @@ import { Driver, type DriverOptions, type Env, keyHash, type Line } from './driv
 import { cliProgram, type SecuredCluster } from './secured-cluster.ts';
 import type { Sdk } from './tools.ts';
 
+function expectAll(lines: readonly Line[], expected: Partial<Line>): void {
+  expect(lines).not.toEqual([]);
+  expect(lines).toMatchObject(lines.map(() => expected));
+}
+
 /** The steps of a scenario. All SDKs take each step together, so that they share the slow faults. */
 export class Scene {
   readonly name: string;
@@ -28,7 +33,7 @@ export class Scene {
   /** Runs a command, by default `load`. `env` adds to the variables of the service. */
   async returns(expected: Partial<Line>, options: Partial<DriverOptions> = {}): Promise<void> {
     const results = await Promise.all(this.#sdks.map((sdk) => Driver.result(sdk, this.#options('load', options))));
-    expect(results).toMatchObject(this.#sdks.map(() => expected));
+    expectAll(results, expected);
   }
 
   async follow(options: Partial<DriverOptions> = {}): Promise<void> {
@@ -39,7 +44,7 @@ export class Scene {
   /** Checks the very next callback, so an additional one fails the scenario. */
   async changes(expected: Partial<Line>): Promise<void> {
     const lines = await Promise.all(this.drivers.map((driver) => driver.next('change')));
-    expect(lines).toMatchObject(this.drivers.map(() => ({ state: 'following', keyHash, ...expected })));
+    expectAll(lines, { state: 'following', keyHash, ...expected });
   }
 
   /** Waits for a status with these fields. */
