@@ -26,7 +26,7 @@ test('the chart and its default image have the version of the package', () => {
 
 test('every image and package file in the examples has the current version', () => {
   const named = globSync(['README.md', 'docs/*.md', 'deploy/**/*.{yaml,hcl}']).flatMap((path) =>
-    [...read(path).matchAll(/env-cli[a-z/-]*[:-](\d+\.\d+\.\d+)(?!\.\d)/g)].map(([, found]) => ({ path, found })),
+    [...read(path).matchAll(/env-cli[a-z/-]*[:/-](\d+\.\d+\.\d+)(?!\.\d)/g)].map(([, found]) => ({ path, found })),
   );
   expect(named.length).toBeGreaterThan(5);
   expect(named.filter(({ found }) => found !== version)).toEqual([]);

@@ -45,6 +45,7 @@ const patterns = {
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',
     'test/observability/{otlp,rules,traces}',
     'test/platforms/orchestrators',
+    'test/terraform/opentofu',
     'test/tls/{client-authorities,login}',
     'test/vault/programs',
   ],
@@ -57,6 +58,7 @@ const patterns = {
     'test/readme/package',
     'test/sdks/*',
     'test/secrets/key-services',
+    'test/terraform/lint',
     'test/vault/manual',
   ],
   system: [

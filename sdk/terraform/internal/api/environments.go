@@ -1,0 +1,148 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	envcli "env-cli.invalid/sdk/go"
+)
+
+// Object is a part of a request, with the fields of its message in the protos.
+type Object = map[string]any
+
+// Key identifies an environment.
+type Key struct{ Namespace, Name string }
+
+// Variable is a resolved variable. The Value of a masked secret is empty.
+type Variable struct {
+	Name, Value, Origin string
+	Secret              bool
+	Revision            int64 `json:"modifyRevision,string"`
+	Template            *Template
+}
+
+// Template defines a variable. Text is nil if the value is masked.
+type Template struct {
+	Text   *string
+	Secret bool
+}
+
+// Environment has the Revision 0 if it does not exist.
+type Environment struct {
+	Name, Description string
+	Revision          int64 `json:"modifyRevision,string"`
+	Labels            map[string]string
+	Variables         []Variable
+	Links             struct {
+		Parents []string
+		Grants  []struct {
+			Scope     string
+			Variables []string
+		}
+	}
+}
+
+// Exists reports whether the cluster has the environment.
+func (e Environment) Exists() bool { return e.Revision != 0 }
+
+// Find returns an own or inherited variable, or nil.
+func (e Environment) Find(name string) *Variable {
+	at, found := slices.BinarySearchFunc(e.Variables, name, func(v Variable, name string) int { return strings.Compare(v.Name, name) })
+	if !found {
+		return nil
+	}
+	return &e.Variables[at]
+}
+
+// Own returns a variable that is not inherited, or nil.
+func (e Environment) Own(name string) *Variable {
+	if variable := e.Find(name); variable != nil && variable.Origin == "" {
+		return variable
+	}
+	return nil
+}
+
+// Selection limits a read. The zero value reads the newest state of all variables, with masked secrets.
+type Selection struct {
+	Revision  int64
+	Variables []string
+	Reveal    bool
+}
+
+// Get makes a strong read, whatever the default of the member is. A missing environment is not an error.
+func (c *Cluster) Get(ctx context.Context, key Key, selection Selection) (Environment, error) {
+	options := Object{"consistency": "CONSISTENCY_STRONG", "revision": selection.Revision}
+	if selection.Reveal {
+		options["view"] = "VIEW_FULL"
+	}
+	request := Object{"namespace": key.Namespace, "name": key.Name, "variables": selection.Variables, "options": options}
+	var response struct{ Environment Environment }
+	err := c.read(ctx, "Environments/Get", request, &response)
+	if envcli.Reason(err) == "ENVIRONMENT_NOT_FOUND" {
+		return Environment{Name: key.Name}, nil
+	}
+	return response.Environment, err
+}
+
+// Written is the result of a write.
+type Written struct {
+	Revision   int64 `json:",string"`
+	Dependents struct{ Frozen int }
+}
+
+// Decision returns the operations for the present state of an environment, or a refusal.
+type Decision func(live Environment) ([]Object, error)
+
+// Change writes the operations that decide returns, on condition that the environment is still the one that decide saw.
+// Otherwise it calls decide again.
+func (c *Cluster) Change(ctx context.Context, key Key, decide Decision) (Written, error) {
+	var written Written
+	err := untilUncontested(ctx, "CONDITION_FAILED", func() error {
+		live, err := c.Get(ctx, key, Selection{})
+		if err != nil {
+			return err
+		}
+		operations, err := decide(live)
+		if err != nil || len(operations) == 0 {
+			return err
+		}
+		for _, operation := range operations {
+			operation["environment"] = key.Name
+		}
+		conditions := []Object{{"environment": key.Name, "modifyRevision": live.Revision}}
+		request := Object{"namespace": key.Namespace, "operations": operations, "conditions": conditions, "reason": reason}
+		return withVariableName(c.Call(ctx, "Environments/Write", request, &written), operations)
+	})
+	return written, err
+}
+
+// withVariableName completes a refusal that names a variable by its position, which a configuration does not show.
+func withVariableName(err error, operations []Object) error {
+	var refusal *envcli.Error
+	if !errors.As(err, &refusal) {
+		return err
+	}
+	for i, operation := range operations {
+		set, _ := operation["set"].(Object)
+		updates, _ := set["variables"].([]Object)
+		for j, update := range updates {
+			if strings.Contains(refusal.Message, fmt.Sprintf("operations[%d].variables[%d]", i, j)) {
+				refusal.Message += fmt.Sprintf("\n\nThe variable is %q.", update["name"])
+			}
+		}
+	}
+	return err
+}
+
+// NotFound is the refusal for a missing environment.
+func NotFound(key Key) error {
+	return Refuse("ENVIRONMENT_NOT_FOUND", "The namespace %s has no environment %s. Correct the name, or create it first.", key.Namespace, key.Name)
+}
+
+// Changed is the refusal for an object that differs from the state on which the plan is based.
+func Changed(object string) error {
+	return Refuse("PLAN_OUTDATED", "%s changed after the plan was made. Nothing was written; plan again.", object)
+}

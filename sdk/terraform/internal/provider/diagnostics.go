@@ -1,0 +1,49 @@
+package provider
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	envcli "env-cli.invalid/sdk/go"
+)
+
+// hints add the next step in Terraform to refusals of the cluster.
+var hints = map[string]string{
+	"SCHEMA_VIOLATION": "Required variables belong in envcli_environment, which creates and deletes them together with the environment.",
+	"OUTCOME_UNKNOWN":  "Plan again. If a new object exists now, import it.",
+	"NOT_HOME":         "Give the provider the addresses of the home region.",
+}
+
+// failed reports an error, if there is one. It names no attribute, because Terraform would print the source of that attribute.
+func failed(err error, diags *diag.Diagnostics) bool {
+	var refusal *envcli.Error
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, part := range joined.Unwrap() {
+			failed(part, diags)
+		}
+	} else if errors.As(err, &refusal) {
+		diags.AddError(cmp.Or(refusal.Reason, "OTHER"), strings.TrimSpace(refusal.Message+"\n\n"+hints[refusal.Reason]))
+	} else if err != nil {
+		diags.AddError("OTHER", err.Error())
+	}
+	return err != nil
+}
+
+func invalid(diags *diag.Diagnostics, format string, arguments ...any) {
+	diags.AddError("INVALID_FIELD", fmt.Sprintf(format, arguments...))
+}
+
+// source is a configuration, a plan or a state.
+type source interface {
+	Get(ctx context.Context, target any) diag.Diagnostics
+}
+
+func load(ctx context.Context, from source, model any, diags *diag.Diagnostics) bool {
+	diags.Append(from.Get(ctx, model)...)
+	return !diags.HasError()
+}

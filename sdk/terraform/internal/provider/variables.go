@@ -1,0 +1,87 @@
+package provider
+
+import (
+	"context"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
+
+	"env-cli.invalid/sdk/terraform/internal/api"
+	"env-cli.invalid/sdk/terraform/internal/owned"
+)
+
+type variablesResource struct{ owner }
+
+type variablesModel struct {
+	content
+	Environment string `tfsdk:"environment"`
+}
+
+func (variablesResource) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
+	resp.TypeName = "envcli_variables"
+}
+
+func (variablesResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+	resp.Schema.Description = "Some variables of an existing environment."
+	resp.Schema.Attributes = contentAttributes()
+	resp.Schema.Attributes["environment"] = identifier("The name of the environment.")
+}
+
+func (r variablesResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
+	var plan variablesModel
+	if diags := &resp.Diagnostics; load(ctx, req.Plan, &plan, diags) && r.apply(ctx, nil, &plan, req.Config, diags) {
+		diags.Append(resp.State.Set(ctx, plan)...)
+	}
+}
+
+func (r variablesResource) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
+	var state, plan variablesModel
+	diags := &resp.Diagnostics
+	if load(ctx, req.State, &state, diags) && load(ctx, req.Plan, &plan, diags) && r.apply(ctx, state.variables(), &plan, req.Config, diags) {
+		diags.Append(resp.State.Set(ctx, plan)...)
+	}
+}
+
+func (r variablesResource) apply(ctx context.Context, known owned.Set, plan *variablesModel, config tfsdk.Config, diags *diag.Diagnostics) bool {
+	plan.Namespace = r.namespace(plan.Namespace)
+	key := plan.key(plan.Environment)
+	change := owned.Change{From: known, To: plan.variables(), Secrets: secretsOf(ctx, config, diags)}
+	ok := r.write(ctx, key, change, func(live api.Environment) ([]api.Object, error) {
+		if !live.Exists() {
+			return nil, api.NotFound(key)
+		}
+		return change.Operations(live)
+	}, diags)
+	plan.setVariables(change.To)
+	return ok
+}
+
+func (r variablesResource) Read(ctx context.Context, req resource.ReadRequest, resp *resource.ReadResponse) {
+	var state variablesModel
+	if !load(ctx, req.State, &state, &resp.Diagnostics) {
+		return
+	}
+	if live, ok := r.refresh(ctx, state.Environment, &state.content, &resp.Diagnostics); ok && live.Exists() {
+		resp.Diagnostics.Append(resp.State.Set(ctx, state)...)
+	} else if ok {
+		resp.State.RemoveResource(ctx)
+	}
+}
+
+func (r variablesResource) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
+	var state variablesModel
+	if r.isKnown(&resp.Diagnostics) && load(ctx, req.State, &state, &resp.Diagnostics) {
+		change := owned.Change{From: state.variables()}
+		r.write(ctx, state.key(state.Environment), change, change.Operations, &resp.Diagnostics)
+	}
+}
+
+func (r variablesResource) ImportState(ctx context.Context, req resource.ImportStateRequest, resp *resource.ImportStateResponse) {
+	if _, list, _ := strings.Cut(req.ID, ":"); list == "" {
+		invalid(&resp.Diagnostics, "The id %q names no variables. Write ENVIRONMENT:NAME,NAME or ENVIRONMENT:*.", req.ID)
+	} else if name, state, ok := r.imported(ctx, req.ID, &resp.Diagnostics); ok {
+		resp.Diagnostics.Append(resp.State.Set(ctx, variablesModel{state, name})...)
+	}
+}

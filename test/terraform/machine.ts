@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { execFile, execFileSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { go } from '../support/go-checks.ts';
+import { secret, Workspace } from './workspace.ts';
+
+/** The code blocks of a section of the manual. */
+export function examples(heading: string): string[] {
+  const section = readFileSync('docs/terraform.md', 'utf8').split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
+  return [...section.matchAll(/^```\w+\n([\s\S]*?)^```/gm)].map(([, block]) => block!);
+}
+
+const preamble = `
+terraform {
+  required_providers { envcli = { source = "env-cli.invalid/env-cli/envcli" } }
+}
+variable "secret" {
+  type      = string
+  ephemeral = true
+  default   = null
+}`;
+
+/** A home folder with the installed provider, and three members with TLS and access control. */
+export interface Machine extends LoginCluster {
+  /** Runs the command line as the administrator. */
+  cli(line: string, stdin?: string): Promise<string>;
+  emptyWorkspace(): Workspace;
+  /** An initialized workspace with `var.secret`. Its identity is the service `team`, with a role for the folder of this name. */
+  workspace(team: string, role: string): Promise<Workspace>;
+}
+
+export async function startMachine(tofuBin: string): Promise<Machine> {
+  const home = mkdtempSync(join(tmpdir(), 'env-cli-terraform-'));
+  await install(home);
+  const members = await startLoginCluster(3);
+  const settings = Object.entries(members.adminEnv).map(([name, value]) => `${name}='${value}'`);
+  const program = `"${process.execPath}" "${resolve('apps/cli/dist/bundle-main.js')}"`;
+  writeFileSync(join(home, 'env-cli'), `#!/bin/sh\nexec env ${settings.join(' ')} ${program} "$@"\n`, { mode: 0o755 });
+
+  const emptyWorkspace = (env: Readonly<Record<string, string>> = {}): Workspace =>
+    new Workspace(mkdtempSync(join(home, 'workspace-')), {
+      HOME: home,
+      PATH: [home, tofuBin, process.env['PATH']].join(delimiter),
+      CHECKPOINT_DISABLE: '1',
+      TF_INPUT: '0',
+      TF_CLI_ARGS: '-no-color',
+      ...env,
+    });
+  const cli = async (line: string, stdin = ''): Promise<string> => {
+    const { exitCode, stdout, stderr } = await run(line.split(' '), { env: members.adminEnv, stdin, now: () => new Date() });
+    assert.equal(exitCode, 0, stderr);
+    return stdout.trim();
+  };
+  return {
+    ...members,
+    cli,
+    emptyWorkspace,
+    async workspace(team, role) {
+      await cli(`grant service:default/${team} ${role} ${team}/`);
+      const workspace = emptyWorkspace({
+        ENV_CLI_URL: members.origins.join(','),
+        ENV_CLI_CA: members.adminEnv['ENV_CLI_CA']!,
+        ENV_CLI_TOKEN: await cli(`token create ${team}`),
+        TF_VAR_secret: secret,
+      });
+      workspace.write(preamble, 'preamble.tf');
+      await workspace.run('tofu init');
+      return workspace;
+    },
+    async close() {
+      await members.close();
+      rmSync(home, { recursive: true });
+    },
+  };
+}
+
+/** Follows the manual in a copy of the files that a clone has. */
+async function install(home: string): Promise<void> {
+  const clone = join(home, 'clone');
+  const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', 'sdk'], { encoding: 'utf8' });
+  for (const file of files.trim().split('\n')) cpSync(file, join(clone, file));
+  const caches = JSON.parse(await go('.', 'env', '-json', 'GOENV', 'GOCACHE', 'GOPATH', 'GOMODCACHE')) as Record<string, string>;
+  await promisify(execFile)('sh', ['-ec', examples('Install')[0]!], {
+    cwd: clone,
+    env: { ...process.env, ...caches, HOME: home },
+  });
+}

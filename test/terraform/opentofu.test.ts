@@ -1,0 +1,295 @@
+import assert from 'node:assert/strict';
+
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { describeWhere } from '../support/capability.ts';
+import { condaPrograms } from '../support/conda-programs.ts';
+import { replaced } from '../support/examples.ts';
+import { goMissing } from '../support/go-checks.ts';
+import { examples, type Machine, startMachine } from './machine.ts';
+import { hasSecret, secret } from './workspace.ts';
+
+jest.setTimeout(300_000);
+
+const tofu = condaPrograms('opentofu=1.11.5');
+let machine: Machine;
+
+const cli = (line: string, stdin?: string): Promise<string> => machine.cli(line, stdin);
+const resource = (type: string, label: string, ...lines: readonly string[]): string =>
+  `resource "envcli_${type}" "${label}" {\n${lines.join('\n')}\n}\n`;
+const environment = (name: string, ...lines: readonly string[]): string =>
+  resource('environment', name.split('/')[1]!, `name = "${name}"`, ...lines);
+const variables = (name: string, ...lines: readonly string[]): string =>
+  resource('variables', 'it', `environment = "${name}"`, ...lines);
+const key = (version: number): string => `secrets_wo = { KEY = var.secret }\nsecret_versions = { KEY = ${version} }`;
+const numbered = (n: number): string => environment('late/a', `values = { A = ${n}, B = ${n} }`, `labels = { a = ${n} }`, key(1));
+const grantToBob = (line = ''): string =>
+  resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "rights/"', line);
+const importing = (to: string, id: string): string => `import {\nto = envcli_${to}\nid = "${id}"\n}\n`;
+
+/** The values of an environment, with a word in place of the secret. */
+async function valuesOf(name: string): Promise<unknown> {
+  return JSON.parse(await cli(`export ${name} --reveal -o json`), (_, value: unknown) =>
+    typeof value === 'string' ? value.replace(secret, 'SECRET') : value,
+  );
+}
+
+describeWhere('the provider with OpenTofu', 'missing' in tofu ? tofu.missing : goMissing, () => {
+  beforeAll(async () => {
+    assert.ok('bin' in tofu);
+    machine = await startMachine(tofu.bin);
+  }, 900_000);
+  afterAll(() => machine?.close());
+
+  test('the examples of the manual work', async () => {
+    const [identity, configuration, commands] = examples('First configuration');
+    const workspace = machine.emptyWorkspace();
+    workspace.write(machine.ca, 'ca.pem');
+    workspace.write(secret, 'signing-key.pem');
+    workspace.write(
+      replaced(configuration!, Object.fromEntries(machine.origins.map((url, i) => [`https://env-${i + 1}:7391`, url]))),
+    );
+    workspace.write(examples('Secrets')[0]!, 'worker.tf');
+    expect(await workspace.run(`${identity}${commands}tofu show -json plan`)).toContain('5 added');
+    const log = workspace.read('trace.log');
+    expect([log.includes('tf_rpc=ApplyResourceChange'), log.includes(workspace.read('token').trim())]).toEqual([true, false]);
+    expect(await valuesOf('payments/prod')).toEqual({
+      DB_HOST: 'db.prod',
+      DB_URL: 'postgres://db.prod/pay',
+      LOG_LEVEL: 'info',
+      SIGNING_KEY: 'SECRET',
+    });
+    expect(await cli('can-i reveal payments/prod --as service:default/payments/api')).toMatch(/^yes/);
+
+    await cli('create payments/legacy PORT=8080 OTHER=1 --generate API_KEY');
+    workspace.write(examples('Import')[0]!, 'more.tf');
+    expect(await workspace.apply()).toContain('1 imported, 0 added, 0 changed');
+    expect(await valuesOf('payments/worker')).toEqual({ KEY: 'SECRET' });
+    expect(await workspace.run('tofu destroy -auto-approve')).toContain('6 destroyed');
+    expect((await cli('list payments/')).match(/payments\/\w+/g)).toEqual(['payments/legacy']);
+    expect(await valuesOf('payments/legacy')).toEqual({ OTHER: '1' });
+  });
+
+  test('the search finds a secret in a plan, a state, the output and the log', async () => {
+    const workspace = await machine.workspace('leak', 'editor');
+    const leaks = async (configuration: string, script: string): Promise<readonly string[]> => {
+      workspace.write(`variable "stored" {}\n${configuration}`);
+      return (await workspace.shell(`export TF_VAR_stored="$TF_VAR_secret"; ${script}`)).leaks;
+    };
+    expect(await leaks(environment('leak/a', key(1).replace('var.secret', 'var.stored')), 'tofu plan -out plan')).toEqual([
+      'plan',
+    ]);
+    const found = await leaks(
+      environment('leak/a', 'values = { KEY = base64encode(var.stored) }'),
+      'rm plan; tofu apply -auto-approve',
+    );
+    expect(found).toEqual(['output', 'terraform.tfstate']);
+    expect(await leaks('', 'tofu plan -var "stored=$TF_VAR_secret"')).toContain('trace.log');
+  });
+
+  test('an editor finds and corrects drift without the right reveal', async () => {
+    const workspace = await machine.workspace('drift', 'editor');
+    await workspace.apply(
+      environment('drift/a', 'values = { A = "1", B = "" }', 'labels = { a = "1" }', 'description = "text"', key(1)),
+    );
+    await cli('set drift/a A=2 KEY=other FOREIGN=1');
+    await cli('unset drift/a B');
+    await machine.admin.environments.write({ operations: [{ kind: 'label', environment: 'drift/a', set: { b: '2' } }] });
+    expect(await workspace.run('TF_VAR_secret= tofu apply -auto-approve', 1)).toContain('SECRET_MISSING');
+    expect(await valuesOf('drift/a')).toEqual({ A: '2', KEY: 'other', FOREIGN: '1' });
+    expect(await workspace.apply()).toMatch(/"b" = "2" -> null.*"KEY" = 0 -> 1/);
+    expect(await valuesOf('drift/a')).toEqual({ A: '1', B: '', KEY: 'SECRET', FOREIGN: '1' });
+
+    await cli('mark drift/a KEY --no-secret');
+    expect(await workspace.apply()).toContain('"KEY" = 0 -> 1');
+    expect(hasSecret(await cli('get drift/a -o json'))).toBe(false);
+    // The same value under a new version keeps its revision.
+    await workspace.apply(environment('drift/a', 'values = {}', key(2)));
+    expect(await workspace.refused('')).toMatch(/ENVIRONMENT_NOT_EMPTY.*FOREIGN/);
+    await cli('delete drift/a');
+    expect(await workspace.apply(environment('drift/a', key(2)))).toContain('1 added');
+    expect(
+      await workspace.refused('ephemeral "envcli_values" "a" { environment = "drift/a" }\n' + environment('drift/a', key(2))),
+    ).toContain('ACCESS_DENIED');
+  });
+
+  test('a saved plan overwrites no later change, and ignores those of other variables', async () => {
+    const workspace = await machine.workspace('late', 'editor');
+    await workspace.apply(numbered(1));
+    workspace.write(numbered(2));
+    await workspace.run('tofu plan -out plan');
+    await cli('set late/a A=urgent');
+    await machine.admin.environments.write({ operations: [{ kind: 'label', environment: 'late/a', set: { a: 'urgent' } }] });
+    const output = await workspace.run('tofu apply plan', 1);
+    for (const subject of ['A in', 'The labels of']) expect(output).toContain(`${subject} late/a changed after the plan`);
+    expect(await valuesOf('late/a')).toEqual({ A: 'urgent', B: '1', KEY: 'SECRET' });
+
+    await workspace.run('tofu plan -out plan');
+    await cli('set late/a KEY=other');
+    expect(await workspace.run('tofu apply plan; tofu plan -detailed-exitcode', 2)).toContain('"KEY" = 0 -> 1');
+    expect(await valuesOf('late/a')).toEqual({ A: '2', B: '2', KEY: 'other' });
+  });
+
+  test('concurrent resources share an environment, and only one of them gets a variable', async () => {
+    const workspace = await machine.workspace('many', 'maintainer');
+    await cli('create many/a');
+    const grants = resource('grant', 'it', 'count = 12', 'subject = "user${count.index}"', 'role = "viewer"', 'scope = "many/"');
+    await workspace.apply(grants + variables('many/a', 'count = 12', 'values = { "V${count.index}" = "1" }'));
+    const output = await workspace.refused(variables('many/a', 'count = 12', 'values = { SAME = count.index }'));
+    expect(output.match(/VARIABLE_EXISTS/g)).toHaveLength(11);
+  });
+
+  test('a variable that is marked as a secret later stops the plan, and leaves the state', async () => {
+    const workspace = await machine.workspace('mark', 'editor');
+    await workspace.apply(environment('mark/a', 'values = { KEY = "once-plain" }'));
+    await cli('mark mark/a KEY --secret');
+    const output = await workspace.run('tofu plan', 1);
+    expect(output).toContain('VARIABLE_IS_SECRET');
+    expect(output).not.toContain('once-plain');
+    await workspace.apply(environment('mark/a', 'secret_versions = { KEY = 0 }'));
+    expect(workspace.read('terraform.tfstate')).not.toContain('once-plain');
+    await workspace.apply(environment('mark/a', key(1)));
+    await workspace.apply(environment('mark/a', 'secret_versions = { KEY = 0 }'));
+    // A new name would delete the only copy of the value.
+    const renamed = resource('environment', 'a', 'name = "mark/b"', 'secret_versions = { KEY = 0 }');
+    expect(await workspace.refused(renamed)).toContain('SECRET_MISSING');
+    expect(await workspace.refused(renamed.replace('0 }', '1 }\nsecrets_wo = { KEY = null }'))).toContain('SECRET_MISSING');
+    expect(await valuesOf('mark/a')).toEqual({ KEY: 'SECRET' });
+  });
+
+  test('an inherited change is no drift, and an override is no conflict', async () => {
+    const workspace = await machine.workspace('link', 'developer');
+    await cli('create link/base A=base HOST=one --generate KEY');
+    await cli('link grant link/base link/');
+    const child = (...lines: readonly string[]): string => environment('link/a', 'parents = ["link/base"]', ...lines);
+    const templates = (text: string): string =>
+      child('values = { A = "own" }', `templates = { URL = "${text}$\${HOST}", DSN = "${text}$\${KEY}" }`);
+    expect(await workspace.refused(child('values = { KEY = "plain" }'))).toContain('VARIABLE_IS_SECRET');
+    await workspace.apply(child());
+    await workspace.apply(templates('a:'));
+    await cli('set link/base A=next HOST=two KEY=other');
+    expect(await workspace.run('tofu plan -detailed-exitcode')).not.toContain('Warning');
+    await cli('grant service:default/planner viewer link/');
+    workspace.write(await cli('token create planner'), 'token');
+    expect(await workspace.run('ENV_CLI_TOKEN=$(cat token) tofu plan -detailed-exitcode')).toMatch(/not compared.*: DSN\./);
+
+    workspace.write(templates('b:'));
+    await workspace.run('tofu plan -out plan');
+    await cli('set link/base HOST=three KEY=-', secret);
+    await workspace.run('tofu apply plan');
+    await cli('set link/a --template DSN=-', `${secret}\${KEY}`);
+    await cli('unset link/a A');
+    expect(await workspace.apply()).toContain('"DSN" = "(hidden)" ->');
+    expect(await valuesOf('link/a')).toEqual({ A: 'own', HOST: 'three', KEY: 'SECRET', URL: 'b:three', DSN: 'b:SECRET' });
+    await workspace.apply(child('values = { DSN = "plain" }'));
+    expect(await valuesOf('link/a')).toEqual({ A: 'next', HOST: 'three', KEY: 'SECRET', DSN: 'plain' });
+    await workspace.apply(environment('link/a'));
+    expect(await valuesOf('link/a')).toEqual({});
+  });
+
+  test('an environment is created and deleted together with its required variables', async () => {
+    const workspace = await machine.workspace('schema', 'editor');
+    const spec = { scope: 'schema/', variables: { KEY: { required: true, secret: true }, PIN: { type: 'number' } } };
+    await cli('apply -f -', JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'schema' }, spec }));
+    expect(await workspace.refused(environment('schema/a', key(1).replaceAll('KEY', 'PIN')))).toMatch(
+      /SCHEMA_VIOLATION.*KEY is required; PIN/,
+    );
+    await workspace.apply(environment('schema/a', key(1)));
+    expect(await workspace.apply('')).toContain('1 destroyed');
+  });
+
+  test('existing objects need an import, which changes nothing', async () => {
+    const workspace = await machine.workspace('old', 'maintainer');
+    await cli('create old/a A=1 --label a=1 --template T=${A}');
+    await cli('set old/a --secret KEY=-', secret);
+    await cli('link grant old/a old/b --only A');
+    await cli('grant group:corp/a,b viewer old/ --for 1d');
+    const grant = resource('grant', 'it', 'subject = "group:corp/a,b"', 'role = "viewer"', 'scope = "old/"');
+    const output = await workspace.refused(environment('old/a') + variables('old/a', key(1)) + grant);
+    const grantId = 'viewer,default@old/,group:corp/a,b';
+    for (const id of ['old/a', 'old/a:KEY', grantId]) expect(output).toContain(`import it with the id "${id}"`);
+    expect(await workspace.run('tofu import envcli_variables.it old/a:NONE', 1)).toContain('VARIABLE_NOT_FOUND');
+
+    workspace.write(importing('environment.a', 'old/a:*') + importing('grant.it', grantId) + 'provider "envcli" {}');
+    await workspace.run('tofu plan -generate-config-out generated.tf');
+    expect(await workspace.apply()).toContain('2 imported, 0 added, 0 changed');
+    expect(workspace.read('generated.tf')).toMatch(/"old\/b" = \["A"\][^]*KEY = 0[^]*T = "\$\$\{A\}"/);
+  });
+
+  test('a grant follows the configuration, and an invisible one does not count as revoked', async () => {
+    const workspace = await machine.workspace('rights', 'maintainer');
+    await workspace.apply(grantToBob('expires = "2099-01-01T02:00:00+02:00"'));
+    workspace.write(grantToBob());
+    await workspace.run('tofu plan -out plan');
+    await cli('revoke bob viewer rights/');
+    expect(await workspace.run('tofu apply plan', 1)).toContain('PLAN_OUTDATED');
+    expect(await workspace.apply()).toContain('1 added');
+    await cli('grant bob viewer rights/ --for 1h');
+    expect(await workspace.apply()).toContain('1 changed');
+    await cli('revoke service:default/rights maintainer rights/');
+    expect(await workspace.run('tofu plan', 1)).toContain('You cannot see the grants of bob');
+  });
+
+  test('names, values and arguments of the provider can be unknown in a plan', async () => {
+    const workspace = await machine.workspace('unknown', 'developer');
+    const later =
+      'resource "terraform_data" "x" { input = { name = "unknown/a", values = { A = "1" }, n = 1, space = "other" } }\nlocals { x = terraform_data.x.output }\n';
+    const { ENV_CLI_CERT: cert, ENV_CLI_KEY: certKey } = machine.adminEnv;
+    await workspace.apply(
+      `${later}provider "envcli" {\nalias = "admin"\nnamespace = local.x.space\ncert_file = "${cert}"\nkey_file = "${certKey}"\n}\n` +
+        resource('environment', 'a', 'name = local.x.name', 'values = local.x.values', key(1).replace('1', 'local.x.n')) +
+        'ephemeral "envcli_values" "a" { environment = envcli_environment.a.name }\n' +
+        environment(
+          'unknown/b',
+          'values = { N = local.x.n }',
+          key(1).replace('var.secret', 'ephemeral.envcli_values.a.values.KEY'),
+        ) +
+        environment('unknown/c', 'provider = envcli.admin', 'values = { A = "1" }') +
+        resource(
+          'grant',
+          'it',
+          'provider = envcli.admin',
+          'subject = "carol"',
+          'role = "auditor"',
+          'scope = "*"',
+          'namespace = "*"',
+        ),
+    );
+    expect(await valuesOf('unknown/b')).toEqual({ N: '1', KEY: 'SECRET' });
+    expect(await valuesOf('unknown/c --namespace other')).toEqual({ A: '1' });
+    expect(await workspace.run('tofu plan -replace terraform_data.x', 1)).toContain('PROVIDER_UNKNOWN');
+  });
+
+  test('mistakes in a configuration are refused with their names', async () => {
+    const workspace = await machine.workspace('wrong', 'maintainer');
+    const mistakes = {
+      'KEY is in values and in secret_versions': environment('wrong/a', 'values = { KEY = "1" }', key(1)),
+      'KEY is in secrets_wo, but would never be written': environment('wrong/b', 'secrets_wo = { KEY = var.secret }'),
+      'KEY has the version 1': environment('wrong/c', 'secret_versions = { KEY = 1 }'),
+      'values contains null': environment('wrong/d', 'values = { A = null }'),
+      'link_grants has an empty key': environment('wrong/e', 'link_grants = { "" = ["*"] }'),
+      'scope is empty': resource('grant', 'a', 'subject = "bob"', 'role = "viewer"', 'scope = ""'),
+      'expires is "2h"': resource('grant', 'b', 'subject = "bob"', 'role = "viewer"', 'scope = "*"', 'expires = "2h"'),
+    };
+    const mistakesInApply = {
+      'The link grant for wrong/ has no variables': environment('wrong/a', 'link_grants = { "wrong/" = [] }'),
+      'has no environment wrong/none': variables('wrong/none', key(1)),
+      'The variable is "2 B"': environment('wrong/b', 'values = { "2 B" = "1" }', key(1)),
+    };
+    const mistakesInProvider = { 'addresses is empty': `provider "envcli" { addresses = [] }\n${environment('wrong/a')}` };
+    for (const table of [mistakes, mistakesInApply, mistakesInProvider]) {
+      const output = await workspace.refused(Object.values(table).join(''));
+      for (const message of Object.keys(table)) expect(output).toContain(message);
+    }
+  });
+
+  test('an apply works without the first member, and no member has logged the secret', async () => {
+    const workspace = await machine.workspace('outage', 'editor');
+    await machine.cluster.end(1);
+    // A write that is in progress during an election can have an unknown outcome.
+    await cli('create outage/a');
+    await workspace.apply(variables('outage/a', key(1)));
+    expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
+    expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
+  });
+});
