@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -88,6 +88,15 @@ describeWhere('bad options and responses', sdksMissing, () => {
       [replies, requestCount] = [[reply(200, '{}')], 0];
       await result(write, { ENV_CLI_URL: `http://${host}` });
       expect(timeoutMs).toBeLessThanOrEqual(54_000);
+    });
+
+    test('a refused request is sent again if its credential was replaced meanwhile', async () => {
+      const path = join(folder, 'password');
+      writeFileSync(path, 'planted-old');
+      server.once('request', () => writeFileSync(path, 'planted-new'));
+      [replies, requestCount] = [[reply(401, '{"reason":"TOKEN_REJECTED"}')], 0];
+      const env = { ENV_CLI_AGENT_URL: `http://${host}`, ENV_CLI_AGENT_PASSWORD_FILE: path };
+      expect(await result(load, env)).toMatchObject({ level: '0' });
     });
 
     test.each(mistakes)('a client with %s is refused with the next step', async (_title, url, env, message) => {
