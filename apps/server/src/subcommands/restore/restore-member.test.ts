@@ -174,6 +174,13 @@ describe('restores of a member', () => {
     expect(readdirSync(dataDir).filter((name) => name !== 'lock')).toEqual(['mine.txt']);
   });
 
+  test('a restore accepts the reserve that a refused start has left', async () => {
+    mkdirSync(dataDir, { mode: 0o700 });
+    writeFileSync(join(dataDir, 'reserve'), '');
+    await restore();
+    expect(openCode()).toBe('opened');
+  });
+
   test('a restore reports its progress', async () => {
     const seen: number[] = [];
     await restoreMember({
