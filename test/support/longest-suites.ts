@@ -5,6 +5,7 @@
 export const longestSuites: readonly string[] = [
   'test/readme/package.test.ts',
   'test/console/console.test.ts',
+  'test/deploy/first-cluster.test.ts',
   'test/compat/upgrade.test.ts',
   'test/faults/faults.test.ts',
   'apps/server/src/member/member.test.ts',

@@ -135,7 +135,8 @@ function claimDirectory(
   directory: DataDirectory,
   { memberId, bootstrap, join = null, knownCluster = null }: MemberOptions,
 ): void {
-  if (directory.identity === null && bootstrap !== null) knownCluster?.refuseEmptyDirectory(directory.path);
+  if (directory.identity === null && bootstrap !== null && knownCluster?.permitsBootstrap(directory.path) === false)
+    knownCluster.refuseEmptyDirectory(directory.path);
   const bootstrapId =
     bootstrap !== null ? bootstrapIdOf(bootstrap.token ?? '', bootstrap.members) : join === null ? null : joiningBootstrapId;
   if (bootstrapId !== null) {
@@ -194,6 +195,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
   const isBootstrapped = directory.identity!.clusterId !== null;
   const { clusterId, epoch } = readStoredFirstEntry(directory.path, firstEntry);
   options.knownCluster?.expect(clusterId, directory.path);
+  options.knownCluster?.endBootstrap(directory.path);
   // Refuses a first entry that was copied from another cluster.
   if (isBootstrapped) directory.expect({ clusterId });
   const identity: BootstrappedIdentity = { ...directory.identity!, clusterId };

@@ -1,15 +1,24 @@
 import { Option, type Command } from 'commander';
 
 import { alarmArgument, type AlarmArgument } from '../../arguments/alarm-argument.ts';
-import { durationArgument, memberIdArgument, requiredRevisionArgument, sizeArgument } from '../../arguments/argument-parsers.ts';
+import {
+  daysArgument,
+  durationArgument,
+  filledNamesArgument,
+  memberIdArgument,
+  requiredRevisionArgument,
+  sizeArgument,
+} from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
+import type { InitFlags } from './init/cluster-plan.ts';
 import { addKeyVerbs } from './key-commands.ts';
 
 /** Registers `env-cli cluster …`. */
 export function addClusterVerbs(program: Command, state: ProgramState): void {
   const cluster = program.command('cluster').description('Show the status of the cluster, and maintain it');
+  addInitVerb(cluster, state);
   addStatusVerb(cluster, state);
   addSnapshotVerb(cluster, state);
   addTransferLeaderVerb(cluster, state);
@@ -18,6 +27,26 @@ export function addClusterVerbs(program: Command, state: ProgramState): void {
   addKeyVerbs(cluster, state);
   addQuotaVerb(cluster, state);
   addCompactVerb(cluster, state);
+}
+
+function addInitVerb(cluster: Command, state: ProgramState): void {
+  const init = cluster
+    .command('init')
+    .description('Write a folder for each machine of a new cluster, and create your context')
+    .argument('<name>', 'name of the new context')
+    .requiredOption('--machines <hosts>', 'host names or IP addresses, separated by commas', filledNamesArgument)
+    .requiredOption('--admin <name>', 'user name of the first administrator')
+    .option('--public-url <address>', 'address of the console for browsers; all certificates contain its host')
+    .option('--directory <directory>', 'folder to create (default: the name)')
+    .option('--days <number>', 'validity of the certificates in days', daysArgument, 365);
+  addExamples(
+    init,
+    ['env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice'],
+    'The script install-all in the folder then installs the members. See docs/first-cluster.md.',
+  );
+  setAction<InitFlags>(init, state, async (invocation, { one }, flags) => {
+    await (await import('./init/init.ts')).init(invocation, one(0), flags);
+  });
 }
 
 function addStatusVerb(cluster: Command, state: ProgramState): void {

@@ -4,6 +4,7 @@ import { durationArgument, portArgument, repeatedArgument } from '../../argument
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { IssuerFlags } from './issuer.ts';
+import type { JoinFlags } from './join.ts';
 import type { LoginFlags } from './login.ts';
 import type { TokenFlags } from './token.ts';
 
@@ -22,19 +23,17 @@ function tokenAgeArgument(text: string): number {
   return ageMs;
 }
 
-/** Registers `env-cli login`, `logout`, `token` and `issuer`. */
+/** Registers `env-cli login`, `logout`, `invite`, `join`, `token` and `issuer`. */
 export function addIdentityVerbs(program: Command, state: ProgramState): void {
   addLoginVerbs(program, state);
+  addInvitationVerbs(program, state);
   addTokenVerbs(program.command('token').description('Manage the access tokens of services'), state);
   addIssuerVerbs(program.command('issuer').description('Manage the issuers whose tokens the cluster accepts'), state);
 }
 
 function addLoginVerbs(program: Command, state: ProgramState): void {
   const login = program.command('login').description('Log in to the cluster with your browser');
-  login
-    .option('--issuer <name>', 'issuer to log in with, if the cluster has several')
-    .option('--device', 'show a code that you enter in a browser on another machine')
-    .option('--port <number>', 'port on this machine for the response, if the issuer requires a fixed one', portArgument);
+  addBrowserOptions(login.option('--issuer <name>', 'issuer to log in with, if the cluster has several'));
   addExamples(login, ['env-cli login', 'env-cli login --issuer corp --device']);
   setAction<LoginFlags>(login, state, async (invocation, _operands, flags) => {
     await (await import('./login.ts')).login(invocation, flags);
@@ -42,6 +41,37 @@ function addLoginVerbs(program: Command, state: ProgramState): void {
   const logout = program.command('logout').description('Delete your login to the cluster from this machine');
   addExamples(logout, ['env-cli logout']);
   setAction(logout, state, async (invocation) => (await import('./login.ts')).logout(invocation));
+}
+
+function addBrowserOptions(command: Command): void {
+  command
+    .option('--device', 'show a code that you enter in a browser on another machine')
+    .option('--port <number>', 'port on this machine for the response, if the issuer requires a fixed one', portArgument);
+}
+
+function addInvitationVerbs(program: Command, state: ProgramState): void {
+  const invite = program.command('invite').description('Print an invitation: the address, CA and issuer of the cluster');
+  invite.option('--issuer <name>', 'issuer that people log in with, if the cluster has several');
+  addExamples(
+    invite,
+    ['env-cli invite > invitation.json', 'env-cli invite --endpoint env.example.com:7371 --namespace shop'],
+    'One invitation serves all people. It contains no secret and gives no rights.',
+  );
+  setAction<LoginFlags>(invite, state, async (invocation, _operands, flags) => {
+    await (await import('./invite.ts')).invite(invocation, flags);
+  });
+
+  const join = program.command('join').description('Create a context from an invitation, and log in');
+  join.argument('<name>', 'name of the new context').argument('<file>', 'the invitation, or - for standard input');
+  addBrowserOptions(join.option('--yes', 'trust the invitation without a question'));
+  addExamples(
+    join,
+    ['env-cli join prod invitation.json', 'env-cli join prod invitation.json --device'],
+    'The cluster receives a token of your login, so accept only an invitation of your administrator.\nExisting contexts and logins stay as they are. See docs/identities.md.',
+  );
+  setAction<JoinFlags>(join, state, async (invocation, { one }, flags) => {
+    await (await import('./join.ts')).join(invocation, { name: one(0), file: one(1) }, flags);
+  });
 }
 
 function addTokenVerbs(token: Command, state: ProgramState): void {

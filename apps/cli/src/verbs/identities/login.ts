@@ -29,7 +29,7 @@ const callbackPath = '/callback';
 
 /** `env-cli login`. */
 export async function login(invocation: Invocation, flags: LoginFlags): Promise<void> {
-  const { io, settings } = invocation;
+  const { settings } = invocation;
   if (settings.tls === null) throw usageError('a login needs TLS. Set --ca, or use a context with a CA');
   if (settings.tls.certFile !== undefined) {
     throw usageError(
@@ -37,7 +37,13 @@ export async function login(invocation: Invocation, flags: LoginFlags): Promise<
     );
   }
   const options = await withClient(invocation, (client) => client.identities.loginOptions(), { credentials: null });
-  const { scopes, groupsClaim, ...issuer } = selected(options, flags.issuer);
+  await loginWith(invocation, selectedIssuer(options, flags.issuer), flags);
+}
+
+/** Logs in at an issuer, and stores the login if the cluster accepts it. */
+export async function loginWith(invocation: Invocation, option: LoginOption, flags: LoginFlags): Promise<void> {
+  const { io, settings } = invocation;
+  const { scopes, groupsClaim, ...issuer } = option;
   const config = await discover(io, issuer);
   const scope = ['openid', ...scopes].join(' ');
   const tokens = await (
@@ -84,7 +90,8 @@ async function identityOf(invocation: Invocation, { issuer, token }: Login, clai
   }
 }
 
-function selected(options: readonly LoginOption[], name: string | undefined): LoginOption {
+/** The issuer with this name, or the only one. */
+export function selectedIssuer(options: readonly LoginOption[], name: string | undefined): LoginOption {
   const names = options.map(({ issuer }) => issuer).join(', ');
   if (options.length === 0)
     throw refusedError("the cluster has no issuer for people. An administrator can add one: 'env-cli issuer create --help'");

@@ -155,9 +155,9 @@ async function printHosts(io: Io, plans: readonly MemberPlan[]): Promise<void> {
   }
 }
 
-const userNameRule = 'Use at most 128 letters, digits and ._@+-';
+export const userNameRule = 'Use at most 128 letters, digits and ._@+-';
 
-function isUserName(name: string): boolean {
+export function isUserName(name: string): boolean {
   return /^[A-Za-z0-9._@+-]{1,128}$/.test(name);
 }
 

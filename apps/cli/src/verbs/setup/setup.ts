@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
+import { confirm } from '../../arguments/confirm.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { printData, printMessage, writeTo, type Io } from '../../output/io.ts';
+import { type Io, printData, printMessage } from '../../output/io.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { changeChoices, foldersUpwards, isEnvironmentName, nearestOf, readChoices, type Choice } from '../../project/choices.ts';
@@ -37,7 +38,8 @@ export async function setup(invocation: Invocation, environment: string | undefi
   const before = readChoices(io.env);
   await printMessage(io, `Cluster ${value} (${from}), namespace ${namespace}:`);
   for (const choice of choices) await printMessage(io, describeChoice(choice, before));
-  if (environment === undefined && flags.yes !== true) await confirm(io);
+  if (environment === undefined && flags.yes !== true)
+    await confirm(io, 'Programs that you run in these folders get the secrets of these environments. Accept?');
   const isReplaced = (old: Choice): boolean =>
     choices.some(({ folder, file }) => old.folder === folder || (file !== null && old.file === file));
   await changeChoices(io.env, (all) => [...all.filter((old) => !isReplaced(old)), ...choices]);
@@ -66,16 +68,6 @@ function describeChoice({ folder, environment }: Choice, before: readonly Choice
   const old = before.find((each) => each.folder === folder)?.environment ?? environment;
   const replaces = old === environment ? '' : ` (replaces ${old})`;
   return `  ${environment}${replaces} for ${oneLine(folder)}${existsSync(folder) ? '' : ', which does not exist'}`;
-}
-
-async function confirm({ stdin, stderr }: Io): Promise<void> {
-  if (stderr.isTTY === true && 'isTTY' in stdin && stdin.isTTY === true) {
-    await writeTo(stderr, 'Programs that you run in these folders get the secrets of these environments. Accept? [y/N] ');
-    // A terminal delivers one line at a time.
-    const line = await stdin[Symbol.asyncIterator]().next();
-    if (line.done !== true && /^y(?:es)?$/i.test(String(line.value).trim())) return;
-  }
-  throw refusedError('nothing was changed. To accept these environments, add --yes.');
 }
 
 async function list(invocation: Invocation): Promise<void> {

@@ -97,7 +97,7 @@ export const optionTable = {
     'cluster-id',
     optionalString(/^([0-9a-f]{2}){16}$/, 'the 32 hexadecimal digits that `env-cli cluster status` prints'),
     '',
-    'Id of the cluster that this member belongs to. With this option, the member never bootstraps another cluster and refuses the data directory of another one. Set it after the first start.',
+    'Id of the cluster that this member belongs to. With this option, the member never bootstraps another cluster and refuses the data directory of another one. `env-cli cluster init` sets it. Otherwise, set it after the first start.',
   ),
   'server.insecure': option(
     'insecure',

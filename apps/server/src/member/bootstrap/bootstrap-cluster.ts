@@ -27,8 +27,8 @@ export interface BootstrapOptions extends HelloListenerOptions {
   readonly files: BootstrapFiles;
   readonly dataDir: string;
   /**
-   * The cluster from `server.cluster_id`. The member accepts only the first entry of that cluster and does not create one. Null
-   * if the option is not set.
+   * The cluster from `server.cluster_id`. The member accepts only the first entry of that cluster, and creates it only with
+   * a permit. Null if the option is not set.
    */
   readonly knownCluster: KnownCluster | null;
 }
@@ -56,9 +56,8 @@ export async function bootstrapCluster(options: BootstrapOptions): Promise<Uint8
       compose: (members, featureLevel) => {
         const coordinator = { memberId, startNonce, wallMs: Date.now() };
         // A restored cluster keeps the id of its backup.
-        if (restored === null) knownCluster?.refuseBootstrap(dataDir);
         return restored === null
-          ? composeBootstrapEntry(coordinator, members, featureLevel)
+          ? composeBootstrapEntry(coordinator, members, featureLevel, knownCluster?.idForBootstrap(dataDir))
           : composeRestoreEntry(restored, coordinator, members);
       },
       read: readFirstEntry,

@@ -41,18 +41,16 @@ export function bootstrapIdOf(
   return new Uint8Array(createHash('sha256').update(writer.take()).digest().subarray(0, idBytes));
 }
 
-/**
- * Composes the data of the first entry: one `bootstrap` command with a random cluster id. `featureLevel` is the level of the
- * cluster.
- */
+/** Composes the data of the first entry: one `bootstrap` command. `featureLevel` is the level of the cluster. */
 export function composeBootstrapEntry(
   coordinator: { readonly memberId: number; readonly startNonce: number; readonly wallMs: number },
   members: readonly MemberIdentity[],
   featureLevel: number,
+  clusterId: Uint8Array = new Uint8Array(randomBytes(idBytes)),
 ): Uint8Array {
   return encodeFirstEntry(coordinator, {
     kind: 'bootstrap',
-    clusterId: new Uint8Array(randomBytes(idBytes)),
+    clusterId,
     members,
     hashKey: new Uint8Array(randomBytes(32)),
     featureLevel,

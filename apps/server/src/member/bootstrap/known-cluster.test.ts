@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -93,6 +93,21 @@ test('a member with server.cluster_id joins no other cluster and stores no data 
     await expect(refused).rejects.toThrow(new RegExp(`belongs to cluster ${clusterId()}, and server.cluster_id names ${other}`));
     const joined = await members.start(2, { ...joining, ...known(clusterId()) });
     expect(joined.identity.clusterId).toEqual(leader.identity.clusterId);
+  } finally {
+    await members.close();
+  }
+});
+
+test('a permit with the id of server.cluster_id allows one bootstrap', async () => {
+  members = await TestMembers.create(1);
+  try {
+    const { dataDir } = members.options(1);
+    const permit = join(dataDir, 'new-cluster');
+    mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+    writeFileSync(permit, `${other}\n`);
+    await expect(members.start(1, known('1'.repeat(32)))).rejects.toThrow('it is empty');
+    await members.start(1, known(other));
+    expect([clusterId(), existsSync(permit)]).toEqual([other, false]);
   } finally {
     await members.close();
   }

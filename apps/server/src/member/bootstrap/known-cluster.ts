@@ -1,7 +1,16 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { repairByReplacement } from '@env-cli/store-lmdb';
 import { assert, equalBytes, hexOf } from '@env-cli/support';
 
 import { MemberRefused } from '../member-refused.ts';
+
+/**
+ * A file in a new data directory that allows the bootstrap of the cluster whose id it contains. Unlike an option, it is lost together
+ * with the directory.
+ */
+const permitFile = 'new-cluster';
 
 /**
  * The cluster in `server.cluster_id`. With this option, a member never bootstraps another cluster. Without it, members that have
@@ -32,6 +41,17 @@ export class KnownCluster {
     );
   }
 
+  /** Whether the data directory was prepared for the first start of this cluster. */
+  permitsBootstrap(path: string): boolean {
+    const permit = join(path, permitFile);
+    return existsSync(permit) && readFileSync(permit, 'utf8').trim() === this.name;
+  }
+
+  /** Call it once the first entry is durable. */
+  endBootstrap(path: string): void {
+    rmSync(join(path, permitFile), { force: true });
+  }
+
   /** Throws because the data directory is empty although the member belongs to a cluster. */
   refuseEmptyDirectory(path: string): never {
     const what = `it is empty, and server.cluster_id says that this member belongs to cluster ${this.name}`;
@@ -41,8 +61,9 @@ export class KnownCluster {
     throw new MemberRefused('directory-wiped', `${path}: ${what}. ${next}`);
   }
 
-  /** Throws because the member would create a new cluster although it belongs to another one. */
-  refuseBootstrap(path: string): never {
+  /** The id for the first entry. Throws unless the data directory permits the bootstrap. */
+  idForBootstrap(path: string): Uint8Array {
+    if (this.permitsBootstrap(path)) return this.#clusterId;
     const what = `no cluster was bootstrapped with it yet, and server.cluster_id says that this member belongs to cluster ${this.name}`;
     const next =
       'Start it with the data directory of that cluster. Remove server.cluster_id only to bootstrap a new, empty cluster.';

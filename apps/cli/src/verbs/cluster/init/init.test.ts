@@ -1,0 +1,78 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { hostsOf } from '@env-cli/certificates';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+
+import { readContexts } from '../../../settings/contexts.ts';
+import { run, type RunResult } from '../../../testing/run-program.ts';
+
+let home: string;
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'env-cli-init-'));
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+const init = (line: string, directory = 'prod'): Promise<RunResult> =>
+  run(['cluster', 'init', '--admin=alice', `--directory=${join(home, directory)}`, ...line.split(' ')], { env: { HOME: home } });
+const read = (path: string): string => readFileSync(join(home, path), 'utf8');
+
+function files(): readonly (readonly [path: string, text: string])[] {
+  const paths = readdirSync(home, { recursive: true, encoding: 'utf8' });
+  return paths
+    .filter((path) => !path.includes('/package/') && statSync(join(home, path)).isFile())
+    .map((path) => [path, read(path)]);
+}
+
+test('each machine gets only its own keys, and other users can read no key', async () => {
+  const { exitCode, stderr } = await init('prod --machines 10.0.0.1,Two.example,fd00::3 --public-url https://env.example');
+  const masterKey = read('prod/member-1/master.key');
+  expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining(masterKey.trim())]);
+  const keys = files().filter(([, text]) => text.includes('PRIVATE KEY') || text === masterKey);
+  expect(new Set(keys.map(([path]) => statSync(join(home, path)).mode & 0o777))).toEqual(new Set([0o600]));
+  expect(Object.fromEntries(keys.filter(([path]) => path.startsWith('prod/member-2/')))).toEqual({
+    'prod/member-2/master.key': masterKey,
+    'prod/member-2/member-key.pem': read('prod/certs/member-2-key.pem'),
+  });
+  expect(hostsOf(read('prod/member-2/member.pem'))).toEqual(['two.example', 'env.example']);
+  expect(read('prod/member-2/member.toml')).toContain('listen = "0.0.0.0:7371"\nadvertise = "two.example:7371"');
+  expect(read('prod/member-3/member.toml')).toContain('listen = "[fd00::3]:7391"\npublic_url = "https://env.example"');
+  expect(readContexts({ HOME: home })).toMatchObject({
+    current: 'prod',
+    contexts: { prod: { endpoint: '10.0.0.1:7371,two.example:7371,[fd00::3]:7371' } },
+  });
+});
+
+test('a second run with the same context or the same folder changes nothing', async () => {
+  await init('prod --machines a');
+  const before = files();
+  expect(await init('prod --machines b', 'other')).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringContaining('context prod'),
+  });
+  expect(await init('other --machines b')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('--directory') });
+  expect(files()).toEqual(before);
+});
+
+test('no key stays if the context cannot be stored', async () => {
+  mkdirSync(join(home, `.config/env-cli/contexts.json.${process.pid}`), { recursive: true });
+  expect(await init('prod --machines a')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('cannot write') });
+  expect(files()).toEqual([]);
+});
+
+test.each([
+  ['prod --machines a,b', 'names 2 machines'],
+  ['prod --machines a,b,A', 'names a twice'],
+  ...['a:7371', 'root@a', '-v', 'a"', '10.0.0.256', '0.0.0.0', '0::0'].map((host) => [
+    `prod --machines=${host}`,
+    'invalid machine',
+  ]),
+  ['prod --machines a --admin ../x', 'invalid --admin'],
+  ['prod --machines a --public-url http://a', 'invalid --public-url'],
+  ['prod --machines a --public-url https://a/ui', 'invalid --public-url'],
+  ['../prod --machines a', 'not a valid context name'],
+])('cluster init %s writes nothing', async (line, message) => {
+  expect(await init(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
+  expect(readdirSync(home)).toEqual([]);
+});
