@@ -20,6 +20,7 @@ const causes = [
   ["Expected ':'", 'expected a : after the name'],
   ['Bad control character', 'quotes contain a line break or a tab'],
   ["Unexpected token '/'", 'JSON has no comments'],
+  ['Unexpected non-whitespace', 'more text follows the end of the document'],
   ['Unexpected end', 'unexpected end of the file'],
 ] as const;
 
@@ -33,7 +34,8 @@ const unexpectedCharacter = /is not valid JSON$/;
 
 /** Returns the line of a parser error. The parser message itself is not shown, because it can contain a secret. */
 function lineOfError(text: string, { message }: Error): number {
-  const position = / in JSON at position (?<position>\d+) \(/.exec(message)?.groups?.['position'];
+  // Node.js 20 prints no line after the position.
+  const position = / (?:in|after) JSON at position (?<position>\d+)(?: \(|$)/.exec(message)?.groups?.['position'];
   if (position !== undefined) return lineCount(text.slice(0, Number(position)));
   let [validLength, invalidLength] = [0, text.length];
   // Binary search for the shortest prefix with an unexpected character. If the text only ends too early, no prefix has one.

@@ -1,5 +1,6 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 
+import { parseJson } from './json-file.ts';
 import { parseVariables, type ImportFormat } from './variables-file.ts';
 
 async function read(bytes: Uint8Array | string, format: ImportFormat): Promise<Readonly<Record<string, string>>> {
@@ -53,8 +54,9 @@ test.each<[string, ImportFormat, string, string]>([
     'a comment in JSON',
     'json',
     '{\n// x9\n"A": "kd"}',
-    'line 2: invalid JSON: expected a name in double quotes; JSON has no comments.',
+    'line 2: invalid JSON: expected a name in double quotes; JSON has no comments. Remove the comments',
   ],
+  ['a second JSON document', 'json', '{"A": "x9"}\n{\n"B": "kd"\n}\n', 'line 2: invalid JSON: more text follows'],
   ['incomplete JSON', 'json', '{"A": "x9"', 'line 1: invalid JSON: '],
   ['a no-break space in YAML', 'yaml', 'B: x\nA:\u00A0x9', 'line 2: the line contains a no-break space'],
   ['a duplicate name in YAML', 'yaml', 'A: 1\nA: 2', 'line 2: the name occurs twice'],
@@ -107,4 +109,12 @@ J: "!x &y"
     I: '-x',
     J: '!x &y',
   });
+});
+
+test('invalid JSON is refused with its line also with the parser message of Node.js 20', () => {
+  const parser = jest.spyOn(JSON, 'parse').mockImplementationOnce(() => {
+    throw new SyntaxError("Expected ':' after property name in JSON at position 6");
+  });
+  expect(() => parseJson('{\n"A" 1,\n"B": 2\n}')).toThrow(expect.objectContaining({ line: 2 }));
+  parser.mockRestore();
 });

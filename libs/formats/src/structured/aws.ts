@@ -37,6 +37,16 @@ export const readSecretsManager: ExportReader = (root, found, { select }) => {
   return true;
 };
 
+const scalarFieldPattern = /^(?:ARN|Name|Type|DataType|Value|Selector|Version(?:Id)?|Secret(?:String|Binary)|\w+Date)$/;
+
+/** The field with the secret, if `--query` has left only the scalars of one record. Null for other names and values. */
+export function secretFieldOf(fields: ReadonlyMap<string, Tree>): string | null {
+  if (![...fields.keys()].every((name) => scalarFieldPattern.test(name))) return null;
+  const type = fields.get('Type');
+  const names = type?.kind === 'scalar' && type.text === 'SecureString' ? ['Value'] : ['SecretString', 'SecretBinary'];
+  return names.find((name) => fields.has(name)) ?? null;
+}
+
 /** An object in JSON gives a variable for each field. Any other string is one variable. */
 function addSecretString(value: Tree, found: FoundVariables, { name, prefix }: Record<'name' | 'prefix', string>): void {
   const text = textOf(name, value);

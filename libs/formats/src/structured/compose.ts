@@ -9,8 +9,18 @@ const resolveAdvice = "Run 'docker compose config | env-cli import - ENVIRONMENT
 /** Fields that take variables from elsewhere. */
 const indirectFields = ['env_file', 'extends'];
 
+/** The top level of a Compose file. A file with other fields has settings that this reader would lose. */
+const topFieldPattern = /^(?:version|name|include|services|networks|volumes|secrets|configs|models|x-.*)$/;
+
 /** The `environment` of one service. Other programs also have settings with the name `services`, so `nested` alone turns this reader off. */
 export const readCompose: ExportReader = (root, found, { nested, select }) => {
+  if (root.kind !== 'object') return false;
+  // A block that was copied from a service.
+  if (root.fields.size === 1 && hasFields(root, 'environment') && (nested ?? select) === undefined) {
+    addService(root, found);
+    return true;
+  }
+  if (select === undefined && ![...root.fields.keys()].every((name) => topFieldPattern.test(name))) return false;
   const services = fieldOf(root, 'services');
   if (services?.kind !== 'object' || (nested !== undefined && select === undefined)) return false;
   const candidates = [...services.fields].filter(([, each]) =>

@@ -1,11 +1,11 @@
 import { LineError } from '../line-error.ts';
 import type { ExportReader } from './found-variables.ts';
 import { assertNoSelection } from './selection.ts';
-import { hasFields, isNull, recordsOf, requiredField, requiredText, textAt } from './tree.ts';
+import { hasFields, isNull, recordsOf, requiredField, requiredText, textAt, type Tree } from './tree.ts';
 
 /** `doppler secrets --json`. `computed` is the value with its references resolved. Early versions print no visibility. */
 export const readDoppler: ExportReader = (root, found, { select }) => {
-  if (root.kind !== 'object' || ![...root.fields.values()].every((record) => hasFields(record, 'computed'))) return false;
+  if (root.kind !== 'object' || ![...root.fields.values()].every(isDopplerRecord)) return false;
   assertNoSelection(select, root.line);
   for (const [name, record] of root.fields) {
     const value = requiredField(record, 'computed');
@@ -15,6 +15,14 @@ export const readDoppler: ExportReader = (root, found, { select }) => {
   }
   return true;
 };
+
+/** Other settings can have a field `computed` too, whose siblings would be lost. */
+function isDopplerRecord(record: Tree): boolean {
+  if (record.kind !== 'object' || !hasFields(record, 'computed')) return false;
+  return (
+    hasFields(record, 'computedVisibility') || [...record.fields.keys()].every((name) => /^(?:computed|raw|note$)/.test(name))
+  );
+}
 
 /** `infisical export --format=json`. */
 export const readInfisical: ExportReader = (root, found, { select }) => {

@@ -1,7 +1,7 @@
 import { warning } from '../file-warnings.ts';
 import { LineError } from '../line-error.ts';
 import { Assignments } from '../variable-limits.ts';
-import { readParameterStore, readSecretsManager } from './aws.ts';
+import { readParameterStore, readSecretsManager, secretFieldOf } from './aws.ts';
 import { readCompose } from './compose.ts';
 import { FoundVariables, type StructureOptions } from './found-variables.ts';
 import { readConsul, readVault } from './hashicorp.ts';
@@ -13,7 +13,7 @@ import { fieldOf, hasFields, textOf, type Tree } from './tree.ts';
 
 const exportReaders = [readVault, readParameterStore, readSecretsManager, readConsul, readInfisical, readDoppler, readCompose];
 
-type FlatVariables = Pick<FoundVariables, 'variables' | 'warnings'>;
+type FlatVariables = Pick<FoundVariables, 'variables' | 'warnings'> & Partial<Pick<FoundVariables, 'secretNames'>>;
 
 /** Reads names and values in JSON or YAML, or the export of a known program. Throws a {@link LineError}. */
 export async function parseStructured(
@@ -48,9 +48,11 @@ function flatVariables(fields: ReadonlyMap<string, Tree>): FlatVariables {
   const assignments = new Assignments();
   for (const [name, tree] of fields) assignments.add(name, textOf(name, tree), tree.line);
   const { variables } = assignments;
-  const problem =
-    'this is a part of an export of Secrets Manager, and was read as names and values. Import the whole export instead.';
-  return { variables, warnings: variables.filter(({ name }) => name === 'SecretString').map((each) => warning(each, problem)) };
+  const name = secretFieldOf(fields);
+  if (name === null) return { variables, warnings: [] };
+  const problem = 'this is a part of an export of AWS, and was read as names and values. Import the whole export instead.';
+  const warnings = variables.filter((each) => each.name === name).map((each) => warning(each, problem));
+  return { variables, warnings, secretNames: new Set([name]) };
 }
 
 function conversionOf({ kind }: Tree, format: 'json' | 'yaml'): string {
