@@ -53,7 +53,11 @@ export async function set(
   flags: SetFlags,
 ): Promise<void> {
   if (assignments.length === 0 && (flags.generate ?? flags.template) === undefined)
-    throw usageError('set needs NAME=value, or --generate NAME');
+    throw usageError(
+      environment.includes('=')
+        ? "name the environment first, or a dot for that of the folder: 'env-cli set . NAME=value'"
+        : 'set needs NAME=value, or --generate NAME',
+    );
   const variables = await readUpdates(invocation, assignments, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(variables) };
   const hint = new SecretMarksHint(invocation);

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+
 import { shellWord } from '@env-cli/support';
 import type { Command, Option } from 'commander';
 
@@ -19,15 +21,28 @@ export interface RunArguments {
 export function completeRunArguments(program: Command, words: readonly string[], env: Io['env']): RunArguments {
   const { operands, end } = operandsOfRun(program, words);
   if (operands.length === 3) assertCommandIsSeparated(words, { environment: operands[1]!, command: operands[2]! });
+  if (operands.length === 3 && !isNoProgram(words[operands[1]!]!, env) && process.platform !== 'win32') {
+    const name = shellWord(words[operands[1]!]!);
+    return {
+      words,
+      hint: `${name} was read as the name of an environment. If it is the command, write 'env-cli run -- ${name} …'.`,
+    };
+  }
   if (operands.length !== 1 || words[end] !== '--') return { words, hint: null };
   const [first, second] = words.slice(end + 1);
   if (isEnvironmentName(first) && second !== undefined) {
     const hint = `${first} was read as the name of an environment, because`;
     if (nearestOf(readChoices(env)) === undefined)
       return { words, hint: `${hint} this folder has none. To choose one, run 'env-cli setup'.` };
-    if (programProblem(first, env['PATH']) === 'ENOENT') return { words, hint: `${hint} no such program exists.` };
+    if (isNoProgram(first, env)) return { words, hint: `${hint} no such program exists.` };
   }
   return { words: words.toSpliced(end, 0, '.'), hint: null };
+}
+
+/** A repository can have a folder with the name of an environment. */
+function isNoProgram(word: string, env: Io['env']): boolean {
+  const problem = programProblem(word, env['PATH']);
+  return problem === 'ENOENT' || (problem !== null && existsSync(`${word}/.`));
 }
 
 /**

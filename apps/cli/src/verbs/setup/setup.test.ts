@@ -122,6 +122,7 @@ test('run -- ENVIRONMENT COMMAND keeps its meaning, and a failure explains how t
   expect((await cli('run -- node server.js')).stderr).toContain("this folder has none. To choose one, run 'env-cli setup'");
   await cli('setup --yes');
   expect((await cli('run -- mistyped start')).stderr).toContain('no such program exists');
+  mkdirSync('shop/prod', { recursive: true });
   expect((await cli('run -- shop/prod true')).exitCode).toBe(0);
   expect(member.calls.map(({ request }) => request)).toMatchObject([
     { name: 'node' },
@@ -158,4 +159,12 @@ test.each([
   const { exitCode, stderr } = await cli('setup --yes');
   expect([exitCode, stderr, await selected()]).toEqual([1, expect.stringContaining(message), '']);
   expect(stderr).not.toContain('hush');
+});
+
+test.each([
+  ['run node server.js', "write 'env-cli run -- node …'"],
+  ['set A=1', "'env-cli set . NAME=value'"],
+])('the refusal of env-cli %s shows how to use the environment of the folder', async (line, advice) => {
+  await cli('setup --yes');
+  expect((await cli(line)).stderr).toContain(advice);
 });
