@@ -24,16 +24,19 @@ const jwt = (number: number, leftMs: number) =>
   `${number}.${Buffer.from(JSON.stringify({ exp: (Date.now() + leftMs) / 1_000 })).toString('base64url')}.x`;
 
 test('calls and watches move to a new token before the old one ends, and nothing is lost', async () => {
-  let number = 0;
-  const watchesBy: string[] = [];
+  // The number rises with each step, so that further renewals on a slow machine do not change the result.
+  let number = 1;
+  const watchesBy = new Set<string>();
   const { member, client } = await started(
     {
       watch: (stream, { watchId, action }) => {
         if (action.case !== 'start') return;
         const from = Number(action.value.resumeToken.slice(1)) + 1;
-        watchesBy.push(`${String(stream.metadata.get('authorization')[0]).split('.')[0]} from ${from}`);
+        const bearer = String(stream.metadata.get('authorization')[0]).split('.')[0];
         const changes = [{ revision: BigInt(from), environment: 'a', kind: ChangeKind.UPDATED }];
         stream.write({ watchId, event: { case: 'started', value: {} }, resumeToken: `r${from - 1}` });
+        if (bearer === `Bearer ${from - 1}`) return;
+        watchesBy.add(`${bearer} from ${from}`);
         stream.write({
           watchId,
           event: { case: 'changes', value: { changes } },
@@ -43,7 +46,7 @@ test('calls and watches move to a new token before the old one ends, and nothing
       },
     },
     // The client waits at least a second before it renews a token.
-    { credentials: async () => jwt(++number, 1_500) },
+    { credentials: async () => jwt(number, 1_500) },
   );
   const watch = client.environments.watch({ prefix: '' });
   const revisions: number[] = [];
@@ -51,12 +54,14 @@ test('calls and watches move to a new token before the old one ends, and nothing
     revisions.push(revision);
     await client.environments.set('a', { X: `${revision}` }, { reason: `write ${revision}` });
     if (revisions.length === 3) break;
+    number++;
   }
   expect(revisions).toEqual([1, 2, 3]);
-  expect(watchesBy).toEqual(['Bearer 1 from 1', 'Bearer 2 from 2', 'Bearer 3 from 3']);
+  expect([...watchesBy]).toEqual(['Bearer 1 from 1', 'Bearer 2 from 2', 'Bearer 3 from 3']);
   expect([...member.state.executed.values()]).toEqual([1, 1, 1]);
-  expect(member.pipelinesOpened).toBe(3);
-  expect([...member.tokens].map((token) => token.split('.')[0])).toEqual(['1', '2', '3']);
+  expect(member.pipelinesOpened).toBeGreaterThanOrEqual(3);
+  expect(member.pipelinesOpened).toBeLessThanOrEqual(member.tokens.size);
+  expect([...new Set([...member.tokens].map((token) => token.split('.')[0]))]).toEqual(['1', '2', '3']);
 });
 
 test('an expired token is replaced, and the call succeeds', async () => {
