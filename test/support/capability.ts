@@ -1,3 +1,5 @@
+import { spawnSync } from 'node:child_process';
+
 import { describe } from '@jest/globals';
 
 /**
@@ -12,3 +14,9 @@ export function describeWhere(title: string, missing: string | null, tests: () =
 
 export const linuxMissing: string | null = process.platform === 'linux' ? null : 'it needs Linux';
 export const rootMissing: string | null = process.geteuid?.() === 0 ? null : 'it needs root';
+
+/** Names the first program that is not installed. */
+export function missingOf(...programs: string[]): string | null {
+  const missing = programs.find((program) => spawnSync(program, ['--version']).error !== undefined);
+  return missing === undefined ? null : `it needs ${missing}`;
+}

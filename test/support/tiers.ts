@@ -60,6 +60,7 @@ const patterns = {
     'test/secrets/key-services',
     'test/terraform/lint',
     'test/vault/manual',
+    'test/vault/spring-program',
   ],
   system: [
     // These suites start processes or threads, use disks and sockets, or try many cases.

@@ -1,18 +1,17 @@
-import { execFile, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 
-import { describeWhere } from '../support/capability.ts';
+import { describeWhere, missingOf } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildGo } from '../support/go-build.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../support/kubernetes-server.ts';
 import { ClientMachine, type Outcome } from './client-machine.ts';
 import { mark, values } from './recipes.ts';
+import { compileSpringProgram } from './spring-program.ts';
 
 // The first run downloads and builds the clients.
 jest.setTimeout(20 * 60_000);
@@ -20,11 +19,6 @@ jest.setTimeout(20 * 60_000);
 const secretHash = createHash('sha256').update(values.SECRET_KEY).digest('hex');
 const success = (text: string): object => expect.objectContaining({ isSuccess: true, output: expect.stringContaining(text) });
 const failure = (text: string): object => expect.objectContaining({ isSuccess: false, output: expect.stringContaining(text) });
-
-function missingOf(...programs: string[]): string | null {
-  const missing = programs.find((program) => spawnSync(program, ['--version']).error !== undefined);
-  return missing === undefined ? null : `it needs ${missing}`;
-}
 
 function binOf(requirement: string): string {
   const found = condaPrograms(requirement);
@@ -71,16 +65,7 @@ describeWhere('vault', missingOf('micromamba'), () => {
 describeWhere('Spring Cloud Vault', missingOf('mvn', 'javac'), () => {
   let classPath: string;
   beforeAll(async () => {
-    const file = join(machine.folder, 'class-path');
-    const flags = [`-Dmaven.repo.local=${resolve('.cache/maven')}`, `-Dmdep.outputFile=${file}`];
-    const options = { cwd: 'test/vault/spring' };
-    await promisify(execFile)('mvn', ['--batch-mode', '--quiet', ...flags, 'dependency:build-classpath'], options);
-    classPath = `${machine.folder}${delimiter}${readFileSync(file, 'utf8')}`;
-    await promisify(execFile)(
-      'javac',
-      ['-Xlint:all,-path', '-Werror', '-cp', classPath, '-d', machine.folder, 'Payments.java'],
-      options,
-    );
+    classPath = await compileSpringProgram(machine.folder);
   });
 
   function start(configuration: string): Promise<Outcome> {
