@@ -86,6 +86,19 @@ describe('a member without TLS', () => {
   });
 });
 
+test('a member with eventual reads and no leader serves its values, but reports no environment as absent', async () => {
+  const api = await ServedApi.start(undefined, { 'distributed.consistency_level': 'eventual' });
+  try {
+    const http = new HttpUser(api.origin);
+    const user = new VaultUser(http);
+    await http.call('Environments/Write', writeOf('create', 'known', { A: '1' }));
+    api.member.leaderless = true;
+    expect([await user.read('data/known'), await user.read('data/newer')]).toEqual([{ A: '1' }, '503 NO_LEADER']);
+  } finally {
+    await api.close();
+  }
+});
+
 test('a region serves values, versions and whole lists with a copy and without one, and 503 without the home', async () => {
   const regions = await PlacedRegions.start(['eu', 'us']);
   const listener = await listenerOf(regions.all.get('us').server);

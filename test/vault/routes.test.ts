@@ -140,6 +140,10 @@ test.each(['', 'trial', 'two words'])('with TLS, the token "%s" reads nothing de
     expect((await new VaultUser(root, token).send(call)).status).toBe(403);
 });
 
+test('a request for a wrapped response gets no secrets in its place', async () => {
+  expect((await consumer.send(read, undefined, { 'x-vault-wrap-ttl': '60s' })).outcome).toBe('400 REQUEST_UNSUPPORTED');
+});
+
 test('a page of another site cannot read with a valid token', async () => {
   expect((await consumer.send(read, undefined, { origin: 'https://other.test' })).outcome).toBe('403 REQUEST_REFUSED');
 });

@@ -1,8 +1,8 @@
 import { create, type DescMethod, fromBinary, type MessageInitShape, type MessageShape, toBinary } from '@bufbuild/protobuf';
-import { type Environment, Environments, type View } from '@env-cli/wire';
+import { Consistency, type Environment, Environments, type GetResponse, type View } from '@env-cli/wire';
 
 import type { Backend, Caller } from '../backend.ts';
-import { offeredHome, refusal } from '../failure.ts';
+import { Failure, offeredHome, refusal } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 
 /** Clients of Vault need some token. A program that is tricked into fetching a URL sends none. */
@@ -70,8 +70,15 @@ export class VaultRequest {
 
   async environment(name: string, view: View, revision = 0n): Promise<Environment> {
     const { namespace } = this;
-    const response = await this.read(Environments.method.get, (home) => ({ namespace, name, options: { view, revision, home } }));
-    return response.environment!;
+    const get = (consistency: Consistency): Promise<GetResponse> =>
+      this.read(Environments.method.get, (home) => ({ namespace, name, options: { view, revision, home, consistency } }));
+    try {
+      return (await get(Consistency.UNSPECIFIED)).environment!;
+    } catch (error) {
+      if (!(error instanceof Failure) || error.info?.reason !== 'ENVIRONMENT_NOT_FOUND') throw error;
+      // With eventual reads as its default, a member that is behind would report a new environment as absent.
+      return (await get(Consistency.STRONG)).environment!;
+    }
   }
 
   async respond(fields: { readonly data?: object; readonly auth?: object; readonly warnings?: string[] }): Promise<void> {

@@ -20,6 +20,9 @@ export function vaultRoute(backend: Backend, hasTls: boolean): Route {
 }
 
 function serve(request: VaultRequest): Promise<void> {
+  // The client expects a token for one use, and would print or pass on the secrets in its place.
+  if ((request.exchange.header('x-vault-wrap-ttl') ?? '') !== '')
+    throw refusal('REQUEST_UNSUPPORTED', 'env-cli wraps no responses. Remove -wrap-ttl or VAULT_WRAP_TTL', 400);
   const { path } = request;
   const [, section, name = ''] = /^secret\/(data|metadata|delete|undelete|destroy)(?:\/(.*))?$/.exec(path) ?? [];
   if (section !== undefined) return serveKv(request, section, name);
