@@ -27,3 +27,10 @@ class ClientTest(unittest.TestCase):
     def test_error_and_values_can_pass_to_another_process(self) -> None:
         error, values = pickle.loads(pickle.dumps((EnvCliError("OTHER", "", 404), Values({"A": "1"}, 7))))
         self.assertEqual((error.reason, error.status, values, values.revision), ("OTHER", 404, {"A": "1"}, 7))
+
+    def test_age_grows_if_no_request_ends(self) -> None:
+        snapshot = Snapshot(Status("following", 0, ""), Values({}), "", 0)
+        self.assertEqual([snapshot.status_at(now, is_closed=False).age_seconds for now in (59, 60)], [0, 60])
+
+    def test_port_above_65535_is_refused(self) -> None:
+        self.assertRaisesRegex(EnvCliError, "INVALID_FIELD", Client, "https://127.0.0.1:73910")

@@ -18,7 +18,7 @@ class FakeClient(Client):
         return Values(STORED if name == "web" else {"UNUSED": SECRET})
 
 
-class Web(Settings, environment="web", client=FakeClient("http://127.0.0.1:0"), env_prefix="APP_", env_nested_delimiter="__"):
+class Web(Settings, environment="web", client=FakeClient("https://127.0.0.1:0"), env_prefix="APP_", env_nested_delimiter="__"):
     key: SecretStr
     url: str
     port: int

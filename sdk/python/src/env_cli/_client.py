@@ -48,6 +48,11 @@ class Client:
         )
         self._members = Members(self._config)
 
+    @property
+    def namespace(self) -> str:
+        """The namespace in which `load` and `live` read from a cluster."""
+        return str(self._config.namespace)
+
     def load(self, name: str) -> Values:
         """Returns the newest values of an environment, with its secrets."""
         return self._send(Request(self._target(name))).values()

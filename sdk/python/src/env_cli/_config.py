@@ -11,7 +11,9 @@ FilePath = str | os.PathLike[str]
 
 TOKEN_BYTES_MAX = 32 * 1024
 TIMEOUT_SECONDS_MAX = 86_400
-ADDRESS = re.compile(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:\d{1,5})?", re.ASCII)
+# The resolver would turn a larger number into another port.
+PORT_MAX = 65_535
+ADDRESS = re.compile(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:(?P<port>\d{1,5}))?", re.ASCII)
 
 
 @dataclass(repr=False, kw_only=True)
@@ -47,7 +49,7 @@ class Config:
             raise invalid(f"the timeout must be positive, and at most {TIMEOUT_SECONDS_MAX} seconds")
         self.addresses = [address.strip().removesuffix("/") for address in self.addresses]
         for number, address in enumerate(self.addresses, 1):
-            if not ADDRESS.fullmatch(address):
+            if not (parts := ADDRESS.fullmatch(address)) or int(parts["port"] or 0) > PORT_MAX:
                 # A wrong address can contain a password.
                 raise invalid(f"address {number} must have the form https://HOST:PORT. Set ENV_CLI_URL or ENV_CLI_AGENT_URL")
             if self._has_identity() and address.startswith("http:"):

@@ -3,7 +3,7 @@ import socket
 import ssl
 import threading
 import time
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 
@@ -30,16 +30,24 @@ class Connection:
 
     def __init__(self, config: Config) -> None:
         self.ended = threading.Event()
+        self.opening = threading.Lock()
+        """Held while TLS starts, which includes the session tickets before the first response."""
         self._config = config
         self._attempt_seconds = config.timeout / min(len(config.addresses), 3)
         self._address = ""
         self._http: HTTPConnection | None = None
 
+    @property
+    def is_unused(self) -> bool:
+        return self._http is None
+
     def send(self, address: str, request: Request, deadline: float) -> Response | EnvCliError:
         """Returns errors instead of raising them, so that no traceback has a token or a value in its frames."""
         try:
             credential = self._config.credential()
-            result = self._exchange(address, request, credential, deadline)
+            # The first request and those after an error do not wait for changes.
+            with nullcontext() if request.wait_seconds else self.opening:
+                result = self._exchange(address, request, credential, deadline)
             # The end of a token that was replaced during the request is no revocation.
             with suppress(EnvCliError):
                 if result.status in (401, 403) and (newest := self._config.credential()) != credential:

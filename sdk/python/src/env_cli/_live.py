@@ -1,3 +1,4 @@
+import inspect
 import logging
 import os
 import threading
@@ -9,7 +10,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from ._connection import Connection, Request
-from ._error import EnvCliError
+from ._error import EnvCliError, invalid
 from ._members import RETRY_BACKOFF, REVOKED_BACKOFF, Members
 from ._status import Snapshot, Status
 from ._values import Values
@@ -18,6 +19,8 @@ from ._values import Values
 WAIT_SECONDS_MAX = 30
 # Limits the rate of requests if a server does not wait.
 REQUEST_INTERVAL_SECONDS_MIN = 0.01
+# A connection that takes longer waits for the network, and holds no lock of OpenSSL meanwhile.
+FORK_DELAY_SECONDS_MAX = 1
 
 logger = logging.getLogger("env_cli")
 
@@ -39,6 +42,8 @@ Callback = Callable[[Change], object]
 class _Listener:
     callback: Callback
     last: Change | None = None
+    running: tuple[int, Change] | None = None
+    """The thread and the argument of an unfinished call."""
 
     def notify(self, snapshot: Snapshot) -> None:
         values, state = snapshot.values, snapshot.status.state
@@ -47,7 +52,7 @@ class _Listener:
         change = Change(state if state in ("revoked", "deleted") else "following", values, changed)
         if self.last and self.last.state == change.state and not changed:
             return
-        self.last = change
+        self.running = threading.get_ident(), change
         try:
             self.callback(change)
         except KeyboardInterrupt:
@@ -55,6 +60,14 @@ class _Listener:
         except BaseException as error:
             # The message can quote a value, as that of int() does. SystemExit would silently end only this thread.
             logger.error("a callback raised %s:\n%s", type(error).__name__, "".join(traceback.format_tb(error.__traceback__)))
+        finally:
+            self.last, self.running = change, None
+
+    def continue_in_child(self) -> None:
+        """A fork interrupts the call of another thread, so the child repeats it. A call that has itself forked continues."""
+        if self.running and self.running[0] == threading.get_ident():
+            self.last = self.running[1]
+        self.running = None
 
 
 class Live:
@@ -88,6 +101,8 @@ class Live:
 
         Callbacks never overlap, and a slow one delays updates. An exception is logged without its message.
         """
+        if inspect.iscoroutinefunction(callback):
+            raise invalid("an async callback would never run. Pass a plain function that calls asyncio.run_coroutine_threadsafe")
         listener = _Listener(callback)
         with self._notifying:
             self._listeners.append(listener)
@@ -116,6 +131,8 @@ class Live:
     def _follow(self, connection: Connection) -> None:
         failures = 0
         with closing(connection):
+            # After a fork, some callbacks can be behind.
+            self._publish(self._snapshot)
             while not connection.ended.is_set():
                 began = time.monotonic()
                 snapshot = self._poll(connection)
@@ -132,7 +149,8 @@ class Live:
 
     def _poll(self, connection: Connection) -> Snapshot:
         config, before = self._members.config, self._snapshot
-        wait_seconds = min(max(int(config.timeout), 1), WAIT_SECONDS_MAX) if before.status.state == "following" else 0
+        can_wait = before.status.state == "following" and not connection.is_unused
+        wait_seconds = min(max(int(config.timeout), 1), WAIT_SECONDS_MAX) if can_wait else 0
         try:
             response = self._members.round(connection, Request(self._target, etag=before.etag, wait_seconds=wait_seconds))
             return Snapshot.of(response, before, time.monotonic())
@@ -153,13 +171,30 @@ class Live:
 
 
 _open: set[Live] = set()
+_forking = threading.local()
+
+
+def _pause_before_fork() -> None:
+    """A fork during the start of TLS can copy a held lock of OpenSSL, which then blocks all TLS in the child."""
+    deadline = time.monotonic() + FORK_DELAY_SECONDS_MAX
+    _forking.locks = []
+    for live in tuple(_open):
+        if (lock := live._connection.opening).acquire(timeout=max(0, deadline - time.monotonic())):
+            _forking.locks.append(lock)
+
+
+def _continue_in_parent() -> None:
+    for lock in _forking.locks:
+        lock.release()
 
 
 def _continue_in_child() -> None:
     for live in tuple(_open):
         live._connection.abandon()
+        for listener in live._listeners:
+            listener.continue_in_child()
         live._start(Connection(live._members.config))
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_continue_in_child)
+    os.register_at_fork(before=_pause_before_fork, after_in_parent=_continue_in_parent, after_in_child=_continue_in_child)

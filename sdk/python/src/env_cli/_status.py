@@ -9,6 +9,8 @@ State = Literal["following", "away", "revoked", "deleted", "closed"]
 
 # A member also rejects a good token of an issuer while it lacks a new signing key.
 REJECTION_SECONDS_MAX = 300
+# Twice the longest wait. A blocked callback or name lookup stops the requests without an error.
+SILENCE_SECONDS_MAX = 60
 
 
 @dataclass(frozen=True)
@@ -18,7 +20,7 @@ class Status:
     state: State
     """`revoked` and `deleted` last until values arrive again, also during an outage."""
     age_seconds: float
-    """Time since the cluster confirmed the values. It is 0 while following a member."""
+    """Time since the cluster confirmed the values. It is 0 while a member confirms them regularly."""
     address: str
     """The sender of the last confirmation."""
     problem: EnvCliError | None = None
@@ -58,6 +60,6 @@ class Snapshot:
 
     def status_at(self, now: float, *, is_closed: bool) -> Status:
         status = replace(self.status, state="closed") if is_closed else self.status
-        if status.state == "following" and status.age_seconds == 0:
+        if status.state == "following" and status.age_seconds == 0 and now - self.confirmed_at < SILENCE_SECONDS_MAX:
             return status
         return replace(status, age_seconds=status.age_seconds + now - self.confirmed_at)
