@@ -2,6 +2,7 @@
 package envcli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"net/url"
@@ -59,6 +60,9 @@ func (c *Client) Call(ctx context.Context, method string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return errorf("INVALID_FIELD", "the request of type %T cannot be encoded as JSON", in)
+	}
+	if bytes.Contains(body, []byte(secretPlaceholder)) {
+		return errorf("INVALID_FIELD", "the request has the placeholder of a Secret in place of its value. Pass string(secret)")
 	}
 	result, problem := c.members().retry(ctx, request{target: "/envcli.v1." + method, body: body})
 	if problem != nil {

@@ -67,6 +67,14 @@ func TestCancelledContextIsTheCauseOfTheError(t *testing.T) {
 	}
 }
 
+func TestCallDoesNotWriteThePlaceholderOfASecret(t *testing.T) {
+	client, _ := newClient(t)
+	err := client.Call(context.Background(), "Environments/Write", map[string]any{"value": Secret("planted")}, nil)
+	if Reason(err) != "INVALID_FIELD" {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestTokenOptionReplacesTheIdentityOfVariables(t *testing.T) {
 	t.Setenv("ENV_CLI_CERT", "administrator.pem")
 	client, _ := newClient(t)

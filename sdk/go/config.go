@@ -48,11 +48,13 @@ type Config struct {
 // Secret is a string that fmt, slog and encoding/json do not show.
 type Secret string
 
+const secretPlaceholder = "(hidden envcli.Secret)"
+
 // Format implements [fmt.Formatter].
-func (Secret) Format(f fmt.State, _ rune) { fmt.Fprint(f, "(hidden)") }
+func (Secret) Format(f fmt.State, _ rune) { fmt.Fprint(f, secretPlaceholder) }
 
 // MarshalText implements [encoding.TextMarshaler].
-func (Secret) MarshalText() ([]byte, error) { return []byte("(hidden)"), nil }
+func (Secret) MarshalText() ([]byte, error) { return []byte(secretPlaceholder), nil }
 
 // complete applies the variables and the defaults, and checks the result.
 func (c *Config) complete() *Error {

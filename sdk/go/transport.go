@@ -82,6 +82,10 @@ func (t *transport) send(ctx context.Context, address string, r request) (*respo
 	if problem == nil || (problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden) {
 		return result, problem
 	}
+	if t.config.CertFile != "" {
+		// A connection keeps the certificate of its handshake, even an expired one.
+		t.reads.CloseIdleConnections()
+	}
 	// The end of a token that was replaced during the request is no revocation.
 	newest, unreadable := t.config.credential()
 	if unreadable != nil || newest == credential {

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { createAuthority } from '@env-cli/certificates';
+import { createAuthority, issue } from '@env-cli/certificates';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -71,6 +71,24 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
     await scene.delivers('1');
     await cluster.admin.identities.deleteToken(newId);
     await scene.changes({ state: 'revoked', level: '1' });
+  },
+
+  'after the refusal of a certificate, programs use the one that replaces its files': async (scene) => {
+    const env = { ENV_CLI_CERT: cluster.pem('own'), ENV_CLI_KEY: cluster.pem('own-key'), ENV_CLI_URL: cluster.origins[0]! };
+    const grant = { subject: 'bob', role: 'consumer', namespace: 'default', environments: scene.name } as const;
+    const authority = { certificate: readFileSync(cluster.pem('ca'), 'utf8'), key: readFileSync(cluster.pem('ca-key'), 'utf8') };
+    const install = async (user: string): Promise<void> => {
+      const { certificate, key } = await issue(authority, { user }, 1);
+      writeFileSync(env.ENV_CLI_CERT, certificate);
+      writeFileSync(env.ENV_CLI_KEY, key, { mode: 0o600 });
+    };
+    await install('bob');
+    await cluster.admin.access.change([{ give: grant }]);
+    await scene.follow({ env });
+    await cluster.admin.access.change([{ revoke: grant }]);
+    await scene.changes({ state: 'revoked' });
+    await install('alice');
+    await scene.changes({ level: '0' });
   },
 
   'after a fork of Python, the parent and the child get each change': async (scene) => {
