@@ -25,6 +25,9 @@ const key = (version: number): string => `secrets_wo = { KEY = var.secret }\nsec
 const numbered = (n: number): string => environment('late/a', `values = { A = ${n}, B = ${n} }`, `labels = { a = ${n} }`, key(1));
 const grantToBob = (line = ''): string =>
   resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "rights/"', line);
+const family = (name: string, line = ''): string =>
+  resource('environment', 'parent', `name = "${name}"`, `values = { A = "${name}" }`, 'link_grants = { "*" = ["*"] }', line) +
+  environment('rename/child', 'parents = [envcli_environment.parent.name]');
 const importing = (to: string, id: string): string => `import {\nto = envcli_${to}\nid = "${id}"\n}\n`;
 
 /** The values of an environment, with a word in place of the secret. */
@@ -281,6 +284,20 @@ describeWhere('the provider with OpenTofu', 'missing' in tofu ? tofu.missing : g
       const output = await workspace.refused(Object.values(table).join(''));
       for (const message of Object.keys(table)) expect(output).toContain(message);
     }
+  });
+
+  test('a parent can be renamed in the way that the refusal names', async () => {
+    const workspace = await machine.workspace('rename', 'maintainer');
+    await workspace.apply(family('rename/old'));
+    expect(await workspace.refused(family('rename/new'))).toMatch(/SOURCE_IN_USE.*create_before_destroy/);
+    await workspace.apply(family('rename/new', 'lifecycle { create_before_destroy = true }'));
+    expect(await valuesOf('rename/child')).toEqual({ A: 'rename/new' });
+  });
+
+  test('the provider calls the members also on a machine with an agent', async () => {
+    const workspace = await machine.workspace('agent', 'editor');
+    workspace.write(environment('agent/a'));
+    expect(await workspace.run('ENV_CLI_AGENT_URL=http://127.0.0.1:0 tofu apply -auto-approve')).toContain('1 added');
   });
 
   test('an apply works without the first member, and no member has logged the secret', async () => {

@@ -73,5 +73,6 @@ func (c *Cluster) requireVisible(ctx context.Context, key Grant) error {
 			return err
 		}
 	}
-	return Refuse("ACCESS_DENIED", "You cannot see the grants of %s in this scope. Ask for the role maintainer, or for auditor if you only plan.", key.Subject)
+	return Refuse("ACCESS_DENIED", "You cannot see the grants of %s in this scope. The scope of a folder ends with /. "+
+		"If the scope is correct, ask for the role maintainer, or for auditor if you only plan.", key.Subject)
 }

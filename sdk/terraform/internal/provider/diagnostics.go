@@ -16,6 +16,7 @@ import (
 var hints = map[string]string{
 	"SCHEMA_VIOLATION": "Required variables belong in envcli_environment, which creates and deletes them together with the environment.",
 	"OUTCOME_UNKNOWN":  "Plan again. If a new object exists now, import it.",
+	"SOURCE_IN_USE":    "To rename a parent, set create_before_destroy = true in its lifecycle block.",
 	"NOT_HOME":         "Give the provider the addresses of the home region.",
 }
 

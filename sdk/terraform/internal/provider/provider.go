@@ -3,6 +3,8 @@ package provider
 
 import (
 	"context"
+	"os"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/ephemeral"
@@ -52,8 +54,12 @@ func (p *envcliProvider) Configure(ctx context.Context, req provider.ConfigureRe
 	if resp.Diagnostics.HasError() || !load(ctx, req.Config, &config, &resp.Diagnostics) {
 		return
 	}
-	if config.Addresses != nil && len(config.Addresses) == 0 {
-		invalid(&resp.Diagnostics, "addresses is empty. Name a member, or remove the argument to use ENV_CLI_URL.")
+	// The default of the SDK would prefer an agent, which only serves values.
+	if urls := os.Getenv("ENV_CLI_URL"); config.Addresses == nil && urls != "" {
+		config.Addresses = strings.Split(urls, ",")
+	}
+	if len(config.Addresses) == 0 {
+		invalid(&resp.Diagnostics, "addresses is empty. Name a member as https://HOST:PORT, or omit the argument and set ENV_CLI_URL.")
 		return
 	}
 	client, err := envcli.New(envcli.Config{
