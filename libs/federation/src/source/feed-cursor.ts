@@ -1,10 +1,19 @@
 import { readChangesAfter, readProgress, type ReadTables, revisionAtTime, toRevision } from '@env-cli/keyspace';
-import { type Federation, isHead, type KnownPlacement, type NameRange, placedAt, type RegionIdentity } from '@env-cli/regions';
+import {
+  delayMsOf,
+  type Federation,
+  isHead,
+  type KnownPlacement,
+  type NameRange,
+  placedAt,
+  type RegionIdentity,
+} from '@env-cli/regions';
 
 import { batchesOf, positionBefore } from '../batches.ts';
 import type { RequestOf, ResponseOf, SentChange } from '../messages.ts';
 import { pageLimits, readPage } from '../pages.ts';
 import type { RegionPorts } from '../ports.ts';
+import { RegionError } from '../region-error.ts';
 import { admitRegion, ownTenure, sendable } from './admission.ts';
 import { FeedStop, type Sending, sentChange, sentState } from './sent-changes.ts';
 
@@ -87,6 +96,9 @@ export class FeedCursor {
         const tenure = ownTenure(federation, placed, epoch);
         if (tenure === null) throw new FeedStop(id, 'compacted');
         end = Math.min(end, tenure.end);
+        // The receiver learns of a longer delay later than the home. It must get no write in the meantime.
+        if (tenure.end === Infinity && this.#request.delayMs < delayMsOf(placed.placement.settings, this.#peer.name))
+          throw new RegionError('not-ready', 'the delay of the copy has changed');
       } else if (fill.relayRevision < placed.placement.held!.fromRevision) throw new FeedStop(id, 'compacted');
       return placed.placement;
     });

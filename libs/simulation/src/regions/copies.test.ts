@@ -123,6 +123,18 @@ test(
 );
 
 test(
+  'a new delay holds for the next write, before the copy has learnt of it',
+  scenario(async (world) => {
+    world.on('configure', () => world.pass(0).then(() => world.set('eu', 'pay/a', '2')));
+    await world.place('eu', { delays: [{ region: 'us', ms: 10_000 }] });
+    await world.pass(9);
+    expect(world.get('us', 'pay/a')).toBe('1');
+    await world.pass(3);
+    expect(world.get('us', 'pay/a')).toBe('2');
+  }),
+);
+
+test(
   'a fill during a planned move keeps the delay',
   scenario(async (world) => {
     await world.place('eu', { copies: ['us'] });
