@@ -15,7 +15,7 @@ const tool = pathOf(python());
   let generated: string;
   beforeAll(async () => {
     generated = mkdtempSync(join(tmpdir(), 'env-cli-python-'));
-    const protos = ['common', 'environments', 'sessions', 'mirrors', 'cluster'].map((name) => `envcli/v1/${name}.proto`);
+    const protos = ['common', 'environments', 'links', 'sessions', 'mirrors', 'cluster'].map((name) => `envcli/v1/${name}.proto`);
     const args = ['-m', 'grpc_tools.protoc', '-Iproto', `--python_out=${generated}`, `--grpc_python_out=${generated}`, ...protos];
     const { status, stderr } = spawnSync(tool!, args, { encoding: 'utf8' });
     if (status !== 0) throw new Error(stderr);
