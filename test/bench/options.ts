@@ -1,12 +1,15 @@
 import { parseArgs } from 'node:util';
 
 import { accessWorkNames, type AccessWorkName } from './access-lines.ts';
+import { type Build, otherBuild } from './build.ts';
 import { type RegionLineName, regionLineNames, type RegionSizes } from './regions-line.ts';
 import { workloadNames, type WorkloadName } from './workloads.ts';
 
 export interface BenchOptions {
   /** The workloads to measure. */
   readonly only: ReadonlySet<WorkloadName | AccessWorkName | RegionLineName>;
+  /** Another build that is measured in turn with this one; null otherwise. */
+  readonly against: Build | null;
   /** Number of rounds for each system. The results are medians. Defaults to 3. */
   readonly rounds: number;
   /** Duration of the load before each measurement, in milliseconds. Defaults to 3,000, and to 1,000 with `curve`. */
@@ -49,6 +52,7 @@ export const helpText = `npm run bench -- [options]
 Measures env-cli and etcd on this machine, one after the other, with three members each. Prints the ratio of the results.
 
   --only W1,W3   only these workloads: ${workloadNames.join(', ')}
+  --against DIR  also measure the members and the SDK of the built clone in this directory
   --rounds 3     number of rounds for each system; the results are medians
   --seconds 8    duration of each measurement
   --due 100000   number of environments that M1 delivers at the same time
@@ -81,6 +85,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     args: [...args],
     options: {
       only: { type: 'string' },
+      against: { type: 'string' },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       due: { type: 'string' },
@@ -120,6 +125,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
   const known = values.regions ? regionLineNames : access ? accessWorkNames : curve ? curveWorkNames : workloadNames;
   return {
     only: new Set(values.only?.split(',').map((name) => workName(name, known)) ?? (profile ? profiledByDefault : known)),
+    against: values.against === undefined ? null : otherBuild(values.against),
     rounds: values.rounds === undefined ? (quick ? 1 : 3) : within('--rounds', Number(values.rounds), 20),
     warmMs: curve ? 1000 : quick ? 2000 : 3000,
     measureMs: durationMs ?? measureMsDefault(values),

@@ -1,6 +1,7 @@
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 
-import { LocalCluster, compiledMember } from '../support/cluster.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { type Build, ownBuild, sdkOf } from './build.ts';
 import { Calls } from './calls.ts';
 import { environmentsCount } from './payload.ts';
 import { countsOf, type OperationName } from './workloads.ts';
@@ -12,6 +13,8 @@ const largeSeedInFlight = 16;
 
 /** Three members of env-cli with the environments for all workloads. */
 export interface OurCluster {
+  /** Its members run, and loads use its SDK. */
+  readonly build: Build;
   readonly cluster: LocalCluster;
   readonly leaderId: number;
   /** The API address of the leader as `host:port`. */
@@ -24,16 +27,18 @@ export async function startOurs(
   directory: string,
   nodeFlags: (memberId: number) => readonly string[] = () => [],
   env: Readonly<Record<string, string>> = {},
+  build: Build = ownBuild,
 ): Promise<OurCluster> {
-  const cluster = await LocalCluster.start({ program: () => compiledMember, directory, nodeFlags, env });
+  const cluster = await LocalCluster.start({ program: () => build.member, directory, nodeFlags, env });
   try {
+    const { connect } = await sdkOf(build);
     const client = await connect(cluster.addresses, { timeoutMs: 60_000 });
     try {
       await seed(client, 'write-plain', environmentsCount, 0);
       await seed(client, 'write-plain', environmentsCount, 1);
       const { leaderId } = await client.cluster.status();
       const pids = cluster.members.flatMap((member) => member.process?.pid ?? []);
-      return { cluster, leaderId, leaderAddress: cluster.member(leaderId).apiAddress, pids };
+      return { build, cluster, leaderId, leaderAddress: cluster.member(leaderId).apiAddress, pids };
     } finally {
       await client.close();
     }

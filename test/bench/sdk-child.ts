@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { connect } from '@env-cli/client';
-
+import { sdkOf } from './build.ts';
 import { Calls } from './calls.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import { seed } from './our-cluster.ts';
@@ -12,9 +11,10 @@ import type { SdkEvent, SdkCommand, SdkStart } from './sdk-messages.ts';
 /** Pause in milliseconds after a failed call, so that constant failures do not cause a busy loop. */
 const afterFailureMs = 5;
 
-const { addresses, operation, inFlight, index } = JSON.parse(process.argv[2] ?? '') as SdkStart;
+const { addresses, build, operation, inFlight, index } = JSON.parse(process.argv[2] ?? '') as SdkStart;
 const notify = (event: SdkEvent): void => void process.send?.(event);
 
+const { connect } = await sdkOf(build);
 const client = await connect(addresses, { timeoutMs: 30_000 });
 if (operation === 'batch') await seed(client, 'write-100-plain', largeEnvironmentsCount, index);
 const calls = new Calls(client, operation, index);

@@ -20,6 +20,7 @@ export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Pr
   const children = Array.from({ length: run.connections }, (_, index) => {
     const start: SdkStart = {
       addresses: ours.cluster.addresses,
+      build: ours.build,
       operation: run.operation,
       inFlight: Math.ceil(run.inFlight / run.connections),
       index,

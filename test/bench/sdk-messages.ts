@@ -1,8 +1,10 @@
+import type { Build } from './build.ts';
 import type { OperationName } from './workloads.ts';
 
 /** The start options of a client process, as JSON in its only argument. */
 export interface SdkStart {
   readonly addresses: string;
+  readonly build: Build;
   readonly operation: OperationName;
   readonly inFlight: number;
   /** The index of the client, from 0. Each client has its own environments. */

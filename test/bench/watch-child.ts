@@ -1,7 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { connect, type Watch } from '@env-cli/client';
+import type { Watch } from '@env-cli/client';
 
+import { sdkOf } from './build.ts';
 import { Deliveries } from './deliveries.ts';
 import { randomValues, smallVariableBytes, valuesCount, watchedEnvironmentName } from './payload.ts';
 import type { WatchClientCommand, WatchClientEvent, WatchClientStart } from './watch-messages.ts';
@@ -10,9 +11,10 @@ import type { WatchClientCommand, WatchClientEvent, WatchClientStart } from './w
 const pollMs = 5;
 
 const start = JSON.parse(process.argv[2] ?? '') as WatchClientStart;
-const { addresses, index, environments, watchesPerEnvironment, inFlight } = start;
+const { addresses, build, index, environments, watchesPerEnvironment, inFlight } = start;
 const notify = (event: WatchClientEvent): void => void process.send?.(event);
 
+const { connect } = await sdkOf(build);
 const client = await connect(addresses, { timeoutMs: 60_000 });
 const names = Array.from({ length: environments }, (_, n) => watchedEnvironmentName(index, n));
 const values = randomValues(valuesCount, smallVariableBytes).map((value) => ({ VALUE: { value, secret: false } }));

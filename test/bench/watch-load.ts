@@ -25,6 +25,7 @@ export async function loadByWatches(ours: OurCluster, run: WatchRun, times: Time
   const children = Array.from({ length: connections }, (_, index) => {
     const start: WatchClientStart = {
       addresses: ours.cluster.addresses,
+      build: ours.build,
       index,
       environments: environments / connections,
       watchesPerEnvironment,

@@ -1,6 +1,9 @@
+import type { Build } from './build.ts';
+
 /** The start options of a client process with watches, as JSON in its only argument. */
 export interface WatchClientStart {
   readonly addresses: string;
+  readonly build: Build;
   /** The index of the client, from 0. Each client writes and watches its own environments. */
   readonly index: number;
   readonly environments: number;

@@ -1,0 +1,39 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+import type { connect } from '@env-cli/client';
+
+import { compiledMember } from '../support/cluster.ts';
+
+/** The programs of a built clone, as absolute paths. */
+export interface Build {
+  readonly directory: string;
+  readonly member: string;
+  readonly cli: string;
+  readonly sdk: string;
+}
+
+export const ownBuild: Build = buildIn('.');
+
+function buildIn(directory: string): Build {
+  return {
+    directory: resolve(directory),
+    member: resolve(directory, compiledMember),
+    cli: resolve(directory, 'apps/cli/dist/bundle-main.js'),
+    sdk: resolve(directory, 'libs/client/dist/index.js'),
+  };
+}
+
+/** The build of `--against`. Throws a TypeError if a program is missing. */
+export function otherBuild(directory: string): Build {
+  const build = buildIn(directory);
+  const missing = [build.member, build.cli, build.sdk].find((path) => !existsSync(path));
+  if (missing !== undefined) throw new TypeError(`--against: ${missing} does not exist. Run "npm run build" in that clone`);
+  return build;
+}
+
+/** Loads the SDK of a build. An earlier SDK lacks the newer methods of this type. */
+export async function sdkOf({ sdk }: Build): Promise<{ readonly connect: typeof connect }> {
+  return (await import(pathToFileURL(sdk).href)) as { readonly connect: typeof connect };
+}
