@@ -82,16 +82,23 @@ export class Namespaces implements FaultyNetwork {
     return `${prefix}${this.#tag}b`;
   }
 
+  /**
+   * The interfaces outside of the namespaces get no address, and the test has a local route instead. If an address of the machine
+   * changes, Chromium ends the requests of other tests with ERR_NETWORK_CHANGED.
+   */
   #setUp(): void {
+    const hostOfTest = `${this.#net}.254`;
     run('ip', ['link', 'add', this.#bridge, 'type', 'bridge']);
-    run('ip', ['address', 'add', `${this.#net}.254/24`, 'dev', this.#bridge]);
-    run('ip', ['link', 'set', this.#bridge, 'up']);
+    startWithoutAddress(this.#bridge);
+    run('ip', ['route', 'append', 'local', hostOfTest, 'dev', this.#bridge]);
+    run('ip', ['route', 'append', `${this.#net}.0/24`, 'dev', this.#bridge, 'src', hostOfTest]);
     for (const id of this.#ids) {
       const space = this.#space(id);
       const outside = `${prefix}${this.#tag}v${id}`;
       run('ip', ['netns', 'add', space]);
       run('ip', ['link', 'add', outside, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space]);
-      run('ip', ['link', 'set', outside, 'master', this.#bridge, 'up']);
+      run('ip', ['link', 'set', outside, 'master', this.#bridge]);
+      startWithoutAddress(outside);
       run('ip', ['-netns', space, 'address', 'add', `${this.hostOf(id)}/24`, 'dev', 'eth0']);
       run('ip', ['-netns', space, 'link', 'set', 'eth0', 'up']);
       run('ip', ['-netns', space, 'link', 'set', 'lo', 'up']);
@@ -103,6 +110,12 @@ export class Namespaces implements FaultyNetwork {
     for (const id of this.#ids) spawnSync('ip', ['netns', 'delete', this.#space(id)]);
     spawnSync('ip', ['link', 'delete', this.#bridge]);
   }
+}
+
+function startWithoutAddress(device: string): void {
+  // Fails in a kernel without IPv6, which creates no address.
+  spawnSync('ip', ['link', 'set', device, 'addrgenmode', 'none']);
+  run('ip', ['link', 'set', device, 'up']);
 }
 
 function nftVerdict({ kind, lossPercent = 0 }: NetworkFault): string {

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -141,7 +141,14 @@ function testNetwork(make: () => FaultyNetwork, delays: boolean): void {
   });
 }
 
-describeWhere('a network of namespaces', namespacesMissing(), () => testNetwork(() => new Namespaces(ids), false));
+describeWhere('a network of namespaces', namespacesMissing(), () => {
+  testNetwork(() => new Namespaces(ids), false);
+
+  test('namespaces add no address to the machine, which would end the requests of a browser', () => {
+    expect(execFileSync('ip', ['-oneline', 'link'], { encoding: 'utf8' })).toContain(' ecf');
+    expect(execFileSync('ip', ['-oneline', 'address'], { encoding: 'utf8' })).not.toContain(' ecf');
+  });
+});
 
 describeWhere('a network of proxies', proxiesMissing(), () => {
   const random = new Random(1);
