@@ -17,7 +17,7 @@ import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
 import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/client/src/encoding/request-codec.ts';
 import { encodePipelineRequest } from '../../libs/client/src/pipeline/pipeline-codec.ts';
-import { decodeWriteResults } from '../../libs/client/src/pipeline/write-results.ts';
+import { decodedByGeneratedCode, decodedBySdk } from '../../libs/client/src/testing/pipeline-responses.ts';
 
 const { Environments, PipelineRequestSchema, PipelineResponseSchema, WatchResponseSchema } = wire;
 
@@ -226,20 +226,38 @@ const frequentRequest = create(PipelineRequestSchema, {
     },
   ],
 });
-const writeResults = create(PipelineResponseSchema, { results: [{ id: 1n, result: { case: 'write', value: {} } }] });
 
-test.each<[string, DescMessage, Message, (bytes: Buffer) => Message | null]>([
-  ['a member', PipelineRequestSchema, frequentRequest, (bytes) => decodeFrequent(PipelineRequestSchema, bytes)],
-  ['the SDK', PipelineResponseSchema, writeResults, decodeWriteResults],
-])('the fast decoder of %s leaves a new field in any part of a message to generated code', (_who, schema, sample, decode) => {
-  expect(decode(Buffer.from(toBinary(schema, sample)))).toEqual(sample);
-  for (const place of partsOf(reflect(schema, sample)).keys()) {
-    for (const wireType of [WireType.Varint, WireType.LengthDelimited]) {
+/** Encodings of the sample, each with a new field in one of its parts, and the name of that part. */
+function withNewFields(schema: DescMessage, sample: Message): [string, Buffer][] {
+  return partsOf(reflect(schema, sample)).flatMap((_part, place) =>
+    [WireType.Varint, WireType.LengthDelimited].map((wireType): [string, Buffer] => {
       const message = clone(schema, sample);
       const part = partsOf(reflect(schema, message))[place]!;
       const no = Math.max(...part.fields.map(({ number }) => number)) + 1;
       part.setUnknown([{ no, wireType, data: Uint8Array.of(0) }]);
-      expect([part.desc.name, decode(Buffer.from(toBinary(schema, message)))]).toEqual([part.desc.name, null]);
-    }
-  }
+      return [part.desc.name, Buffer.from(toBinary(schema, message))];
+    }),
+  );
+}
+
+test('the fast decoder of a member leaves a new field in any part of a message to generated code', () => {
+  const schema = PipelineRequestSchema;
+  expect(decodeFrequent(schema, Buffer.from(toBinary(schema, frequentRequest)))).toEqual(frequentRequest);
+  for (const [name, bytes] of withNewFields(schema, frequentRequest))
+    expect([name, decodeFrequent(schema, bytes)]).toEqual([name, null]);
+});
+
+test('the decoders of the SDK treat a new field in any part of a message like generated code', () => {
+  const environment = { name: 'a', variables: [{ name: 'A' }, { name: 'B' }] };
+  const sample = create(PipelineResponseSchema, {
+    results: [
+      { id: 1n, result: { case: 'write', value: { revision: 1n } } },
+      { id: 2n, result: { case: 'get', value: { environment } } },
+      { id: 3n, result: { case: 'batchGet', value: { environments: [environment] } } },
+    ],
+  });
+  for (const [name, bytes] of withNewFields(PipelineResponseSchema, sample))
+    expect([name, decodedBySdk(bytes)]).toEqual([name, decodedByGeneratedCode(bytes)]);
+  // Only the decoder of this message skips other fields, instead of passing them to generated code.
+  expect(wire.PipelineResultSchema.fields.map(({ name }) => name)).toEqual(['id', 'get', 'batch_get', 'write', 'error']);
 });

@@ -89,10 +89,15 @@ export function variableOf(variable: WireVariable): Variable {
 }
 
 export function environmentOf(environment: WireEnvironment): Environment {
+  return environmentWith(environment, environment.variables.map(variableOf));
+}
+
+/** Converts an environment whose variables were decoded separately. */
+export function environmentWith(environment: WireEnvironment, variables: readonly Variable[]): Environment {
   const converted = {
     namespace: environment.namespace,
     name: environment.name,
-    variables: environment.variables.map(variableOf),
+    variables,
     labels: { ...environment.labels },
     description: environment.description,
     createRevision: numberOf(environment.createRevision),

@@ -18,6 +18,7 @@ import { offeredHome } from '../calls/home.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
+import { decodeBatchGet, decodeGet } from '../encoding/read-results.ts';
 import { encodeBatchGet, encodeGet } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { Watch, watchLimitsDefault, type WatchTransport } from '../watch/watch.ts';
@@ -75,7 +76,7 @@ export class Environments {
       const request = encodeGet(namespace, name, read.options, variables);
       const { header, response } = await this.#calls.pipelined('get', request, bounds, read.began);
       const { home } = read.options;
-      const environment = environmentOf(requireEnvironment(response.environment));
+      const environment = decodeGet(response);
       return { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
     });
   }
@@ -88,12 +89,8 @@ export class Environments {
       if (read.options.home === anyHome) return await this.#readParts(names, { ...options, home: anyHome });
       const request = encodeBatchGet(this.#calls.namespace(options), names, read.options);
       const { header, response } = await this.#calls.pipelined('batchGet', request, bounds, read.began);
-      if (response.remaining.length > 0) return null;
-      return {
-        header: headerOf(header, read.options.home),
-        environments: response.environments.map(environmentOf),
-        missing: response.missing,
-      };
+      const { environments, missing, remaining } = decodeBatchGet(response);
+      return remaining.length > 0 ? null : { header: headerOf(header, read.options.home), environments, missing };
     });
     return whole ?? (await this.#batchGetInParts(names, options));
   }
@@ -366,10 +363,4 @@ function spanOffer(): EnvCliError {
     message: 'the list spans regions',
     details: { metadata, violations: [], preconditions: [], retryAfterMs: null },
   });
-}
-
-function requireEnvironment<T>(environment: T | undefined): T {
-  if (environment === undefined)
-    throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response contains no environment' });
-  return environment;
 }

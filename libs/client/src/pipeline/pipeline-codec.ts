@@ -1,8 +1,6 @@
-import { fromBinary } from '@bufbuild/protobuf';
-import { PipelineResponseSchema, ProtoWriter, type PipelineResponse } from '@env-cli/wire';
+import { ProtoWriter } from '@env-cli/wire';
 
 import type { EnvCliError } from '../errors/error.ts';
-import { decodeWriteResults } from './write-results.ts';
 
 /** The kinds of pipeline calls with their field numbers in `envcli.v1.PipelineCall`. */
 export const callFields = { get: 2, batchGet: 3, write: 4 } as const;
@@ -73,9 +71,4 @@ export function isTraceparentUnknown({ reason, details: { metadata } }: EnvCliEr
   return (
     reason === 'UNKNOWN_FIELD' && metadata['type'] === 'envcli.v1.PipelineCall' && metadata['number'] === String(traceparentField)
   );
-}
-
-/** Decodes a message of responses. Throws if the bytes are not valid. */
-export function decodePipelineResponse(bytes: Uint8Array): PipelineResponse {
-  return decodeWriteResults(bytes) ?? fromBinary(PipelineResponseSchema, bytes, { readUnknownFields: false });
 }

@@ -1,12 +1,12 @@
-import type { PipelineResponse } from '@env-cli/wire';
 import { Environments } from '@env-cli/wire';
 import { status, type ClientDuplexStream, type ServiceError, type StatusObject } from '@grpc/grpc-js';
 
 import type { Channel } from '../connection/channel.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
-import { decodePipelineResponse, encodePipelineRequest, type EncodedCall } from './pipeline-codec.ts';
+import { type EncodedCall, encodePipelineRequest } from './pipeline-codec.ts';
 import { InFlightCalls } from './in-flight-calls.ts';
+import { decodePipelineResponse, type PipelineResponse } from './pipeline-response.ts';
 
 /** Callbacks of a stream. */
 export interface PipelineStreamEvents {

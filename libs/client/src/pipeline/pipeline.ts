@@ -1,5 +1,5 @@
 import { unreachable } from '@env-cli/support';
-import type { PipelineResponse, PipelineResult, ResponseHeader } from '@env-cli/wire';
+import type { ResponseHeader } from '@env-cli/wire';
 
 import { offeredHome } from '../calls/home.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
@@ -12,6 +12,7 @@ import { closedError, type Members } from '../connection/members.ts';
 import { CallDeadlines } from './call-deadlines.ts';
 import type { ResponseWithHeader, ResponseByKind, PendingCall } from './pending-call.ts';
 import { callOverheadBytes, type CallKind, type EncodedCall, isTraceparentUnknown } from './pipeline-codec.ts';
+import type { PipelineResponse, PipelineResult } from './pipeline-response.ts';
 import { PipelineStream } from './pipeline-stream.ts';
 import type { Session } from './session.ts';
 import { pipelineLimits, WaitingCalls } from './waiting-calls.ts';
