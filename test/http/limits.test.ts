@@ -1,11 +1,11 @@
 import { getEventListeners, once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
-import { HmacSha256 } from '@env-cli/support';
 import { until } from '@env-cli/support/testing';
 import { afterEach, expect, jest, test } from '@jest/globals';
 
 import { STOPPING } from '../../apps/server/src/base/providers.ts';
+import { ShortValueHmac } from '../../apps/server/src/calls/secrets/keyed-hash.ts';
 import { limits } from '../../libs/http-api/src/limits.ts';
 import { HttpUser, writeOf } from './requests.ts';
 import { ServedApi } from './served-api.ts';
@@ -78,7 +78,7 @@ test('a write that is too large is refused before its values are hashed', async 
     new HttpUser(api.origin).call('Environments/Write', {
       operations: names.map((environment) => ({ environment, create: { variables } })),
     });
-  const hashes = jest.spyOn(HmacSha256.prototype, 'hash');
+  const hashes = jest.spyOn(ShortValueHmac.prototype, 'hash');
   expect((await write('a')).outcome).toBe('200');
   expect(hashes.mock.calls.length).toBe(variables.length);
   expect((await write('b', 'c', 'd', 'e')).text).toContain('writeBytesMax');

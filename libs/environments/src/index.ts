@@ -53,6 +53,7 @@ export {
   commandLevel,
   featureLevelMax,
   keptValueLevel,
+  ciphersLevel,
   linksLevel,
   regionsLevel,
   undeclaredLevel,

@@ -7,7 +7,7 @@ export { envFileProblem } from './env-file.ts';
 export { EvictingMap } from './evicting-map.ts';
 export { expiryForms, parseExpiryMs } from './expiry.ts';
 export { isKeyFilePrivate } from './key-file.ts';
-export { HmacSha256, hmacSha256, sha256 } from './sha256.ts';
+export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';
 export { parseSizeBytes, sizeUnitsBytes } from './size.ts';
 export { storedSubject } from './subject-spelling.ts';

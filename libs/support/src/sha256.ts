@@ -1,6 +1,6 @@
 /**
  * SHA-256 (FIPS 180-4) and HMAC-SHA256 (RFC 2104) for the pure libraries, which cannot use `node:crypto`. Other code should use
- * `node:crypto`, which gives the same result and is faster from a few hundred bytes on.
+ * `node:crypto`, which gives the same result and is faster.
  */
 
 /** The first 32 bits of the fractional parts of the cube roots of the first 64 primes (FIPS 180-4 §4.2.2). */
@@ -19,30 +19,9 @@ export function sha256(bytes: Uint8Array): Uint8Array {
 
 /** Returns the 32-byte keyed hash. */
 export function hmacSha256(key: Uint8Array, bytes: Uint8Array): Uint8Array {
-  return new HmacSha256(key).hash(bytes);
-}
-
-const hmacState = new Uint32Array(8);
-
-/** A key for several hashes. The block of the key is processed only once. */
-export class HmacSha256 {
-  readonly #inner: Uint32Array;
-  readonly #outer: Uint32Array;
-
-  constructor(key: Uint8Array) {
-    const block = new Uint8Array(blockBytes);
-    block.set(key.length > blockBytes ? sha256(key) : key);
-    this.#inner = begun(block, 0x36);
-    this.#outer = begun(block, 0x5c);
-  }
-
-  /** Returns the 32-byte keyed hash. */
-  hash(bytes: Uint8Array): Uint8Array {
-    hmacState.set(this.#inner);
-    const inner = finished(hmacState, bytes, blockBytes);
-    hmacState.set(this.#outer);
-    return finished(hmacState, inner, blockBytes);
-  }
+  const block = new Uint8Array(blockBytes);
+  block.set(key.length > blockBytes ? sha256(key) : key);
+  return finished(begun(block, 0x5c), finished(begun(block, 0x36), bytes, blockBytes), blockBytes);
 }
 
 /** The state after the block of the key, XORed with `pad`. */
@@ -87,7 +66,7 @@ function writeWord(bytes: Uint8Array, at: number, word: number): void {
 
 const schedule = new Int32Array(64);
 
-/** Processes one block (§6.2.2). Written with local variables, which makes it four times as fast: each write hashes a value. */
+/** Processes one block (§6.2.2). Written with local variables, which makes it four times as fast. */
 function compress(state: Uint32Array, bytes: Uint8Array, at: number): void {
   for (let t = 0; t < 16; t++) {
     const place = at + 4 * t;

@@ -1,6 +1,8 @@
 import { createSecretKey, randomBytes } from 'node:crypto';
 
-import { keyedHash } from '../calls/requests/secret-marks.ts';
+import { cipherNames } from '../base/options/cipher-names.ts';
+import { loadCipher } from '../calls/secrets/cipher.ts';
+import { keyedHash } from '../calls/secrets/keyed-hash.ts';
 import { openValue, sealValue } from '../calls/secrets/sealing.ts';
 
 /**
@@ -26,14 +28,17 @@ function microseconds(work: () => void): number {
   return times.toSorted((a, b) => a - b)[Math.floor(rounds / 2)]!;
 }
 
-for (const bytes of [32, 1_024, 16_384]) {
-  const text = new Uint8Array(randomBytes(bytes));
-  const sealed = sealValue(key, 1, place, text);
-  const figures = {
-    hash: microseconds(() => keyedHash(hashKey, text)),
-    seal: microseconds(() => sealValue(key, 1, place, text)),
-    open: microseconds(() => openValue(key, place, sealed)),
-  };
-  const shown = Object.entries(figures).map(([what, us]) => `${what} ${us.toFixed(1)} µs`);
-  process.stdout.write(`${String(bytes).padStart(6)} bytes: ${shown.join(', ')}\n`);
+for (const name of cipherNames) {
+  const cipher = await loadCipher(name, key);
+  for (const bytes of [32, 1_024, 16_384]) {
+    const text = new Uint8Array(randomBytes(bytes));
+    const sealed = sealValue(cipher, 1, place, text);
+    const figures = {
+      hash: microseconds(() => keyedHash(hashKey, text)),
+      seal: microseconds(() => sealValue(cipher, 1, place, text)),
+      open: microseconds(() => openValue(cipher, place, sealed)),
+    };
+    const shown = Object.entries(figures).map(([what, us]) => `${what} ${us.toFixed(1)} µs`);
+    process.stdout.write(`${name}, ${bytes} bytes: ${shown.join(', ')}\n`);
+  }
 }

@@ -222,6 +222,8 @@ export interface DataKey {
   readonly createdTime: Date | null;
   /** Number of encryptions that members have reserved: at most 2^32 for each key. */
   readonly sealsTaken: number;
+  /** `aes-256-gcm` or `chacha20-poly1305`. Absent if the member does not report it. */
+  readonly cipher?: string;
 }
 
 /** The keys of one member. They contain nothing secret. */
@@ -535,10 +537,11 @@ function keysOf(response: ClusterKeysResponse): ClusterKeys {
     masterKey: response.masterKey,
     masterKeysHere: response.masterKeysHere,
     masterKeyProblem: response.masterKeyProblem,
-    dataKeys: response.dataKeys.map(({ id, createdTime, sealsTaken }) => ({
+    dataKeys: response.dataKeys.map(({ id, createdTime, sealsTaken, cipher }) => ({
       id: numberOf(id),
       createdTime: createdTime === undefined ? null : timestampDate(createdTime),
       sealsTaken: numberOf(sealsTaken),
+      ...(cipher !== '' && { cipher }),
     })),
     sealingDataKeyId: numberOf(response.sealingDataKeyId),
     resealedDataKeyId: numberOf(response.resealedDataKeyId),

@@ -57,6 +57,9 @@ export const regionsLevel = 4;
 /** From this level on, environments can have links and policies, and values can expire. */
 export const linksLevel = 4;
 
+/** The feature level from which a data key can have another cipher than AES. */
+export const ciphersLevel = 4;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 

@@ -22,6 +22,8 @@ export async function keys(invocation: Invocation): Promise<void> {
     id === sealingDataKeyId ? invocation.style.green('seals') : id < resealedDataKeyId ? 'for the past only' : '',
   ]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
+  const cipher = dataKeys.find(({ id }) => id === sealingDataKeyId)?.cipher;
+  if (cipher !== undefined) await printMessage(invocation.io, `Data key ${sealingDataKeyId} uses the cipher ${cell(cipher)}.`);
   await printMessage(
     invocation.io,
     masterKey === ''

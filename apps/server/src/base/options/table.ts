@@ -1,4 +1,5 @@
 import { token } from '../providers.ts';
+import { cipherNames } from './cipher-names.ts';
 import {
   hostName,
   optionalPath,
@@ -414,6 +415,12 @@ export const optionTable = {
     duration(60_000, 3_650 * 86_400_000),
     90 * 86_400_000,
     'Maximum age of the data key that encrypts new secrets. After that, the cluster creates a new data key.',
+  ),
+  'security.cipher': option(
+    'cipher',
+    oneOf('auto', ...cipherNames),
+    'auto',
+    'Cipher of new data keys (docs/security.md). With `auto`, a cluster keeps its cipher, and a new cluster uses `chacha20-poly1305`, which is faster. Set the same value on all members.',
   ),
   'audit.keep_time': option(
     'audit-keep-time',

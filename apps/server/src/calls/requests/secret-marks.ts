@@ -1,27 +1,4 @@
-import { createHmac, type KeyObject } from 'node:crypto';
-
-import { keyedHashBytes } from '@env-cli/environments';
 import type { VariableType } from '@env-cli/keyspace';
-import { HmacSha256 } from '@env-cli/support';
-
-/** Up to this length, the hash in JavaScript is faster, because `node:crypto` creates an object for each hash. */
-const shortValueBytesMax = 512;
-
-const preparedKeys = new WeakMap<KeyObject, HmacSha256>();
-
-/**
- * The keyed hash of a value. It is equal for equal values of a cluster, and reveals nothing without the key. Returns the same as
- * `keyedHash` of `@env-cli/environments`, but faster.
- */
-export function keyedHash(key: KeyObject, text: Uint8Array): Uint8Array {
-  if (text.length > shortValueBytesMax) return createHmac('sha256', key).update(text).digest().subarray(0, keyedHashBytes);
-  let prepared = preparedKeys.get(key);
-  if (prepared === undefined) {
-    prepared = new HmacSha256(key.export());
-    preparedKeys.set(key, prepared);
-  }
-  return prepared.hash(text).subarray(0, keyedHashBytes);
-}
 
 /** The properties of a variable that must be known before a new value is encrypted. */
 export interface VariableMark {

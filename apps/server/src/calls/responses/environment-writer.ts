@@ -7,7 +7,7 @@ import { View, type ProtoWriter } from '@env-cli/wire';
 import type { Reveals } from '../audit/reveals.ts';
 import { addOrigins } from '../audit/secret-origins.ts';
 import { invalid } from '../errors/refusal.ts';
-import { keyedHash } from '../requests/secret-marks.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import type { IsLaterSecret } from '../secrets/later-secrets.ts';
 import { plaintextOf, type SecretPlace, type Secrets, storedTextOf } from '../secrets/secrets.ts';
 import { writeLinks } from './link-writer.ts';

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 
 import { type Identity, readToken, type ServiceToken as StoredToken } from '@env-cli/access';
@@ -31,7 +32,6 @@ export interface TokenProof {
 
 interface KnownToken extends TokenProof {
   readonly tokenId: string;
-  readonly secretHash: Uint8Array;
 }
 
 const tooBusy = { code: 'too-busy', problem: 'too many access tokens are being verified' } as const;
@@ -53,6 +53,7 @@ export class TokenProofs {
   readonly #member: Member;
   readonly #access: AccessControl;
   readonly #verifier: TokenVerifier;
+  /** By {@link digestOf}. */
   readonly #services = new Map<string, KnownToken>();
   readonly #failures = new FailureLimit(failuresPerSecondMax);
   readonly #unsubscribe: () => void;
@@ -74,8 +75,8 @@ export class TokenProofs {
   /** Returns what a token proves, if this member has accepted it before and still does. */
   known(token: string): TokenProof | null {
     if (isServiceToken(token)) {
-      const proof = this.#knownService(token);
-      if (proof === null || this.#accepted(proof) === null) return null;
+      const proof = this.#services.get(digestOf(token));
+      if (proof === undefined || this.#accepted(proof) === null) return null;
       this.uses.add(proof.tokenId);
       return proof;
     }
@@ -110,19 +111,13 @@ export class TokenProofs {
     return Date.now() < endMs && this.#access.rules.acceptsProof(identity.principal, issuedAtMs) ? proof : null;
   }
 
-  #knownService(token: string): KnownToken | null {
-    const parsed = parseServiceToken(token);
-    const known = parsed === null ? undefined : this.#services.get(parsed.id);
-    return known !== undefined && isSecretOf(parsed!, known.secretHash) ? known : null;
-  }
-
   async #readService(token: string, address: string): Promise<TokenProof> {
     const parsed = parseServiceToken(token);
     if (parsed === null) throw new Refused({ code: 'token-rejected' });
     if (this.#failures.isReached(address, Date.now())) throw new Refused(tooBusy);
     const read = async (kind: 'any' | 'strong'): Promise<TokenProof | null> => {
       const need = { freshness: { kind }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
-      return await this.#member.read(need, (tables) => this.#remember(parsed, readToken(tables, parsed.id)));
+      return await this.#member.read(need, (tables) => this.#remember(token, parsed, readToken(tables, parsed.id)));
     };
     // This member can lag behind the one that created the token.
     const proof = (await read('any')) ?? (await read('strong'));
@@ -132,21 +127,26 @@ export class TokenProofs {
   }
 
   /** Runs while the state is read, so that `#follow` sees the token if a later state does not contain it. */
-  #remember(parsed: ServiceToken, stored: StoredToken | null): TokenProof | null {
+  #remember(token: string, parsed: ServiceToken, stored: StoredToken | null): TokenProof | null {
     if (stored === null || !isSecretOf(parsed, stored.secretHash)) return null;
-    const { id, service, secretHash, madeAtMs, untilMs } = stored;
+    const { id, service, madeAtMs, untilMs } = stored;
     const identity = { principal: `service:${service}`, groups: [] };
-    const known = { id: `token ${id}`, tokenId: id, identity, issuedAtMs: madeAtMs, endMs: untilMs, secretHash };
+    const known = { id: `token ${id}`, tokenId: id, identity, issuedAtMs: madeAtMs, endMs: untilMs };
     if (this.#services.size >= knownMax) this.#services.clear();
-    this.#services.set(id, known);
+    this.#services.set(digestOf(token), known);
     return known;
   }
 
   /** Uses the issuers of newer rules, and forgets deleted tokens. */
   #follow(tables: ReadTables): void {
-    for (const id of this.#services.keys()) if (readToken(tables, id) === null) this.#services.delete(id);
+    for (const [digest, { tokenId }] of this.#services) if (readToken(tables, tokenId) === null) this.#services.delete(digest);
     void this.#verifier.configure(this.#access.rules.issuers.map(settingsOf));
   }
+}
+
+/** Finds a known token without parsing it. The time of a search for the hash reveals nothing about the tokens. */
+function digestOf(token: string): string {
+  return hash('sha256', token, 'binary');
 }
 
 function proofIn(verdict: TokenVerdict): TokenProof {

@@ -1,8 +1,10 @@
-import type { CommandBody } from '@env-cli/environments';
+import { type CommandBody, positionOf } from '@env-cli/environments';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
+import type { CipherName } from '../../base/options/cipher-names.ts';
 import type { Member } from '../../member/member.ts';
+import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
 import { type KeyHolders, KeyHoldersAway } from './key-holders.ts';
 import { localReadNeed, proposeKeyringCommand, readHeldKeyring } from './keyring-proposals.ts';
 import type { MasterKey } from './master-key.ts';
@@ -14,12 +16,16 @@ const levelRetryMs = 5_000;
 /** Creates the first keys of a cluster. Changes nothing if another member was faster. */
 export async function bootstrapKeyring(
   member: Member,
-  { masterKeys, keyHolders = null, log }: MasterKeySources & { readonly log: Pick<Log, 'info'> },
+  { masterKeys, keyHolders = null, log, ...choice }: MasterKeySources & CipherChoice & { readonly log: Pick<Log, 'info'> },
 ): Promise<void> {
   const isHeld = keyHolders !== null && keyHolders.names.length > 0;
   // Call a key service only after the cluster has confirmed that it has no keys.
-  if (isHeld && (await member.read({ ...localReadNeed(), freshness: { kind: 'strong' } }, readHeldKeyring)) !== null) return;
-  const body = isHeld ? await heldKeysOf(keyHolders) : await keysOf(masterKeys.keys().at(-1)!);
+  const featureLevel = await member.read({ ...localReadNeed(), freshness: { kind: 'strong' } }, (tables) =>
+    readHeldKeyring(tables) === null ? positionOf(tables).featureLevel : null,
+  );
+  if (featureLevel === null) return;
+  const cipher = cipherOfNewKey(choice, featureLevel, null);
+  const body = isHeld ? await heldKeysOf(keyHolders, cipher) : await keysOf(masterKeys.keys().at(-1)!, cipher);
   const { result } = await proposeKeyringCommand(member, body);
   if (result.kind === 'applied') log.info({ masterKey: hexOf(body.masterKey) }, 'created the encryption keys of the cluster');
   if (result.kind === 'refused' && result.refusal.code === 'level-too-low') {
@@ -28,15 +34,15 @@ export async function bootstrapKeyring(
   }
 }
 
-async function keysOf(master: MasterKey) {
-  const [hashKey, dataKey] = await Promise.all([createKey(master, hashKeyPurpose), createKey(master, dataKeyPurpose(1))]);
-  const keys = { masterKey: master.name, hashKey: hashKey.wrapped, dataKey: dataKey.wrapped };
+async function keysOf(master: MasterKey, cipher: CipherName) {
+  const [hashKey, dataKey] = await Promise.all([createKey(master, hashKeyPurpose), createKey(master, dataKeyPurpose(1), cipher)]);
+  const keys = { masterKey: master.name, hashKey, dataKey };
   return { kind: 'found-keyring', ...keys } as const satisfies CommandBody;
 }
 
-async function heldKeysOf(keyHolders: KeyHolders) {
+async function heldKeysOf(keyHolders: KeyHolders, cipher: CipherName) {
   const { master, holders } = await keyHolders.createFirst();
-  const { masterKey, hashKey, dataKey } = await keysOf(master);
+  const { masterKey, hashKey, dataKey } = await keysOf(master, cipher);
   return {
     kind: 'hold-master-key',
     version: 0,

@@ -9,6 +9,7 @@ import { until } from '@env-cli/support/testing';
 import { Cluster, Environments, VariableType, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { cipherNames } from '../../base/options/cipher-names.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { CallFailed, TestServer, TestClient } from '../../testing/test-server.ts';
@@ -395,6 +396,36 @@ function here<T>(work: (tables: ReadTables) => T): Promise<T> {
 function propose(body: CommandBody) {
   return proposeKeyringCommand(member, body);
 }
+
+describe('ciphers', () => {
+  const [aes, chacha] = cipherNames;
+
+  test.each([
+    [4, 'auto', chacha],
+    [4, aes, aes],
+    [3, 'auto', aes],
+    [3, chacha, aes],
+  ] as const)('at feature level %i with the option %s, data keys use %s', async (level, cipher, expected) => {
+    const keyring = await opened(FakeMember.alone({}, level), { cipher });
+    await keyring.rotateDataKey();
+    expect([keyring.cipherOf(1), keyring.cipherOf(2)]).toEqual([expected, expected]);
+  });
+
+  test('a cluster keeps its cipher until the option changes, and reads all values after a new master key', async () => {
+    for (const [at, cipher] of ([aes, 'auto', chacha, 'auto', aes] as const).entries()) {
+      const keyring = await opened(member, { cipher });
+      if (at > 0) await keyring.rotateDataKey();
+      await set(await clientOf(keyring), { [`KEY${at}`]: secret });
+    }
+    addMasterKey();
+    await (await clientOf(await opened())).call(Cluster, 'rotateMasterKey', {});
+    const client = await clientOf(await opened());
+    const { dataKeys } = await client.call(Cluster, 'keys', {});
+    expect(dataKeys.map(({ cipher }) => cipher)).toEqual([aes, aes, chacha, chacha, aes]);
+    expect(Object.values(await full(client))).toEqual(dataKeys.map(() => secret));
+    expect(isIn(secret)).toBe(false);
+  });
+});
 
 async function sealsTaken(): Promise<number> {
   return (await here(readKeyring))!.dataKeys[0]!.sealsTaken;

@@ -13,9 +13,11 @@ import { readProgress, type Variable, type VariableValue } from '@env-cli/keyspa
 import { assert, equalBytes, hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
+import type { CipherName } from '../../base/options/cipher-names.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 import { invalid, Refused } from '../errors/refusal.ts';
 import { bootstrapKeyring } from './bootstrap-keyring.ts';
+import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
 import { DecryptedValueCache } from './decrypted-values.ts';
 import { type HeldKeyring, type KeyHolders, KeyHoldersAway, requestOf, type RequestedHolder } from './key-holders.ts';
 import {
@@ -31,7 +33,7 @@ import type { SecretPlace, Secrets } from './secrets.ts';
 import { dataKeyPurpose, hashKeyPurpose, createKey, unwrapWithAny, type UnwrappedKey, rewrapKey } from './unwrapped-key.ts';
 import { mastersOf, type MasterKeySources, wrongMasterKey } from './usable-master-keys.ts';
 
-export interface KeyringOptions extends MasterKeySources {
+export interface KeyringOptions extends MasterKeySources, CipherChoice {
   /** Called when the start has to wait for a key service, with the problem. */
   readonly onWaiting?: (problem: string) => void;
   /** Age in milliseconds at which the leader replaces a data key. Defaults to 90 days. */
@@ -193,7 +195,7 @@ export class Keyring implements Secrets {
     }
     this.#reserved.seals--;
     this.#sealCount++;
-    return sealValue(key.key, this.#reserved.keyId, place, text);
+    return sealValue(key.cipher, this.#reserved.keyId, place, text);
   }
 
   open(place: SecretPlace, { value, secret }: Pick<Variable, 'value' | 'secret'>, use?: 'once'): Uint8Array {
@@ -209,7 +211,7 @@ export class Keyring implements Secrets {
       throw new Refused({ code: 'data-key-away', environment, variable, keyId: value.keyId });
     }
     this.decryptions++;
-    const text = openValue(key.key, place, value);
+    const text = openValue(key.cipher, place, value);
     if (text === null) throw new Refused({ code: 'secret-broken', environment, variable, keyId: value.keyId });
     if (isCached) this.#decryptedValues.add(value.nonce, place, text);
     return text;
@@ -221,6 +223,11 @@ export class Keyring implements Secrets {
   sealingSeed(keyId: number): Uint8Array | null {
     const dataKey = this.#dataKeys.get(keyId);
     return dataKey === undefined ? null : sealingSeedOf({ hashKey: this.#hashKey.key, dataKey: dataKey.key });
+  }
+
+  /** Null if this member does not have the data key. */
+  cipherOf(keyId: number): CipherName | null {
+    return this.#dataKeys.get(keyId)?.cipher.name ?? null;
   }
 
   status(): KeyringStatus {
@@ -268,9 +275,13 @@ export class Keyring implements Secrets {
       await this.refresh();
       const { version, dataKeys } = this.#row;
       const id = dataKeys.at(-1)!.id + 1;
-      const { wrapped: key } = await createKey(await this.#masterKeyInUse(), dataKeyPurpose(id));
+      const master = await this.#masterKeyInUse();
+      const present = this.cipherOf(id - 1);
+      if (present === null) throw wrongMasterKey(this.#row, this.#options);
+      const { featureLevel } = this.#member.view();
+      const key = await createKey(master, dataKeyPurpose(id), cipherOfNewKey(this.#options, featureLevel, present));
       // The version lets apply refuse the new key if the master key was replaced in the meantime.
-      const isVersioned = this.#member.view().featureLevel >= undeclaredLevel;
+      const isVersioned = featureLevel >= undeclaredLevel;
       const body = isVersioned
         ? ({ kind: 'extend-keyring', version, key } as const)
         : ({ kind: 'add-data-key', id, key } as const);

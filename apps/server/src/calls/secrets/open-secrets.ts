@@ -60,6 +60,7 @@ export async function openSecrets(
     };
   }
   const transfer = new LeadershipTransfer(member);
+  const cipher = options['security.cipher'];
   let lastProblem = '';
   try {
     const keyring = await Keyring.open(member, {
@@ -71,9 +72,15 @@ export async function openSecrets(
         transfer.begin();
       },
       dataKeyAgeMaxMs: options['security.data_key_age_max'],
+      cipher,
       log,
       signal,
     });
+    if (cipher !== 'auto' && cipher !== keyring.cipherOf(keyring.newestId))
+      log.warn(
+        { cipher },
+        "the data key has another cipher than security.cipher. From feature level 4 on, 'env-cli cluster rotate-data-key' changes it",
+      );
     const resealer = new Resealer(member, keyring, { log });
     const checks = new KeyHolderChecks(member, sources.keyHolders, { log });
     const stop = (): void => {

@@ -13,7 +13,7 @@ import {
 import type { Log } from '../../base/observability/log.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 import { Refused } from '../errors/refusal.ts';
-import { keyedHash } from '../requests/secret-marks.ts';
+import { keyedHash } from './keyed-hash.ts';
 import type { Keyring } from './keyring.ts';
 import { localReadNeed, proposeKeyringCommand } from './keyring-proposals.ts';
 import { originOf, type SecretPlace } from './secrets.ts';

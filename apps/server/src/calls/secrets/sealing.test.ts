@@ -2,20 +2,29 @@ import { createSecretKey, randomBytes } from 'node:crypto';
 
 import { describe, expect, test } from '@jest/globals';
 
+import { cipherNames } from '../../base/options/cipher-names.ts';
+import { builtInCipher, loadCipher } from './cipher.ts';
 import { openValue, sealValue, unwrapKey, wrapKey } from './sealing.ts';
 
 const key = createSecretKey(randomBytes(32));
 const place = { namespace: 'default', environment: 'payments/prod', variable: 'KEY' };
 const text = new TextEncoder().encode('sk_live_öäü');
 
-describe('an encrypted value', () => {
-  test.each([0, 1, 15, 16, 17, 262_144])('a value of %i bytes is equal after encryption and decryption', (bytes) => {
-    const random = new Uint8Array(randomBytes(bytes));
-    const sealed = sealValue(key, 7, place, random);
-    expect(sealed).toMatchObject({ kind: 'sealed', keyId: 7, plainLengthBytes: bytes });
-    expect(sealed.bytes.length).toBe(bytes + 16);
-    expect(openValue(key, place, sealed)).toEqual(Buffer.from(random));
-  });
+const ciphers = await Promise.all(cipherNames.map((name) => loadCipher(name, key)));
+
+describe.each(ciphers)('a value that is encrypted with $name', (cipher) => {
+  test.each([0, 1, 15, 16, 17, 1024, 1025, 262_144])(
+    'a value of %i bytes is equal after encryption and decryption, and OpenSSL returns the same ciphertext',
+    (bytes) => {
+      const random = new Uint8Array(randomBytes(bytes));
+      const sealed = sealValue(cipher, 7, place, random);
+      expect(sealed).toMatchObject({ kind: 'sealed', keyId: 7, plainLengthBytes: bytes });
+      expect(sealed.bytes.length).toBe(bytes + 16);
+      expect(Buffer.compare(openValue(cipher, place, sealed)!, random)).toBe(0);
+      const [own, expected] = [cipher, builtInCipher(cipher.name, key)].map((each) => each.encrypt(sealed.nonce, text, random));
+      expect(Buffer.compare(own!, expected!)).toBe(0);
+    },
+  );
 
   const otherPlace = [
     ['namespace', { ...place, namespace: 'other' }],
@@ -24,27 +33,29 @@ describe('an encrypted value', () => {
     ['split of the same letters', { ...place, environment: 'payments/pro', variable: 'dKEY' }],
   ] as const;
   test.each(otherPlace)('a value does not decrypt for another %s', (_what, other) => {
-    expect(openValue(key, other, sealValue(key, 1, place, text))).toBeNull();
+    expect(openValue(cipher, other, sealValue(cipher, 1, place, text))).toBeNull();
   });
 
-  test('a value does not decrypt with another key', () => {
-    expect(openValue(createSecretKey(randomBytes(32)), place, sealValue(key, 1, place, text))).toBeNull();
+  test('a value does not decrypt with another key', async () => {
+    expect(
+      openValue(await loadCipher(cipher.name, createSecretKey(randomBytes(32))), place, sealValue(cipher, 1, place, text)),
+    ).toBeNull();
   });
 
   test('a value does not decrypt after any of its bits was changed', () => {
-    const sealed = sealValue(key, 1, place, text);
+    const sealed = sealValue(cipher, 1, place, text);
     for (let bit = 0; bit < sealed.bytes.length * 8; bit++) {
       const bytes = sealed.bytes.slice();
       bytes[bit >> 3]! ^= 1 << (bit & 7);
-      expect(openValue(key, place, { ...sealed, bytes })).toBeNull();
+      expect(openValue(cipher, place, { ...sealed, bytes })).toBeNull();
     }
-    expect(openValue(key, place, { ...sealed, bytes: sealed.bytes.subarray(0, 15) })).toBeNull();
-    expect(openValue(key, place, { ...sealed, nonce: new Uint8Array(12) })).toBeNull();
+    expect(openValue(cipher, place, { ...sealed, bytes: sealed.bytes.subarray(0, 15) })).toBeNull();
+    expect(openValue(cipher, place, { ...sealed, nonce: new Uint8Array(12) })).toBeNull();
   });
 
   test('each encryption uses a new nonce', () => {
     const nonces = new Set<string>();
-    for (let i = 0; i < 10_000; i++) nonces.add(Buffer.from(sealValue(key, 1, place, text).nonce).toString('hex'));
+    for (let i = 0; i < 10_000; i++) nonces.add(Buffer.from(sealValue(cipher, 1, place, text).nonce).toString('hex'));
     expect(nonces.size).toBe(10_000);
   });
 });

@@ -1,13 +1,11 @@
-import { createCipheriv, createDecipheriv, createHmac, hkdfSync, type KeyObject, randomFillSync } from 'node:crypto';
+import { createHmac, hkdfSync, type KeyObject, randomFillSync } from 'node:crypto';
 
 import { nonceBytes, type VariableValue } from '@env-cli/keyspace';
 import { ByteWriter } from '@env-cli/support';
 
+import { builtInCipher, type Cipher, tagBytes } from './cipher.ts';
 import type { SecretPlace } from './secrets.ts';
 
-/** AES-256-GCM (NIST SP 800-38D). The tag of 16 bytes follows the ciphertext. */
-const cipher = 'aes-256-gcm';
-const tagBytes = 16;
 /** Length of all keys. */
 export const keyBytes = 32;
 
@@ -15,7 +13,7 @@ type SealedValue = Extract<VariableValue, { readonly kind: 'sealed' }>;
 
 /** Number of nonces to generate at a time. A system call costs more than an encryption. */
 const noncesAtOnce = 256;
-const nonces = Buffer.alloc(noncesAtOnce * nonceBytes);
+const nonces = new Uint8Array(noncesAtOnce * nonceBytes);
 let noncesUsed = noncesAtOnce;
 
 /** Returns 96 random bits (SP 800-38D §8.2.2) that were never used. */
@@ -25,7 +23,7 @@ function freshNonce(): Uint8Array {
     noncesUsed = 0;
   }
   const start = noncesUsed++ * nonceBytes;
-  return new Uint8Array(nonces.subarray(start, start + nonceBytes));
+  return nonces.slice(start, start + nonceBytes);
 }
 
 const writer = new ByteWriter(1024);
@@ -39,32 +37,36 @@ function authenticatedDataOf({ namespace, environment, variable }: SecretPlace):
 }
 
 /** Encrypts the value of a variable. */
-export function sealValue(key: KeyObject, keyId: number, place: SecretPlace, text: Uint8Array): SealedValue {
+export function sealValue(cipher: Cipher, keyId: number, place: SecretPlace, text: Uint8Array): SealedValue {
   const nonce = freshNonce();
   return {
     kind: 'sealed',
     keyId,
     nonce,
-    bytes: encrypt(key, nonce, authenticatedDataOf(place), text),
+    bytes: cipher.encrypt(nonce, authenticatedDataOf(place), text),
     plainLengthBytes: text.length,
   };
 }
 
 /** Decrypts the result of {@link sealValue}. Null if the key or the variable is another one, or if the value was changed. */
-export function openValue(key: KeyObject, place: SecretPlace, { nonce, bytes }: SealedValue): Uint8Array | null {
-  return decrypt(key, nonce, authenticatedDataOf(place), bytes);
+export function openValue(cipher: Cipher, place: SecretPlace, { nonce, bytes }: SealedValue): Uint8Array | null {
+  return cipher.decrypt(nonce, authenticatedDataOf(place), bytes);
 }
 
 /** Wraps a key for `purpose`. The result consists of nonce, ciphertext and tag. */
 export function wrapKey(master: KeyObject, purpose: string, key: Uint8Array): Uint8Array {
   const nonce = freshNonce();
-  return Buffer.concat([nonce, encrypt(master, nonce, Buffer.from(purpose), key)]);
+  return Buffer.concat([nonce, builtInCipher('aes-256-gcm', master).encrypt(nonce, Buffer.from(purpose), key)]);
 }
 
 /** Unwraps the result of {@link wrapKey}. Null if the master key or the purpose is another one. */
 export function unwrapKey(master: KeyObject, purpose: string, wrapped: Uint8Array): Uint8Array | null {
   if (wrapped.length !== nonceBytes + keyBytes + tagBytes) return null;
-  return decrypt(master, wrapped.subarray(0, nonceBytes), Buffer.from(purpose), wrapped.subarray(nonceBytes));
+  return builtInCipher('aes-256-gcm', master).decrypt(
+    wrapped.subarray(0, nonceBytes),
+    Buffer.from(purpose),
+    wrapped.subarray(nonceBytes),
+  );
 }
 
 /** Derives check bytes from a key. They identify the key for this purpose and do not reveal it. */
@@ -79,31 +81,4 @@ export function checkOf(key: Uint8Array, purpose: string, bytes: number): Uint8A
 export function sealingSeedOf({ hashKey, dataKey }: { readonly hashKey: KeyObject; readonly dataKey: KeyObject }): Uint8Array {
   const material = Buffer.concat([hashKey.export(), dataKey.export()]);
   return new Uint8Array(hkdfSync('sha256', material, '', 'env-cli sealing key v1', keyBytes));
-}
-
-function encrypt(key: KeyObject, nonce: Uint8Array, authenticatedData: Uint8Array, text: Uint8Array): Uint8Array {
-  const sealing = createCipheriv(cipher, key, nonce, { authTagLength: tagBytes });
-  sealing.setAAD(authenticatedData);
-  const sealed = new Uint8Array(text.length + tagBytes);
-  sealed.set(sealing.update(text));
-  // `update` has returned the complete ciphertext. This call creates the tag.
-  sealing.final();
-  sealed.set(sealing.getAuthTag(), text.length);
-  return sealed;
-}
-
-function decrypt(key: KeyObject, nonce: Uint8Array, authenticatedData: Uint8Array, sealed: Uint8Array): Uint8Array | null {
-  if (sealed.length < tagBytes) return null;
-  const plaintextBytes = sealed.length - tagBytes;
-  const opening = createDecipheriv(cipher, key, nonce, { authTagLength: tagBytes });
-  opening.setAAD(authenticatedData);
-  opening.setAuthTag(sealed.subarray(plaintextBytes));
-  const text = opening.update(sealed.subarray(0, plaintextBytes));
-  try {
-    // `update` has returned the complete plaintext. This call checks the tag.
-    opening.final();
-  } catch {
-    return null;
-  }
-  return text;
 }

@@ -7,8 +7,8 @@ import type { VariableUpdate, WriteRequest } from '@env-cli/wire';
 
 import { invalid, Refused } from '../errors/refusal.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
-import { keyedHash } from '../requests/secret-marks.ts';
 import { commonInputOf, updatesOf, type VariableInputs } from '../requests/variable-inputs.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import { plaintextOf, type Secrets } from '../secrets/secrets.ts';
 
 /** Whether an update of the write has `keep_value`. Such a write needs the newest state. */

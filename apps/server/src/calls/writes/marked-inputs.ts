@@ -5,8 +5,9 @@ import { encodeUtf8 } from '@env-cli/support';
 import type { VariableUpdate } from '@env-cli/wire';
 
 import { invalid } from '../errors/refusal.ts';
-import { keyedHash, WriteSecretMarks, type SecretMarks, unmarked } from '../requests/secret-marks.ts';
+import { type SecretMarks, unmarked, WriteSecretMarks } from '../requests/secret-marks.ts';
 import { commonInputOf, type VariableInputs } from '../requests/variable-inputs.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import type { KnownVariables } from './undeclared-inputs.ts';
 
 /**

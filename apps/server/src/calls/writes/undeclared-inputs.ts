@@ -5,8 +5,8 @@ import type { Revision, VariableCursor } from '@env-cli/keyspace';
 import { encodeUtf8, equalBytes } from '@env-cli/support';
 import type { VariableUpdate } from '@env-cli/wire';
 
-import { keyedHash } from '../requests/secret-marks.ts';
 import { commonInputOf, type VariableInputs } from '../requests/variable-inputs.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import { pendingHash } from './write-body.ts';
 
 /** The properties of a variable that the preparation of a write needs. */

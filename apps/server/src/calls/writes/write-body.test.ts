@@ -7,7 +7,7 @@ import { toRevision } from '@env-cli/keyspace';
 import { WriteRequestSchema } from '@env-cli/wire';
 
 import { Refused } from '../errors/refusal.ts';
-import { keyedHash } from '../requests/secret-marks.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import { MarkedInputs } from './marked-inputs.ts';
 import { needsState, writeBodyOf } from './write-body.ts';
 
@@ -130,7 +130,7 @@ test('a condition on a value contains only its hash, because the value can belon
 });
 
 test('the hash of the API equals the hash of the state machine', () => {
-  for (const text of ['', 'x', 'ö'.repeat(100_000)]) {
+  for (const text of ['y'.repeat(4096), 'y'.repeat(4097), '', 'x', 'ö'.repeat(100_000)]) {
     const bytes = new TextEncoder().encode(text);
     expect(Buffer.from(keyedHash(hashKey, bytes))).toEqual(Buffer.from(pureKeyedHash(hashKeyBytes, bytes)));
   }

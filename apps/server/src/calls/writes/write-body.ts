@@ -20,9 +20,9 @@ import type {
 
 import { invalid } from '../errors/refusal.ts';
 import { natural } from '../requests/integers.ts';
-import { keyedHash } from '../requests/secret-marks.ts';
 import { timeMs } from '../requests/time.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
+import { keyedHash } from '../secrets/keyed-hash.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { templateInputOf } from './template-inputs.ts';
 

@@ -40,6 +40,7 @@ export function keysResponse(keyring: Keyring | null): MessageInitShape<typeof C
       id: BigInt(id),
       createdTime: timestampFromMs(createdAtMs),
       sealsTaken: BigInt(sealsTaken),
+      cipher: keyring?.cipherOf(id) ?? '',
     })),
     sealingDataKeyId: BigInt(sealingId),
     resealedDataKeyId: BigInt(resealedId),

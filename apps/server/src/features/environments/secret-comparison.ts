@@ -6,9 +6,9 @@ import { type CompareSecretsRequest, CompareSecretsResponseSchema, SecretMatch }
 import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { environmentName, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
-import { keyedHash } from '../../calls/requests/secret-marks.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import type { SealedValues } from '../../calls/secrets/sealed-values.ts';
 import type { Opened } from '../../calls/secrets/sealing-keys.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';

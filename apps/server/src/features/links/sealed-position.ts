@@ -1,9 +1,10 @@
-import { createSecretKey, hkdfSync, type KeyObject } from 'node:crypto';
+import { createSecretKey, hkdfSync } from 'node:crypto';
 
 import { linkLimits } from '@env-cli/environments';
 import { nonceBytes, readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
 
 import { Refused } from '../../calls/errors/refusal.ts';
+import { builtInCipher, type Cipher } from '../../calls/secrets/cipher.ts';
 import { keyBytes, openValue, sealValue } from '../../calls/secrets/sealing.ts';
 
 const purpose = 'env-cli positions of pages, 1';
@@ -14,7 +15,7 @@ const place = { namespace: '', environment: '', variable: '' } as const;
  * also find hidden names by their count.
  */
 export function sealPosition(tables: ReadTables, name: string): string {
-  const { nonce, bytes } = sealValue(keyOf(tables), 0, place, Buffer.from(name.padEnd(linkLimits.linkedNameBytesMax)));
+  const { nonce, bytes } = sealValue(cipherOf(tables), 0, place, Buffer.from(name.padEnd(linkLimits.linkedNameBytesMax)));
   return Buffer.concat([nonce, bytes]).toString('base64');
 }
 
@@ -22,14 +23,14 @@ export function sealPosition(tables: ReadTables, name: string): string {
 export function openPosition(tables: ReadTables, position: string): string {
   const all = Buffer.from(position, 'base64');
   const [nonce, bytes] = [all.subarray(0, nonceBytes), all.subarray(nonceBytes)];
-  const name = openValue(keyOf(tables), place, { kind: 'sealed', keyId: 0, nonce, bytes, plainLengthBytes: 0 });
+  const name = openValue(cipherOf(tables), place, { kind: 'sealed', keyId: 0, nonce, bytes, plainLengthBytes: 0 });
   if (name === null) throw new Refused({ code: 'token-malformed', token: 'page token', field: 'page_token' });
   return Buffer.from(name).toString().trimEnd();
 }
 
 /** All members derive the same key, with or without a master key. */
-function keyOf(tables: ReadTables): KeyObject {
+function cipherOf(tables: ReadTables): Cipher {
   const identity = readClusterIdentity(tables);
   if (identity === null) throw new Refused({ code: 'not-bootstrapped' });
-  return createSecretKey(Buffer.from(hkdfSync('sha512', identity.hashKey, '', purpose, keyBytes)));
+  return builtInCipher('aes-256-gcm', createSecretKey(Buffer.from(hkdfSync('sha512', identity.hashKey, '', purpose, keyBytes))));
 }

@@ -8,7 +8,7 @@ import { type UseSchema, UseState } from '@env-cli/wire';
 
 import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { keyedHash } from '../../calls/requests/secret-marks.ts';
+import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import { canSee } from '../mirrors/mirror-rights.ts';
 

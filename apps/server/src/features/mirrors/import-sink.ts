@@ -20,7 +20,7 @@ import { equalBytes } from '@env-cli/support';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
-import { keyedHash } from '../../calls/requests/secret-marks.ts';
+import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import { plaintextOf, type Secrets } from '../../calls/secrets/secrets.ts';
 import { proposeChecked } from '../../calls/writes/checked-proposals.ts';
 import { checkProposal } from '../../calls/writes/proposal-rules.ts';

@@ -8,7 +8,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
 import type { RegionTransport } from '../../calls/regions/region.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
-import { keyedHash } from '../../calls/requests/secret-marks.ts';
+import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import { problemOfPattern } from '../../calls/writes/patterns.ts';
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';

@@ -1,0 +1,76 @@
+import { type CipherGCMTypes, createCipheriv, createDecipheriv, type KeyObject } from 'node:crypto';
+
+import type { CipherName } from '../../base/options/cipher-names.ts';
+
+/** The tag follows the ciphertext. */
+export const tagBytes = 16;
+/** Up to this length, libsodium is faster, because `node:crypto` creates several objects for each value (decision 122). */
+const shortValueBytesMax = 1024;
+
+/** Authenticated encryption with one key and nonces of 96 bits. */
+export interface Cipher {
+  readonly name: CipherName;
+  encrypt(nonce: Uint8Array, authenticatedData: Uint8Array, text: Uint8Array): Uint8Array;
+  /** Null if the key or any argument differs from the encryption. */
+  decrypt(nonce: Uint8Array, authenticatedData: Uint8Array, sealed: Uint8Array): Uint8Array | null;
+}
+
+/** The fastest implementation of a cipher. A member with only AES keys never loads libsodium. */
+export async function loadCipher(name: CipherName, key: KeyObject): Promise<Cipher> {
+  const builtIn = builtInCipher(name, key);
+  if (name === 'aes-256-gcm') return builtIn;
+  const { default: sodium } = await import('libsodium-wrappers');
+  await sodium.ready;
+  const { crypto_aead_chacha20poly1305_ietf_encrypt: encrypt, crypto_aead_chacha20poly1305_ietf_decrypt: decrypt } = sodium;
+  const keyBytes = key.export();
+  return {
+    name,
+    encrypt: (nonce, authenticatedData, text) =>
+      text.length > shortValueBytesMax
+        ? builtIn.encrypt(nonce, authenticatedData, text)
+        : encrypt(text, authenticatedData, null, nonce, keyBytes),
+    decrypt(nonce, authenticatedData, sealed) {
+      if (sealed.length > shortValueBytesMax + tagBytes) return builtIn.decrypt(nonce, authenticatedData, sealed);
+      try {
+        return decrypt(null, sealed, authenticatedData, nonce, keyBytes);
+      } catch {
+        // The tag is wrong or incomplete.
+        return null;
+      }
+    },
+  };
+}
+
+/** A cipher of `node:crypto`. */
+export function builtInCipher(name: CipherName, key: KeyObject): Cipher {
+  // Both ciphers have the same methods, but the overloads of Node.js accept no union of their names.
+  const algorithm = name as CipherGCMTypes;
+  return {
+    name,
+    encrypt(nonce, authenticatedData, text) {
+      const sealing = createCipheriv(algorithm, key, nonce, { authTagLength: tagBytes });
+      sealing.setAAD(authenticatedData);
+      const sealed = new Uint8Array(text.length + tagBytes);
+      sealed.set(sealing.update(text));
+      // `update` has returned the complete ciphertext. This call creates the tag.
+      sealing.final();
+      sealed.set(sealing.getAuthTag(), text.length);
+      return sealed;
+    },
+    decrypt(nonce, authenticatedData, sealed) {
+      if (sealed.length < tagBytes) return null;
+      const plaintextBytes = sealed.length - tagBytes;
+      const opening = createDecipheriv(algorithm, key, nonce, { authTagLength: tagBytes });
+      opening.setAAD(authenticatedData);
+      opening.setAuthTag(sealed.subarray(plaintextBytes));
+      const text = opening.update(sealed.subarray(0, plaintextBytes));
+      try {
+        // `update` has returned the complete plaintext. This call checks the tag.
+        opening.final();
+      } catch {
+        return null;
+      }
+      return text;
+    },
+  };
+}
