@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { connect } from '@env-cli/client';
-
+import { sdkOf } from './build.ts';
 import type { EtcdCluster } from './etcd-cluster.ts';
 import { randomValues, variableBytes } from './payload.ts';
 import { median } from './measurement.ts';
@@ -10,8 +9,8 @@ import { figure, textTable } from './text-table.ts';
 
 /** Interval between two writes in milliseconds. A write does not wait for the previous one. */
 const writeIntervalMs = 5;
-/** Time in milliseconds after a stop for which the writes are observed. */
-const observedMs = 4_000;
+/** Time in milliseconds for which writes flow before a stop, and after the longest pause. */
+const observedMs = 1_000;
 /** Maximum time in milliseconds without an acknowledged write. */
 const pauseMsMax = 60_000;
 
@@ -37,6 +36,7 @@ export async function measurePauses(cluster: Stoppable, signal: NodeJS.Signals, 
     await cluster.write(values[0]!);
     let lastMs = performance.now();
     let longestMs = 0;
+    let resumedMs = 0;
     let count = 0;
     const write = async (): Promise<void> => {
       try {
@@ -46,16 +46,18 @@ export async function measurePauses(cluster: Stoppable, signal: NodeJS.Signals, 
         return;
       }
       const nowMs = performance.now();
+      if (nowMs - lastMs > longestMs) resumedMs = nowMs;
       longestMs = Math.max(longestMs, nowMs - lastMs);
       lastMs = nowMs;
     };
     const timer = setInterval(() => void write(), writeIntervalMs);
     try {
-      await pause(observedMs / 4);
+      await pause(observedMs);
       longestMs = 0;
       const restart = await cluster.stopLeader(signal);
-      await pause(observedMs);
-      while (performance.now() - lastMs > observedMs / 4) {
+      resumedMs = performance.now();
+      const flowingMs = (): number => lastMs - resumedMs;
+      while (flowingMs() < observedMs) {
         if (performance.now() - lastMs > pauseMsMax)
           throw new Error('the cluster accepts no writes after its leader was stopped');
         await pause(writeIntervalMs);
@@ -74,7 +76,8 @@ export function stoppableEtcd(cluster: EtcdCluster): Stoppable {
 }
 
 /** Measures our members with a client of its own. */
-export async function measureOurs({ cluster }: OurCluster, signal: NodeJS.Signals, rounds: number): Promise<number[]> {
+export async function measureOurs({ cluster, build }: OurCluster, signal: NodeJS.Signals, rounds: number): Promise<number[]> {
+  const { connect } = await sdkOf(build);
   const client = await connect(cluster.addresses, { timeoutMs: pauseMsMax });
   try {
     const stoppable: Stoppable = {
@@ -109,7 +112,7 @@ export function formatFailovers({ etcdKilledMs, killedMs, stoppedMs }: Failovers
       ['', 'median', 'range', 'ratio', 'goal'],
       [
         ['F1 etcd, SIGKILL', ...cells(etcdKilledMs), '', ''],
-        ['F1 env-cli, SIGKILL', ...cells(killedMs), ratio, '≤ 1'],
+        ['F1 env-cli, SIGKILL', ...cells(killedMs), ratio, '≤ 0.3'],
         ['F1 env-cli, SIGTERM', ...cells(stoppedMs), '', '≤ 50 ms'],
       ],
     ),

@@ -9,6 +9,7 @@ import { fingerprintOf, keepAliveMs, ticketKey } from './direct-protocol.ts';
 import { FrameReader } from './frames.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { acceptedStreamOf, socketOf } from './http2-streams.ts';
+import { sourcePortKey } from './peer-port.ts';
 
 /** This member's hello, or the reason why the caller was refused. */
 export type HelloDecision = { readonly hello: Hello } | { readonly refusal: HelloRefusal };
@@ -129,6 +130,7 @@ export class AcceptedStream {
     });
     const metadata = new Metadata();
     metadata.set(ticketKey, this.#offer.ticket);
+    metadata.set(sourcePortKey, String(streamSocket.remotePort));
     call.sendMetadata(metadata);
   }
 

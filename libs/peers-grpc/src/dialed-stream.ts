@@ -1,7 +1,7 @@
-import type { Http2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import type { SecureContext } from 'node:tls';
-import type { ChannelCredentials, Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
+import { type ChannelCredentials, type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction, MemberLocation } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 import { pendingLookupOf } from '@env-cli/wire/host-lookup';
@@ -13,6 +13,7 @@ import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { dialedStreamOf, socketOf } from './http2-streams.ts';
 import { metadataOf } from './introduction-metadata.ts';
 import { withLocation } from './location-metadata.ts';
+import { PeerPort } from './peer-port.ts';
 import { dialClient, type peersService } from './peers-service.ts';
 
 export interface DialedStreamOptions {
@@ -28,7 +29,8 @@ export interface DialedStreamOptions {
   readonly location?: MemberLocation | undefined;
   /** Checks the hello of the other member. */
   readonly refuse: (hello: Hello) => HelloRefusal | null;
-  readonly onOpen: (hello: Hello) => void;
+  /** `port` is null if the connection has already closed. */
+  readonly onOpen: (hello: Hello, port: PeerPort | null) => void;
   /** Throws {@link MalformedBytes} on a malformed frame, which closes the stream. */
   readonly onFrame: (bytes: Uint8Array) => void;
   /** Called once, for whatever reason the stream closed. */
@@ -62,7 +64,7 @@ export class DialedStream {
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
   /** The HTTP/2 stream or the socket of the direct connection. Null until the stream is open. */
   #frames: Writable | null = null;
-  #ticket: Uint8Array | null = null;
+  #headers = new Metadata();
   #direct: DirectConnection | null = null;
   #isDirect = false;
 
@@ -80,7 +82,7 @@ export class DialedStream {
       () => this.#unreached(pendingLookupOf(options.address) ?? `no reply within ${helloMsMax} ms`),
       helloMsMax,
     );
-    this.#call.on('metadata', (metadata: Metadata) => (this.#ticket = ticketIn(metadata)));
+    this.#call.on('metadata', (metadata: Metadata) => (this.#headers = metadata));
     this.#call.on('data', (bytes: Uint8Array) => this.#take(bytes));
     this.#call.on('error', (error: ServiceError) => this.#unreached(error.details || error.message));
     this.#call.on('end', () => this.#unreached('the other member closed the stream'));
@@ -162,18 +164,19 @@ export class DialedStream {
     this.#state = 'open';
     const http2 = dialedStreamOf(this.#call);
     this.#frames = http2;
-    this.#dialDirect(http2);
-    this.#options.onOpen(reply.welcome.hello);
+    const streamSocket = socketOf(http2);
+    if (streamSocket !== null) this.#dialDirect(streamSocket);
+    this.#options.onOpen(reply.welcome.hello, streamSocket && new PeerPort(streamSocket, this.#headers));
   }
 
-  #dialDirect(http2: Http2Stream): void {
+  #dialDirect(streamSocket: Socket): void {
     const { contextOf, credentials } = this.#options;
-    const streamSocket = socketOf(http2);
-    if (contextOf === undefined || this.#ticket === null || streamSocket === null) return;
+    const ticket = ticketIn(this.#headers);
+    if (contextOf === undefined || ticket === null) return;
     this.#direct = new DirectConnection({
       streamSocket,
       context: contextOf(credentials),
-      ticket: this.#ticket,
+      ticket,
       onOpen: (socket) => {
         this.write(emptyFrame);
         this.#frames = socket;

@@ -76,6 +76,8 @@ export interface PeersHost extends SnapshotHost, FetchHost {
   /** Called with the claims of an admitted member about its disk. */
   diskClaimed(hello: Hello, diskClaims: DiskClaims): void;
   unreachable(to: MemberId): void;
+  /** Called when the process of a member has stopped, after its last message. Not every stop is detected. */
+  peerStopped(peer: MemberId): void;
   forwarded(from: MemberId, forward: Forward): void;
   forwardReplied(from: MemberId, reply: ForwardReply): void;
   forwardsBroken(to: MemberId): void;
@@ -352,6 +354,8 @@ export class GrpcPeers implements Peers {
           host.peerReached(hello);
         },
         onUnreachable: (to) => host.unreachable(to),
+        isReceiving: () => this.#incoming.has(memberId),
+        onStopped: () => host.peerStopped(memberId),
         onDiskClaims: (hello, diskClaims) => host.diskClaimed(hello, diskClaims),
         onFailed: ({ reason, refusal, isUnreached }) => {
           // During a bootstrap, members refuse each other until they are ready. This needs no action.
@@ -400,6 +404,7 @@ export class GrpcPeers implements Peers {
       onClosed: (stream) => {
         this.#consumptions.delete(stream);
         if (this.#incoming.get(stream.memberId) === stream) this.#incoming.delete(stream.memberId);
+        this.#links.get(stream.memberId)?.messages.streamClosed();
       },
       report: (message) => this.#report(call.getPeer(), message),
     });

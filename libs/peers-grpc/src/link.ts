@@ -101,10 +101,10 @@ export class Link {
       credentials: this.#credentials,
       ...(contextOf && { contextOf }),
       refuse,
-      onOpen: (peerHello) => {
+      onOpen: (peerHello, port) => {
         opened = true;
         this.#backoffMs = backoffMsMin;
-        onOpen(peerHello);
+        onOpen(peerHello, port);
       },
       onFrame,
       onClosed: (closed) => {

@@ -1,11 +1,12 @@
 import type { MemberId, PeerMessage } from '@env-cli/raft';
-import { type Hello, protocolRange, type DiskClaims } from '@env-cli/replica';
+import { detectStop, type DiskClaims, type Hello, protocolRange } from '@env-cli/replica';
 import { ByteReader, ByteWriter } from '@env-cli/support';
 
 import { CommitNotices, withoutRepeatedNotices } from './commit-notices.ts';
 import { readConsumptionReport } from './consumption-reporter.ts';
 import { Link, type LinkOptions } from './link.ts';
 import { appendBytes, inProtocol, wireBytesOf, writePeerMessage } from './peer-message.ts';
+import type { PeerPort } from './peer-port.ts';
 import { peersService } from './peers-service.ts';
 
 /**
@@ -27,6 +28,10 @@ export interface MessageLinkOptions extends Omit<LinkOptions, 'method' | 'onFram
   readonly memberId: MemberId;
   /** Called when messages were lost. */
   readonly onUnreachable: (to: MemberId) => void;
+  /** Whether the stream of messages from the member to this one is open. */
+  readonly isReceiving: () => boolean;
+  /** Called when the process of the member has stopped. */
+  readonly onStopped: () => void;
   /** Called with the claims of the member that sent `hello` about its disk. */
   readonly onDiskClaims: (hello: Hello, diskClaims: DiskClaims) => void;
 }
@@ -39,6 +44,8 @@ export class MessageLink {
   readonly #notices = new CommitNotices(() => this.flush());
   /** The hello received on the current or last stream. */
   #hello: Hello | null = null;
+  /** The address of that stream. */
+  #port: PeerPort | null = null;
   #waiting: PeerMessage[] = [];
   #sentBytes = 0;
   #consumedBytes = 0;
@@ -54,20 +61,23 @@ export class MessageLink {
     this.#link = new Link({
       ...options,
       method: peersService.Messages,
-      onOpen: (hello) => {
+      onOpen: (hello, port) => {
+        this.#port?.cancelProbe();
+        this.#port = port;
         this.#hello = hello;
         this.#notices.setAwaited(true);
         this.#sentBytes = 0;
         this.#consumedBytes = 0;
         this.#full = false;
         this.#hasProgress = true;
-        options.onOpen(hello);
+        options.onOpen(hello, port);
       },
       onFrame: (bytes) => this.#consumed(bytes),
       onBroken: () => {
         this.#droppedMessages += this.#waiting.length;
         this.#waiting = [];
         options.onUnreachable(options.memberId);
+        this.streamClosed();
       },
     });
   }
@@ -126,7 +136,20 @@ export class MessageLink {
     }
   }
 
+  /** Called when a stream of messages to or from the member has closed. Checks whether its process has stopped. */
+  streamClosed(): void {
+    const port = this.#port;
+    if (port === null) return;
+    detectStop({
+      mayHaveProxy: port.mayHaveProxy,
+      isConnected: () => this.open || this.#options.isReceiving(),
+      probe: (done) => port.probe(done),
+      stopped: this.#options.onStopped,
+    });
+  }
+
   close(): void {
+    this.#port?.cancelProbe();
     this.#notices.close();
     this.#link.close();
   }

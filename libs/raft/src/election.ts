@@ -7,11 +7,28 @@ import { hasRecentLeaderContact, leaderOf } from './member-state.ts';
 import type { PreVoteReply, PreVoteRequest, VoteReply, VoteRequest } from './message.ts';
 import { tally } from './quorum.ts';
 import { becomeFollower, leaveRole, raiseTerm, restartElectionTimer } from './roles.ts';
+import { betterOf, type Contender, type Succession } from './succession.ts';
 
 /** The election timeout elapsed without a message from the leader. */
 export function onElectionTimeout(member: MemberState): void {
   if (canCampaign(member)) return startPreVote(member);
   becomeFollower(member, member.term, null);
+}
+
+/** The process of a peer has stopped. If it was the leader, this member campaigns without waiting for its election timeout. */
+export function onPeerStopped(member: MemberState, peer: MemberId): void {
+  if (leaderOf(member) !== peer) return;
+  if (!canCampaign(member)) return becomeFollower(member, member.term, null);
+  const { lastIndex, lastTerm } = member.log;
+  member.succession = { best: { id: member.id, lastIndex, lastTerm }, ticksLeft: member.limits.electionTicks };
+  // The report can be wrong. Members that still follow the leader then refuse the pre-vote.
+  startPreVote(member);
+}
+
+/** The best contender repeats its requests, because a member that must not campaign does not show that it has noticed the stop. */
+export function onSuccessionTick(member: MemberState, succession: Succession): void {
+  if (--succession.ticksLeft === 0) member.succession = null;
+  else if (succession.best.id === member.id) requestVotes(member, preVoteRequestOf(member));
 }
 
 /** The leader transfers its leadership to this member. If this member must not campaign, the transfer of the leader times out. */
@@ -38,10 +55,12 @@ function startPreVote(member: MemberState): void {
   restartElectionTimer(member);
   const votes = new Map([[member.id, true]]);
   member.role = { kind: 'pre-candidate', votes };
-  const term = (member.term + 1) as Term;
   if (tally(member.configuration, votes) === 'won') return startElection(member, false);
-  const { lastIndex, lastTerm } = member.log;
-  requestVotes(member, { kind: 'pre-vote-request', term, lastIndex, lastTerm });
+  requestVotes(member, preVoteRequestOf(member));
+}
+
+function preVoteRequestOf({ term, log: { lastIndex, lastTerm } }: MemberState): PreVoteRequest {
+  return { kind: 'pre-vote-request', term: (term + 1) as Term, lastIndex, lastTerm };
 }
 
 /** Moves to the next term and votes for itself. Both are durable before a message announces them. */
@@ -66,16 +85,26 @@ export function onOwnVoteStored(member: MemberState, sequence: number): void {
 
 export function onPreVoteRequest(member: MemberState, from: MemberId, { term, lastIndex, lastTerm }: PreVoteRequest): void {
   const canVote = term > member.term || (term === member.term && canVoteFor(member, from));
-  const { log, out } = member;
+  const { log, out, succession } = member;
   const isUpToDate = log.isUpToDate(lastIndex, lastTerm);
-  const granted = canVote && !hasRecentLeaderContact(member) && isUpToDate;
+  const isEligible = canVote && !hasRecentLeaderContact(member) && isUpToDate;
+  const granted = isEligible && acceptContender(member, { id: from, lastIndex, lastTerm });
   out.sendWhenDurable(from, { kind: 'pre-vote-reply', term: granted ? term : member.term, granted });
-  if (granted && member.yieldsPreVote && member.role.kind === 'pre-candidate' && from < member.id)
-    becomeFollower(member, member.term, null);
+  const yields = succession !== null || (member.yieldsPreVote && from < member.id);
+  if (granted && yields && member.role.kind === 'pre-candidate') becomeFollower(member, member.term, null);
+  // The sender may have refused this member before it noticed that the leader had stopped.
+  if (canVote && succession?.best.id === member.id) out.sendWhenDurable(from, preVoteRequestOf(member));
   // This member must not campaign. The other member may lack the reason and would then request this vote forever.
   if (isUpToDate || isVoter(member.configuration, member.id)) return;
   const { commitIndex } = log;
   out.send(from, { kind: 'committed', term: member.term, commit: commitIndex, commitTerm: log.termAt(commitIndex)! });
+}
+
+/** Records a contender for the succession of a stopped leader. Returns false if this member knows a better one. */
+function acceptContender({ succession }: MemberState, contender: Contender): boolean {
+  if (succession === null) return true;
+  succession.best = betterOf(succession.best, contender);
+  return succession.best.id === contender.id;
 }
 
 /** Handles a request of the current term. Refuses a request of an earlier term. */
@@ -96,6 +125,8 @@ function canVoteFor(member: MemberState, candidate: MemberId): boolean {
 /** A granted reply has the requested term. A refusal has the term of its sender. */
 export function onPreVoteReply(member: MemberState, from: MemberId, { term, granted }: PreVoteReply): void {
   if (member.role.kind !== 'pre-candidate' || (granted && term !== member.term + 1)) return;
+  // The sender can still grant the pre-vote, after it has noticed that the leader has stopped.
+  if (!granted && member.succession !== null) return;
   countVote(member, from, granted);
 }
 

@@ -71,6 +71,8 @@ export type Message =
    * A message to this member was not delivered. This notification is optional. It only stops pipelining until the member replies.
    */
   | { readonly kind: 'unreachable'; readonly to: MemberId }
+  /** The process of another member has stopped. This notification is optional, and safety does not depend on its truth. */
+  | { readonly kind: 'peer-stopped'; readonly peer: MemberId }
   /** The replica was paused for longer than an election timeout, or it wants to stop. A leader gives up its leadership. */
   | { readonly kind: 'step-down' };
 

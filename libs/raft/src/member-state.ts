@@ -11,6 +11,7 @@ import type { Proposals } from './proposals.ts';
 import { ReadRequests } from './read-requests.ts';
 import type { ReadRounds } from './read-rounds.ts';
 import { StepOutput } from './step-output.ts';
+import type { Succession } from './succession.ts';
 
 /** The complete state of one member. The functions in the files next to it implement the protocol. */
 export interface MemberState {
@@ -40,6 +41,8 @@ export interface MemberState {
   electionElapsed: number;
   /** The member campaigns when `electionElapsed` reaches this value. It is drawn again for each timeout. */
   electionTimeout: number;
+  /** Set for one election timeout after the leader has stopped. A later term or a message of the leader ends it. */
+  succession: Succession | null;
   /** Ticks since the last round of heartbeats. On a follower, ticks since the last retry of its read request. */
   heartbeatElapsed: number;
   /** The last heartbeat round of earlier leaderships of this process. */
@@ -119,6 +122,7 @@ export function createMember(options: RaftOptions, initial: InitialState): Membe
     role: { kind: 'follower', leader: null },
     electionElapsed: 0,
     electionTimeout: limits.electionTicks + options.random(limits.electionTicks),
+    succession: null,
     heartbeatElapsed: 0,
     lastRound: 0,
     lastLoadId: 0,

@@ -2,7 +2,7 @@ import { assert, unreachable } from '@env-cli/support';
 
 import { applyCommitted, onLoadedForApply } from './applying.ts';
 import type { Effect, InitialState, Message, RaftOptions, Role, Status } from './interface.ts';
-import { onElectionTimeout, onOwnVoteStored } from './election.ts';
+import { onElectionTimeout, onOwnVoteStored, onPeerStopped, onSuccessionTick } from './election.ts';
 import type { Entry, Index, MemberId, Term } from './entry.ts';
 import { onSnapshotInstalled } from './following.ts';
 import { onLeaderTick, onPropose } from './leading.ts';
@@ -129,6 +129,8 @@ export class Raft {
         return undefined;
       case 'unreachable':
         return withFollower(member, { to: message.to, term: member.term }, onUnreachable);
+      case 'peer-stopped':
+        return onPeerStopped(member, message.peer);
       case 'step-down':
         return member.role.kind === 'leader' ? becomeFollower(member, member.term, null) : undefined;
       default:
@@ -147,6 +149,7 @@ export class Raft {
 
 function onTick(member: MemberState): void {
   if (member.role.kind === 'leader') return onLeaderTick(member, member.role);
+  if (member.succession !== null) onSuccessionTick(member, member.succession);
   if (++member.electionElapsed >= member.electionTimeout) return onElectionTimeout(member);
   if (++member.heartbeatElapsed < member.limits.heartbeatTicks) return undefined;
   member.heartbeatElapsed = 0;

@@ -9,6 +9,7 @@ export function raiseTerm(member: MemberState, term: Term): void {
   assert(term > member.term, 'terms only increase');
   member.term = term;
   member.votedFor = null;
+  member.succession = null;
 }
 
 /** Draws a new election timeout from [electionTicks, 2 × electionTicks) (raft.pdf §5.2). */
@@ -22,6 +23,7 @@ export function becomeFollower(member: MemberState, term: Term, leader: MemberId
   // A later term alone does not restart the timer. Otherwise a candidate that cannot win could delay one that can.
   if (member.role.kind !== 'follower' || leader !== null) restartElectionTimer(member);
   if (term > member.term) raiseTerm(member, term);
+  if (leader !== null) member.succession = null;
   leaveRole(member, leader);
   member.role = { kind: 'follower', leader };
 }

@@ -56,3 +56,4 @@ export { planStart, type StartPlan, type StateAtStart } from './start-plan.ts';
 export type { ReplicaView } from './replica-view.ts';
 export type { ChangeResult, TransferResult } from './pending-changes.ts';
 export { leaderRankLast, locationNamePattern, type MemberLocation, noLocation } from './member-location.ts';
+export { detectStop, type PortState } from './stop-detection.ts';

@@ -226,6 +226,13 @@ export class Replica {
     this.#enqueueInput({ kind: 'unreachable', to });
   }
 
+  /** Called when the process of another member has stopped, after its last message. See `detectStop`. */
+  peerStopped(peer: MemberId): void {
+    if (peer === this.#leader)
+      this.#ports.report(`the leader, member ${peer}, has stopped: its peer address refuses connections`);
+    this.#enqueueInput({ kind: 'peer-stopped', peer });
+  }
+
   /** Proposes commands from this member's API. The replica takes ownership of the batch. */
   propose(batch: ProposalBatch): void {
     this.#enqueue(batch, null);

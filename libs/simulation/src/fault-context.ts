@@ -1,5 +1,6 @@
 import type { MembershipChange } from '@env-cli/raft';
 
+import { Connections } from './connections.ts';
 import type { Disks, SimulatedMember } from './simulated-member.ts';
 import { drawChanges, isMinority, nonsenseIn, wholeAgain } from './random-changes.ts';
 import type { Network } from './network.ts';
@@ -22,6 +23,7 @@ export class FaultContext {
   readonly members: readonly SimulatedMember[];
   readonly electionMs: number;
   readonly newcomers: Newcomers;
+  readonly connections: Connections;
   /** Older copies of disks. */
   readonly copies = new Map<SimulatedMember, Disks>();
   readonly #registrar: Registrar & Flooder;
@@ -41,6 +43,7 @@ export class FaultContext {
     this.electionMs = electionMs;
     this.#registrar = registrar;
     this.newcomers = new Newcomers(this, createMember, registrar);
+    this.connections = new Connections(this);
   }
 
   /** Whether the faults have ended. */

@@ -1,4 +1,6 @@
+import { harmlessCauses } from './connections.ts';
 import type { FaultContext } from './fault-context.ts';
+import type { RunSettings } from './settings.ts';
 import type { SimulatedMember } from './simulated-member.ts';
 import { peerMessageKinds, unreliableNetwork } from './network.ts';
 import { Random } from './random.ts';
@@ -382,6 +384,14 @@ const faults = {
       return true;
     },
   },
+  'close connections of the leader': {
+    weight: 4,
+    happen: ({ leader, members, connections }, random) => {
+      const peers = random.chance(0.5) ? members : [random.pick(members)];
+      const cause = random.chance(0.5) ? 'rejecting firewall' : random.pick(harmlessCauses);
+      return leader !== null && connections.break(leader, peers, cause, random);
+    },
+  },
 } as const satisfies Record<string, Fault>;
 
 export type FaultKind = keyof typeof faults;
@@ -397,12 +407,14 @@ interface PlannedFault {
 }
 
 /**
- * Draws the faults of a run: one about every `everyMs`, until `untilMs`. Each run prefers some kinds and omits others, because
- * some bugs need many faults of one kind.
+ * Draws the faults of a run: one about every `faultEveryMs`, for `faultsMs`. Each run prefers some kinds and omits others,
+ * because some bugs need many faults of one kind.
  */
-export function planFaults(random: Random, everyMs: number, untilMs: number): PlannedFault[] {
+export function planFaults(random: Random, settings: RunSettings): PlannedFault[] {
+  const { faultEveryMs: everyMs, faultsMs: untilMs, closesConnections } = settings;
   const planned: PlannedFault[] = [];
   const lots: FaultKind[] = faultKinds.flatMap((kind) => {
+    if (kind === 'close connections of the leader' && !closesConnections) return [];
     const often = random.pick([0, 1, 1, 4]);
     return Array.from({ length: faults[kind].weight * often }, () => kind);
   });

@@ -385,4 +385,29 @@ export const mutants: readonly Mutant[] = [
       ),
     ],
   },
+  {
+    bug: null,
+    name: 'followers of a stopped leader wait for the election timeout',
+    edits: [edit('raft', 'onPeerStopped', 'startPreVote(member)', 'undefined')],
+  },
+  {
+    bug: null,
+    name: 'followers of a stopped leader grant each other their pre-votes',
+    edits: [edit('raft', 'acceptContender', 'succession === null', 'true')],
+  },
+  {
+    bug: null,
+    name: 'a follower skips the pre-vote if it considers the leader stopped',
+    edits: [edit('raft', 'onPeerStopped', 'startPreVote(member)', 'startElection(member, false)')],
+  },
+  {
+    bug: null,
+    name: 'a closed connection counts as a stopped process',
+    edits: [edit('replica', 'detectStop', "state === 'refused'", 'true')],
+  },
+  {
+    bug: null,
+    name: 'the refusal of a proxy counts as a stopped process',
+    edits: [edit('replica', 'detectStop', 'peer.mayHaveProxy', 'false')],
+  },
 ];

@@ -144,7 +144,7 @@ if (isFullRun)
   });
 
 test('a simulated client creates its mirror again if rights changed before the first attempt was applied', () => {
-  expect(simulate({ seed: 50_824 }).violation).toBeNull();
+  expect(simulate({ seed: 50_824, reduce: (drawn) => ({ ...drawn, closesConnections: false }) }).violation).toBeNull();
 });
 
 test('a member is admitted after a late message of its previous process', () => {

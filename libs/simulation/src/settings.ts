@@ -15,6 +15,8 @@ export interface RunSettings {
   readonly faultEveryMs: number;
   /** The probability of a crash at each crash point. */
   readonly crashProbability: number;
+  /** Whether members notice closed connections. Otherwise each crash is silent, like a power failure. */
+  readonly closesConnections: boolean;
 }
 
 /**
@@ -26,7 +28,7 @@ export function drawSettings(random: Random): RunSettings {
   const electionTicks = 10;
   const electionMs = tickMs * electionTicks;
   const bad = random.chance(0.7);
-  const settings: RunSettings = {
+  const settings: Omit<RunSettings, 'closesConnections'> = {
     memberCount: random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]),
     member: {
       tickMs,
@@ -73,7 +75,11 @@ export function drawSettings(random: Random): RunSettings {
     faultEveryMs: random.span(0.5, 4) * electionMs,
     crashProbability: random.pick([0, 0.0005, 0.003]),
   };
-  // This is drawn last, so that it does not change the other settings of a recorded seed.
+  // These are drawn last, so that they do not change the other settings of a recorded seed.
   const { member } = settings;
-  return { ...settings, member: { ...member, raft: { ...member.raft, yieldsPreVote: random.chance(0.25) } } };
+  return {
+    ...settings,
+    member: { ...member, raft: { ...member.raft, yieldsPreVote: random.chance(0.25) } },
+    closesConnections: random.chance(0.5),
+  };
 }

@@ -8,6 +8,7 @@ import { type DiskCounts, LogDisk } from './disk-log.ts';
 import { SeenDisk } from './disk-seen.ts';
 import { StateDisk } from './disk-state.ts';
 import { checkAlarms, checkEqual, checkRoster, checkWrites } from './end-checks.ts';
+import { checkFailover } from './failover-checks.ts';
 import { type FaultKind, Faults, planFaults } from './faults.ts';
 import { bootstrapTables } from './bootstrap.ts';
 import { FaultContext } from './fault-context.ts';
@@ -102,7 +103,8 @@ export function simulate(options: RunOptions): Run {
   const members = new Map<MemberId, SimulatedMember>();
   const list: SimulatedMember[] = [];
   const deathDraws = Random.of(seed, 'deaths');
-  let crashProbability = settings.crashProbability;
+  const connectionDraws = Random.of(seed, 'connections');
+  let crashProbability = 0;
   let snapshotsInstalled = 0;
   let installsFailed = 0;
   let olderDisksRefused = 0;
@@ -123,7 +125,10 @@ export function simulate(options: RunOptions): Run {
     },
     installed: () => snapshotsInstalled++,
     installFailed: () => installsFailed++,
-    died: (member) => faultContext.died(member, deathDraws.chance(0.3) ? deathDraws.span(0, 0.3) : deathDraws.span(0, 4)),
+    died: (member) => {
+      if (settings.closesConnections) faultContext.connections.crashed(member, connectionDraws);
+      faultContext.died(member, deathDraws.chance(0.3) ? deathDraws.span(0, 0.3) : deathDraws.span(0, 4));
+    },
     refused: () => olderDisksRefused++,
     transferReported: (kind) => leadershipTransfers[kind]++,
     trace: line,
@@ -146,7 +151,7 @@ export function simulate(options: RunOptions): Run {
   };
   const faultContext = new FaultContext({ timeline, network, members: list, electionMs }, createMember, clients);
   const faults = new Faults(seed, faultContext, line);
-  const planned = planFaults(Random.of(seed, 'faults'), settings.faultEveryMs, settings.faultsMs);
+  const planned = planFaults(Random.of(seed, 'faults'), settings);
   line(`seed ${seed}: ${JSON.stringify(settings)}`);
 
   let agreedIndex = 0;
@@ -162,10 +167,18 @@ export function simulate(options: RunOptions): Run {
   try {
     for (const member of list) member.start();
     clients.start(list, { keys: Random.of(seed, 'custody'), access: Random.of(seed, 'access') });
+    if (settings.closesConnections)
+      checkFailover(faultContext, connectionDraws, {
+        runUntil: (done) => runUntil(done, healElections * electionMs, 'no leader is elected'),
+        effects: context.effects,
+      });
+    const faultsEndMs = timeline.nowMs + settings.faultsMs;
+    crashProbability = settings.crashProbability;
     network.conditions = settings.weather;
     faults.run(planned.filter(({ number }) => keepsFault(number)));
-    runUntil(() => timeline.nowMs > settings.faultsMs, Infinity, 'the faults do not end');
+    runUntil(() => timeline.nowMs > faultsEndMs, Infinity, 'the faults do not end');
     line('the faults have ended');
+    faultContext.connections.check();
     crashProbability = 0;
     network.conditions = reliableNetwork;
     faultContext.end();

@@ -695,6 +695,10 @@ export class SimulatedMember implements WatchedMember, Listener {
     this.#do((incarnation) => incarnation.replica.forwardReplied(from, answer));
   }
 
+  peerStopped(peer: MemberId): void {
+    this.#do((incarnation) => incarnation.replica.peerStopped(peer));
+  }
+
   forwardsBroken(to: MemberId): void {
     this.#do((incarnation) => incarnation.replica.forwardsBroken(to));
   }

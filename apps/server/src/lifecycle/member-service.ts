@@ -63,7 +63,7 @@ async function start(options: OptionValues, log: Log, signal: AbortSignal, times
   }
 }
 
-/** Without a transfer, the other members would notice the missing leader only after an election timeout. */
+/** Without a transfer, the other members could not elect a leader before this one has closed its connections. */
 async function transferLeadership(member: Member, options: OptionValues, log: Log): Promise<void> {
   const { role, memberId, members } = member.view();
   const others = members.filter((other) => other.voter && other.connected && other.memberId !== memberId);

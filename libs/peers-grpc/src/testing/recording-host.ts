@@ -28,6 +28,7 @@ export class RecordingHost implements PeersHost {
   readonly refusals: HelloRefusal[] = [];
   readonly reports: string[] = [];
   readonly lost: number[] = [];
+  readonly stoppedPeers: number[] = [];
   readonly unanswered: number[] = [];
   readonly chunks: Uint8Array[] = [];
   snapshotProblem: string | null = null;
@@ -132,6 +133,10 @@ export class RecordingHost implements PeersHost {
 
   forwardReplied(from: MemberId, reply: ForwardReply): void {
     this.replies.push([from, reply]);
+  }
+
+  peerStopped(peer: MemberId): void {
+    this.stoppedPeers.push(peer);
   }
 
   forwardsBroken(to: MemberId): void {

@@ -53,6 +53,10 @@ class Scenario {
     // The member can send but receives nothing.
     deafen: (name) => this.#cluster.cut((_from, to) => to === idOf(name ?? '')),
     heal: () => this.#cluster.heal(),
+    // `stopped A B C`: B and C are notified that the process of A has stopped.
+    stopped: (peer, ...names) => {
+      for (const name of names) this.#at(name).step({ kind: 'peer-stopped', peer: idOf(peer ?? '') });
+    },
     hold: (what, name) => this.#hold(what, name, true),
     free: (what, name) => this.#hold(what, name, false),
     flush: (name, count = '1') => this.#at(name).flush(Number(count)),

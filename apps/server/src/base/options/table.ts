@@ -182,7 +182,7 @@ export const optionTable = {
     'election-timeout-max',
     duration(1_000, 86_400_000),
     10_000,
-    'Limit for the election timeout, which is `heartbeat_interval` times `election_ticks`. The member does not start with a longer one. After the leader fails, the cluster accepts no writes for one to two election timeouts. Raise the limit only if that is acceptable.',
+    'Limit for the election timeout, which is `heartbeat_interval` times `election_ticks`. The member does not start with a longer one. After the machine of the leader fails, the cluster accepts no writes for one to two election timeouts. Raise the limit only if that is acceptable.',
   ),
   'distributed.slow_leader_timeout': option(
     'slow-leader-timeout',

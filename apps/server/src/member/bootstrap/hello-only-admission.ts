@@ -66,6 +66,7 @@ export abstract class HelloOnlyAdmission implements PeersHost {
   forwarded(): void {}
   forwardReplied(): void {}
   forwardsBroken(): void {}
+  peerStopped(): void {}
   peerReached(): void {}
   refusedBy(): void {}
 }

@@ -135,6 +135,10 @@ export class PeerAdmission implements PeersHost {
     this.#services?.replica.forwardReplied(from, reply);
   }
 
+  peerStopped(peer: MemberId): void {
+    this.#services?.replica.peerStopped(peer);
+  }
+
   forwardsBroken(to: MemberId): void {
     this.#services?.replica.forwardsBroken(to);
   }
