@@ -254,6 +254,16 @@ export class VariableCursor {
     return this.#changed as Revision;
   }
 
+  get isHashed(): boolean {
+    return isHashed(this.#flags);
+  }
+
+  /** Compares without a view, which costs more than the comparison. */
+  hasHash(hash: Uint8Array): boolean {
+    for (let at = 0; at < secretHashBytes; at++) if (hash[at] !== this.#bytes[this.#hashStart + at]) return false;
+    return this.isHashed;
+  }
+
   /** The keyed hash of a secret or sealed value; null for a plain variable. */
   get hash(): Uint8Array | null {
     return isHashed(this.#flags) ? this.#bytes.subarray(this.#hashStart, this.#hashStart + secretHashBytes) : null;
@@ -278,7 +288,7 @@ export class VariableCursor {
     const nonceStart = (this.hasDetails ? this.#detailsEnd : this.#commentEnd) + keyIdBytes;
     return {
       kind: 'sealed',
-      keyId: new ByteReader(this.#bytes.subarray(nonceStart - keyIdBytes, nonceStart)).u32(),
+      keyId: new ByteReader(this.#bytes, nonceStart - keyIdBytes).u32(),
       nonce: this.#bytes.subarray(nonceStart, nonceStart + nonceBytes),
       bytes: this.valueBytes,
       plainLengthBytes: this.#plainLength,

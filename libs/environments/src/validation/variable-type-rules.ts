@@ -81,8 +81,10 @@ function startsAsNumber(value: Uint8Array): boolean {
 /** Checks for a scheme and further characters, without spaces and control characters. The rest depends on the scheme. */
 function isUrl(value: Uint8Array): boolean {
   // Most values have no colon near the start. This search is cheaper than decoding them.
-  const colon = value.subarray(0, schemeBytesMax - 1).indexOf(0x3a);
-  if (colon < 1 || !scheme.test(String.fromCharCode(...value.subarray(0, colon + 2)))) return false;
+  const end = Math.min(value.length, schemeBytesMax - 1);
+  let colon = 0;
+  while (colon < end && value[colon] !== 0x3a) colon++;
+  if (colon === end || !scheme.test(String.fromCharCode(...value.subarray(0, colon + 2)))) return false;
   return value.every((byte) => byte > 0x20 && byte !== 0x7f);
 }
 
@@ -92,10 +94,11 @@ const jsonWords = new Set(['true', 'false', 'null']);
 const jsonWordBytesMax = 5;
 
 function isJson(value: Uint8Array): boolean {
-  let [start, end] = [0, value.length];
+  let start = 0;
+  let end = value.length;
   while (start < end && isJsonSpace(value[start]!)) start++;
   while (end > start && isJsonSpace(value[end - 1]!)) end--;
-  const json = value.subarray(start, end);
+  const json = end - start === value.length ? value : value.subarray(start, end);
   if (startsAsNumber(json) && json.length <= numberBytesMax) return number.test(decodeUtf8(json));
   if (json.length <= jsonWordBytesMax && jsonWords.has(decodeUtf8(json))) return true;
   // Most values are not JSON, and a failed parse costs more than all other checks.
@@ -119,11 +122,9 @@ function isBase64(value: Uint8Array): boolean {
   const { length } = value;
   if (length % 4 !== 0) return false;
   const padding = length === 0 || value[length - 1] !== 0x3d ? 0 : value[length - 2] === 0x3d ? 2 : 1;
-  for (let i = 0; i < length - padding; i++) if (!isBase64Digit(value[i]!)) return false;
+  for (let i = 0; i < length - padding; i++) if (base64Digits[value[i]!] === 0) return false;
   return true;
 }
 
-function isBase64Digit(byte: number): boolean {
-  const isLetter = (byte >= 0x41 && byte <= 0x5a) || (byte >= 0x61 && byte <= 0x7a);
-  return isLetter || (byte >= 0x30 && byte <= 0x39) || byte === 0x2b || byte === 0x2f;
-}
+/** 1 for each digit. The processor cannot predict comparisons with the characters of a random key. */
+const base64Digits = Uint8Array.from({ length: 256 }, (_, byte) => Number(/[A-Za-z0-9+/]/.test(String.fromCharCode(byte))));

@@ -1,5 +1,4 @@
 import type { Revision, Variable, VariableCursor, VariableType, VariableValue } from '@env-cli/keyspace';
-import { equalBytes } from '@env-cli/support';
 
 import type { VariableInput } from '../commands/operation.ts';
 import { conformsTo, problemOfType, ruleOfType } from '../validation/variable-type-rules.ts';
@@ -67,6 +66,6 @@ function violatedRule({ value, type: given, facts }: VariableInput, type: Variab
 /** Whether the input has the same value as the variable. */
 function isUnchanged({ hash, facts }: VariableInput, before: VariableCursor, secret: boolean): boolean {
   if (facts === null || before.secret !== secret) return false;
-  if (before.hash === null || facts.isKept) return facts.unchangedSince === before.changedRevision;
-  return hash !== null && equalBytes(before.hash, hash);
+  if (!before.isHashed || facts.isKept) return facts.unchangedSince === before.changedRevision;
+  return hash !== null && before.hasHash(hash);
 }

@@ -21,10 +21,10 @@ export class CurrentVariables implements KnownVariables {
   }
 
   #environment(environment: string): VariableFinder | null {
-    // An invalid name is rejected later, with its position in the request.
-    if (!isEnvironmentName(environment)) return null;
     const known = this.#read.get(environment);
     if (known !== undefined) return known;
+    // An invalid name is rejected later, with its position in the request.
+    if (!isEnvironmentName(environment)) return null;
     const result = getEnvironment(this.#tables, { namespace: this.#namespace, name: environment, revision: null });
     const found = result.kind === 'found' ? new VariableFinder(result.environment) : null;
     this.#read.set(environment, found);

@@ -10,7 +10,7 @@ import { keyedHash } from '../secrets/keyed-hash.ts';
 import { pendingHash } from './write-body.ts';
 
 /** The properties of a variable that the preparation of a write needs. */
-export type KnownVariable = Pick<VariableCursor, 'secret' | 'type' | 'hash' | 'valueBytes' | 'changedRevision'>;
+export type KnownVariable = Pick<VariableCursor, 'secret' | 'type' | 'isHashed' | 'valueBytes' | 'changedRevision'>;
 
 /** The variables of a local state, which can be slightly outdated. */
 export interface KnownVariables {
@@ -38,13 +38,14 @@ export class UndeclaredInputs implements VariableInputs {
 
   input(environment: string, update: VariableUpdate, field: string): VariableInput {
     const common = commonInputOf(update, field);
-    const { secret, type } = common;
+    const { name, value, secret, type, comment } = common;
     if (secret === false) return common;
-    const text = common.value.bytes;
+    const text = value.bytes;
     const hash = pendingHash;
     if (secret === true && type !== null) return { ...common, hash };
     const types = type === null ? typesOfValue(text) : 0;
-    return { ...common, hash, facts: { types, unchangedSince: this.#unchangedSince(environment, update.name, text) } };
+    const facts = { types, unchangedSince: this.#unchangedSince(environment, name, text) };
+    return { name, value, secret, hash, type, comment, facts };
   }
 
   hasValue(environment: string, variable: string, text: string): Condition {
@@ -56,7 +57,7 @@ export class UndeclaredInputs implements VariableInputs {
   /** The revision since which the variable has had this plain value. 0 if it has another value. */
   #unchangedSince(environment: string, variable: string, text: Uint8Array): Revision {
     const cursor = this.#known.of(environment, variable);
-    const isUnchanged = cursor !== null && cursor.hash === null && equalBytes(cursor.valueBytes, text);
+    const isUnchanged = cursor !== null && !cursor.isHashed && equalBytes(cursor.valueBytes, text);
     return isUnchanged ? cursor.changedRevision : notHeld;
   }
 
