@@ -15,6 +15,7 @@ import { measureHttp } from './http.ts';
 import { measureLinks } from './links.ts';
 import { machine, noise, type Noise } from './machine.ts';
 import { summary, type Measurement, type Summary } from './measurement.ts';
+import { measureDeliveries } from './mirror-deliveries.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
 import { startOurs } from './our-cluster.ts';
 import { killOwnChildren } from '../support/own-children.ts';
@@ -201,6 +202,7 @@ if (options.help) {
     else if (options.http) printLine(await measureHttp(data));
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));
+    else if (options.deliveries) await measureDeliveries(data, options.against, printLine);
     else if (options.console) printLine(await measureConsole(data));
     else
       await (

@@ -22,7 +22,7 @@ export class MembersWatch {
 }
 
 /** The newest term that a member knows. Each election starts a new one. */
-export async function termOf(ours: OurCluster): Promise<number> {
+export async function termOf(ours: Pick<OurCluster, 'cluster'>): Promise<number> {
   return Math.max(...(await metricsOf(ours)).map((text) => metric(text, 'env_cli_raft_term')));
 }
 
@@ -36,7 +36,7 @@ function metric(text: string, series: string): number {
   return Number(line.slice(series.length));
 }
 
-async function metricsOf({ cluster }: OurCluster): Promise<string[]> {
+async function metricsOf({ cluster }: Pick<OurCluster, 'cluster'>): Promise<string[]> {
   return await Promise.all(
     cluster.members.map(async ({ metricsHost, metricsPort }) => {
       const response = await fetch(`http://${metricsHost}:${metricsPort}/metrics`, { signal: AbortSignal.timeout(requestMsMax) });

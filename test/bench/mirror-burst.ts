@@ -1,14 +1,13 @@
-import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 
+import { sdkOf } from './build.ts';
 import type { Measurement } from './measurement.ts';
 import type { OurCluster } from './our-cluster.ts';
 import { randomValues, variableBytes } from './payload.ts';
 import { loadBySdk } from './sdk-load.ts';
-import type { SlowConsulStats } from './slow-consul-child.ts';
+import { startSlowConsul } from './slow-consul.ts';
 import { figure } from './text-table.ts';
 import { ourRuns, type Times, timesOf } from './workloads.ts';
 
@@ -43,11 +42,9 @@ export async function measureMirrorBurst(
 ): Promise<MirrorBurst> {
   const { environments } = times;
   const run = ourRuns.find(({ id }) => id === 'W3 SDK')!;
-  const target = fork(new URL('./slow-consul-child.ts', import.meta.url), [String(responseMs)], {
-    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-  });
-  const [port] = (await once(target, 'message')) as [number];
-  const ours = await start({ CONSUL_HTTP_ADDR: `http://127.0.0.1:${port}` });
+  const target = await startSlowConsul(responseMs);
+  const ours = await start({ CONSUL_HTTP_ADDR: target.url });
+  const { connect } = await sdkOf(ours.build);
   const client = await connect(ours.cluster.addresses, { timeoutMs: 60_000 });
   try {
     await seed(client, environments);
@@ -68,9 +65,12 @@ export async function measureMirrorBurst(
     const together = await loadBySdk(ours, run, times);
     const { behind } = await client.mirrors.wait({ names: ['burst'], timeoutMs: waitMsMax });
     const seconds = (performance.now() - beganMs) / 1_000;
-    const { writes, inFlightMax } = await statsOf(target);
-    if (behind.length > 0 || writes < environments)
-      throw new Error(`only ${writes} of ${environments} environments were delivered`);
+    const { values, inFlightMax } = await target.stats(
+      Array.from({ length: environments }, (_, index) => `env-cli/${nameOf(index)}/VALUE`),
+    );
+    const delivered = values.filter((value) => value !== null).length;
+    if (behind.length > 0 || delivered < environments)
+      throw new Error(`only ${delivered} of ${environments} environments were delivered`);
     return {
       environments,
       ratePerSecond: environments / seconds,
@@ -82,7 +82,7 @@ export async function measureMirrorBurst(
   } finally {
     await client.close();
     await ours.cluster.close();
-    target.kill('SIGKILL');
+    target.close();
   }
 }
 
@@ -103,7 +103,7 @@ async function seed(client: Client, count: number): Promise<void> {
   let next = 0;
   const writer = async (): Promise<void> => {
     while (next < count) {
-      await client.environments.set(`burst/${String(next++).padStart(6, '0')}`, { VALUE: value! }, { createIfAbsent: true });
+      await client.environments.set(nameOf(next++), { VALUE: value! }, { createIfAbsent: true });
     }
   };
   await Promise.all(Array.from({ length: seedInFlight }, writer));
@@ -120,12 +120,10 @@ async function allPending(client: Client, environments: number): Promise<void> {
   throw new Error('the members did not add all environments to the outbox in time');
 }
 
-async function statsOf(target: ChildProcess): Promise<SlowConsulStats> {
-  const reply = once(target, 'message');
-  target.send('stats');
-  return ((await reply) as [SlowConsulStats])[0];
+function nameOf(index: number): string {
+  return `burst/${String(index).padStart(6, '0')}`;
 }
 
-function peakMemoryMib(pid: number): number {
+export function peakMemoryMib(pid: number): number {
   return Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
 }

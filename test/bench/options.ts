@@ -32,6 +32,8 @@ export interface BenchOptions {
   readonly sdks: boolean;
   /** Measure inheritance instead of comparing with etcd. */
   readonly links: boolean;
+  /** Measure deliveries of mirrors instead of comparing with etcd. */
+  readonly deliveries: boolean;
   /** Measure the console in Chromium instead of comparing with etcd. */
   readonly console: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
@@ -66,6 +68,7 @@ Measures env-cli and etcd on this machine, one after the other, with three membe
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
   --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
+  --deliveries   measure M2 instead: the processor time of a delivery, and 10,000 deliveries to a slow target (two minutes)
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
@@ -98,6 +101,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       http: { type: 'boolean', default: false },
       sdks: { type: 'boolean', default: false },
       links: { type: 'boolean', default: false },
+      deliveries: { type: 'boolean', default: false },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
@@ -137,6 +141,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     http: values.http,
     sdks: values.sdks,
     links: values.links,
+    deliveries: values.deliveries,
     console: values.console,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),

@@ -1,7 +1,9 @@
 import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { LocalCluster } from '../support/cluster.ts';
+import { DueEnvironments } from '../support/due-environments.ts';
 import { HashicorpServer, hashicorpOrSkip, managementToken } from '../support/hashicorp-servers.ts';
 
 const bins = { consul: hashicorpOrSkip('consul'), nomad: hashicorpOrSkip('nomad') };
@@ -83,5 +85,22 @@ const isMissing = Object.values(bins).includes(null);
     );
     expect(mirrorsStuck).toMatchObject([{ mirror: 'denied', reason: 'dead-letter', state: 'target-error' }]);
     expect(mirrorsStuck[0]?.error).toMatch(/the token (has no permission|is missing)/);
+  }, 120_000);
+
+  const call = (key: string, init: RequestInit = {}): Promise<string> =>
+    fetch(`${consul.address}/v1/kv/${key}?raw`, { ...init, headers: { 'X-Consul-Token': managementToken } }).then((response) =>
+      response.text(),
+    );
+
+  test('among deliveries that share transactions, a foreign key blocks only its own environment', async () => {
+    const due = new DueEnvironments(100);
+    const keys = due.keysOf('shared');
+    await call(keys[42]!, { method: 'PUT', body: 'foreign' });
+    await due.create(client, ['shared'], 200);
+    await client.mirrors.resume('shared');
+    await until(async () => (await client.mirrors.list()).mirrors.find(({ name }) => name === 'shared')?.pendingCount === 0);
+    const values: string[] = [];
+    for (const key of keys) values.push(await call(key));
+    expect(values).toEqual(due.values.with(42, 'foreign'));
   }, 120_000);
 });

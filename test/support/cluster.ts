@@ -83,7 +83,7 @@ export const compiledMember = 'apps/server/dist/main.js';
 const loopbackHost = '127.0.0.1';
 
 /** All members on this machine with direct connections. */
-const loopback: MemberNetwork = {
+export const loopback: MemberNetwork = {
   hostOf: () => loopbackHost,
   launcherOf: () => [],
   reachedBy: async (_memberId, listen) => listen,

@@ -68,6 +68,7 @@ function findingOf(code: string, message: string, { host, hasClientCertificate, 
   if (/^ERR_SSL|^EPROTO$/.test(code)) return ['tls', 'TLS failed', 'check whether the server uses https'];
   if (code.startsWith('HPE_'))
     return ['connection', 'the response is not HTTP/1.1', 'check the port, and whether the server uses https'];
+  if (code === 'EMFILE') return ['connection', 'this process has too many open files', 'raise its limit (ulimit -n)'];
   if (code === 'ERR_INVALID_CHAR') return ['connection', 'a header contains a forbidden character', 'check the token'];
   if (/^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOENT)$/.test(code)) {
     return ['connection', 'the connection failed', 'check the address, and whether the server is running'];

@@ -16,35 +16,60 @@ export class Exchange {
   readonly #request: HttpRequest;
   readonly #url: URL;
   readonly #call: FailedCall;
+  readonly #agent: Agent;
   /** Why this side ended the call. Node.js then reports only a lost connection. */
   #ending: HttpError | null = null;
+  #bodyBytes = 0;
 
-  constructor(request: HttpRequest, url: URL, call: FailedCall) {
+  constructor(request: HttpRequest, url: URL, call: FailedCall, agent: Agent) {
     this.#request = request;
     this.#url = url;
     this.#call = call;
+    this.#agent = agent;
   }
 
   /** Resolves when the headers have arrived. */
-  async start(agent: Agent): Promise<HttpResponse<AsyncIterable<Buffer>>> {
-    const response = await this.#send(agent).catch((error: unknown) => Promise.reject(this.#explained(error)));
-    const { statusCode: status = 0, headers } = response;
-    const { host, proxy } = this.#call;
-    if (status === 407 && proxy !== null) {
-      response.destroy();
-      throw proxyFailureOf(status, host, proxy);
-    }
-    return { status, headers, body: this.#chunksOf(response) };
+  async start(): Promise<HttpResponse<AsyncIterable<Buffer>>> {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => this.#send(reject, resolve));
+    return { status: response.statusCode ?? 0, headers: response.headers, body: this.#chunksOf(response) };
   }
 
-  #send(agent: Agent): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      if (this.#request.signal?.aborted === true) throw this.#abortion();
+  /** Resolves when the body has arrived. It uses events, because an iterator is expensive for a short body. */
+  complete(): Promise<HttpResponse> {
+    return new Promise((resolve, reject) =>
+      this.#send(reject, (response) => {
+        const chunks: Buffer[] = [];
+        response.on('data', (chunk: Buffer) => {
+          if (this.#admits(chunk)) chunks.push(chunk);
+          else response.destroy(this.#ending!);
+        });
+        response.on('error', (error) => reject(this.#explained(error)));
+        response.on('end', () =>
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) }),
+        );
+      }),
+    );
+  }
+
+  #send(reject: (error: HttpError) => void, receive: (response: IncomingMessage) => void): void {
+    if (this.#request.signal?.aborted === true) return reject(this.#abortion());
+    const { host, proxy } = this.#call;
+    const fail = (error: unknown): void => reject(this.#explained(error));
+    try {
       const send = this.#url.protocol === 'https:' ? requestSecure : requestPlain;
-      const outgoing = send({ ...optionsOf(this.#request, this.#url), agent }, resolve).on('error', reject);
+      const outgoing = send(optionsOf(this.#request, this.#url, this.#agent)).on('error', fail);
+      outgoing.on('response', (response) => {
+        // From now on, the response reports whether it is complete.
+        outgoing.off('error', fail);
+        if (response.statusCode !== 407 || proxy === null) return receive(response);
+        response.destroy();
+        reject(proxyFailureOf(response.statusCode, host, proxy));
+      });
       this.#limit(outgoing, reject);
       outgoing.end(this.#request.body);
-    });
+    } catch (error) {
+      fail(error);
+    }
   }
 
   /** A request that waits for a connection reports no error when it is destroyed, so this method also calls `reject`. */
@@ -65,17 +90,13 @@ export class Exchange {
       signal?.removeEventListener('abort', abort);
     };
     signal?.addEventListener('abort', abort);
-    outgoing.once('close', release).once('error', release);
+    outgoing.on('close', release).on('error', release);
   }
 
   async *#chunksOf(response: IncomingMessage): AsyncIterable<Buffer> {
-    const { responseBytesMax = defaultResponseBytesMax } = this.#request;
-    let bytes = 0;
     try {
       for await (const chunk of response as AsyncIterable<Buffer>) {
-        bytes += chunk.length;
-        if (bytes > responseBytesMax)
-          throw new HttpError('too-large', 'EMSGSIZE', `the response has more than ${sizeOf(responseBytesMax)}`);
+        if (!this.#admits(chunk)) break;
         yield chunk;
       }
     } catch (error) {
@@ -83,6 +104,15 @@ export class Exchange {
     }
     // A response without a length ends normally when its connection is closed.
     if (this.#ending !== null) throw this.#ending;
+  }
+
+  /** Counts a chunk of the body. False: the body exceeds its limit, and the call must end. */
+  #admits({ length }: Buffer): boolean {
+    const { responseBytesMax = defaultResponseBytesMax } = this.#request;
+    this.#bodyBytes += length;
+    if (this.#bodyBytes <= responseBytesMax) return true;
+    this.#ending ??= new HttpError('too-large', 'EMSGSIZE', `the response has more than ${sizeOf(responseBytesMax)}`);
+    return false;
   }
 
   #abortion(): HttpError {
@@ -100,8 +130,13 @@ export class Exchange {
   }
 }
 
-function optionsOf({ path, socketPath, method = 'GET', headers, body, tls }: HttpRequest, url: URL): RequestOptions {
+function optionsOf(
+  { path, socketPath, method = 'GET', headers, body, tls }: HttpRequest,
+  url: URL,
+  agent: Agent,
+): RequestOptions {
   return {
+    agent,
     ...(socketPath === undefined ? destinationOf(url) : { socketPath }),
     ...(tls !== undefined && tlsOptionsOf(tls)),
     method,

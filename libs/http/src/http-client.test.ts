@@ -151,6 +151,19 @@ test('an endless response ends at the limit of its size, and a stalled response 
   expect(await errorOf({ url, timeoutMs: 50 })).toBe('timeout: there was no response within 0.05 s');
 });
 
+test.each([
+  ['ends early', 'content-length: 9\r\n\r\npart', /^connection/],
+  ['has a broken chunk', 'transfer-encoding: chunked\r\n\r\n1\r\na\r\nx', /^connection/],
+  ['is complete but too large', 'content-length: 6\r\n\r\nlonger', /^too-large/],
+])('a response that %s is an error', async (_fault, rest, error) => {
+  const url = await plain(({ socket }) => void socket.end(`HTTP/1.1 200 OK\r\n${rest}`));
+  expect(await errorOf({ url, responseBytesMax: 5 })).toMatch(error);
+});
+
+test('the error for too many open files names the limit', () => {
+  expect(clientOf().explain({ code: 'EMFILE' }, 'http://server.test').message).toContain('ulimit -n');
+});
+
 test('a signal ends a stream whose response has no length', async () => {
   const stop = new AbortController();
   const url = await plain(({ socket }) => void socket.write('HTTP/1.1 200 OK\r\n\r\nfirst'));

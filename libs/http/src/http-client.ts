@@ -33,18 +33,12 @@ export class HttpClient {
 
   /** Returns the response, with any status. Rejects with an {@link HttpError} if there is no complete response. */
   async send(request: HttpRequest): Promise<HttpResponse> {
-    const { status, headers, body } = await this.open(request);
-    const chunks: Buffer[] = [];
-    for await (const chunk of body) chunks.push(chunk);
-    return { status, headers, body: Buffer.concat(chunks) };
+    return await this.#exchangeOf(request).complete();
   }
 
   /** Like {@link send}, but returns when the headers have arrived. The caller must iterate over the body; leaving the loop ends the call. */
   async open(request: HttpRequest): Promise<HttpResponse<AsyncIterable<Buffer>>> {
-    const url = urlOf(request.url);
-    const proxy = request.socketPath === undefined ? proxyFor(url, this.#env) : null;
-    const call = this.#callOf(url, proxy, Boolean(request.tls?.cert));
-    return await new Exchange(request, url, call).start(this.#agentOf(url, proxy));
+    return await this.#exchangeOf(request).start();
   }
 
   /** The agent with which the SDK of a vendor reaches a URL. The agent of one `https://` URL is right for all of them. */
@@ -66,6 +60,12 @@ export class HttpClient {
   /** Closes all connections, which ends running calls. */
   close(): void {
     for (const agent of this.#agents.values()) agent.destroy();
+  }
+
+  #exchangeOf(request: HttpRequest): Exchange {
+    const url = urlOf(request.url);
+    const proxy = request.socketPath === undefined ? proxyFor(url, this.#env) : null;
+    return new Exchange(request, url, this.#callOf(url, proxy, Boolean(request.tls?.cert)), this.#agentOf(url, proxy));
   }
 
   #callOf(url: URL, proxy: Proxy | null, hasClientCertificate: boolean): FailedCall {

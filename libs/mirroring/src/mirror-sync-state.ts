@@ -30,6 +30,8 @@ export function syncStateOfEnvironment(
 export function syncStateOf(tables: ReadTables, mirror: MirrorRow, revision: Revision, scanMax: number): MirrorSyncState {
   if (mirror.phases.length > 0 || mirror.failedCount > 0) return 'behind';
   if (mirror.pendingCount === 0) return 'holds';
+  // A wait calls this function after each report, and the first row nearly always decides.
+  if (readOutbox(tables, mirror.id, '', 1).some(({ firstRevision }) => firstRevision <= revision)) return 'behind';
   const waiting = readOutbox(tables, mirror.id, '', scanMax);
   if (waiting.some(({ firstRevision }) => firstRevision <= revision)) return 'behind';
   return waiting.length < mirror.pendingCount ? 'unknown' : 'holds';

@@ -167,6 +167,11 @@ export class OutboxWorker {
     return this.#leadership?.worker(mirror)?.usage ?? null;
   }
 
+  /** Number of running deliveries. */
+  get deliveries(): number {
+    return this.#leadership?.deliveries ?? 0;
+  }
+
   /** Gauges for the metrics. */
   gauges(): {
     readonly deliveriesInFlight: number;
@@ -179,7 +184,7 @@ export class OutboxWorker {
   } {
     const leadershipNow = this.#leadership;
     return {
-      deliveriesInFlight: leadershipNow?.deliveries ?? 0,
+      deliveriesInFlight: this.deliveries,
       deliveriesWaiting: leadershipNow?.waiting ?? 0,
       valueBytes: leadershipNow?.valueBytes ?? 0,
       callsHanging: leadershipNow?.callsHanging ?? 0,

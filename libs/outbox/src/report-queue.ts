@@ -37,7 +37,7 @@ function contentHashOf(held: AttemptResult['held'], hash: KeyedHash): Uint8Array
 }
 
 function bytesOfHex(hex: string): Uint8Array {
-  return Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16));
+  return new Uint8Array(hex.length >> 1).map((_, at) => Number.parseInt(hex.slice(2 * at, 2 * at + 2), 16));
 }
 
 interface PendingReport {

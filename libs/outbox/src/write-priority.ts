@@ -24,8 +24,11 @@ const firstWaitingShare = 0.6;
 /** Share of the checks with waiting writes up to which the processor time counts as that of mirrors. */
 const aloneShareMax = 0.05;
 
-/** The processor time of a delivery before it is measured, and the limits of the measured value, in milliseconds. */
-const deliveryCpuMs = { initial: 1.5, min: 0.2, max: 20 } as const;
+/**
+ * The processor time of a delivery before it is measured, and the limits of the measured value, in milliseconds.
+ * Deliveries in a burst share calls and can cost less than the minimum, but the few that start beside writes cannot.
+ */
+const deliveryCpuMs = { initial: 1.5, min: 0.5, max: 20 } as const;
 
 /** Deliveries per second that always start, however little processor time the member gets. */
 const startsPerSecondMin = 5;

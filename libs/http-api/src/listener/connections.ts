@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
+
+import { openFilesMax } from '@env-cli/http';
 
 import type { Connection } from '../backend.ts';
 import { limits } from '../limits.ts';
@@ -42,12 +43,7 @@ export class Connections {
   }
 }
 
-/** Leaves half of the file descriptors to the log, the state and gRPC. Only Linux names their number in a file. */
+/** Leaves half of the file descriptors to the log, the state and gRPC. */
 export function connectionsMax(): number {
-  try {
-    const [, files = Infinity] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
-    return Math.min(limits.connectionsMax, Math.floor(Number(files) / 2));
-  } catch {
-    return limits.connectionsMax;
-  }
+  return Math.min(limits.connectionsMax, Math.floor(openFilesMax() / 2));
 }

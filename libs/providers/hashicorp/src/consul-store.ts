@@ -20,9 +20,18 @@ import {
 import { batchesOf, changedMeanwhile, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
 
-import { type Entry, type Operation, operationsMax, readEntries, refusedBy, writeEntries } from './consul-transaction.ts';
+import {
+  bytesOf,
+  type Entry,
+  type Operation,
+  operationsMax,
+  readEntries,
+  refusedBy,
+  sendTransaction,
+} from './consul-transaction.ts';
 import type { HashicorpTarget } from './hashicorp-target.ts';
 import type { HttpApi } from './http-api.ts';
+import { SharedTransactions } from './shared-transactions.ts';
 import { stampDocument, stampsInDocument } from './stamp-document.ts';
 
 /** Maximum size of the operations in a transaction, in bytes of Base64. Consul accepts requests of 512 KiB. */
@@ -41,6 +50,10 @@ export class ConsulStore implements StoreCalls {
   readonly #query: string;
   /** The time of the last successful check of the permission. */
   #permittedMs = -Infinity;
+  /** The running check of the permission. */
+  #permissionCheck: Promise<unknown> | null = null;
+  readonly #reads: SharedTransactions;
+  readonly #writes: SharedTransactions;
 
   constructor(target: HashicorpTarget, context: ProviderContext, api: HttpApi) {
     const datacenter = target.optionValues['datacenter']!;
@@ -48,6 +61,9 @@ export class ConsulStore implements StoreCalls {
     this.#context = context;
     this.#api = api;
     this.#query = datacenter === '' ? '' : `?dc=${datacenter}`;
+    const send = (operations: readonly Operation[], signal: AbortSignal) => sendTransaction(api, this.#query, operations, signal);
+    this.#reads = new SharedTransactions(send);
+    this.#writes = new SharedTransactions(send);
   }
 
   async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
@@ -134,7 +150,7 @@ export class ConsulStore implements StoreCalls {
   }
 
   #entries(keys: readonly string[], calls: ReadCalls): Promise<Map<string, Entry>> {
-    return readEntries(this.#api, this.#query, keys, calls);
+    return readEntries(keys, (operations) => this.#reads.execute(operations, (call) => calls.read(call)));
   }
 
   #stampKey(key: string): string {
@@ -169,7 +185,10 @@ export class ConsulStore implements StoreCalls {
     if (performance.now() - this.#permittedMs < permissionMs) return;
     const doing = `reading ${this.#target.prefix}`;
     const path = `/v1/kv/${encodeURI(this.#stampKey(this.#target.prefix))}permission${this.#query}`;
-    await calls.read((signal) => this.#api.send({ method: 'GET', path, doing }, signal));
+    this.#permissionCheck ??= calls
+      .read((signal) => this.#api.send({ method: 'GET', path, doing }, signal))
+      .finally(() => (this.#permissionCheck = null));
+    await this.#permissionCheck;
     this.#permittedMs = performance.now();
   }
 
@@ -215,13 +234,11 @@ export class ConsulStore implements StoreCalls {
     let left = batch;
     while (left.length > 0) {
       const planned = left;
-      const owners = planned.flatMap(({ step, operations }) => operations.map(() => step));
+
       try {
-        const result = await writeEntries(
-          this.#api,
-          this.#query,
+        const result = await this.#writes.execute(
           planned.flatMap(({ operations }) => operations),
-          calls,
+          (call) => calls.write(call),
         );
         if (result.kind === 'committed') {
           for (const { step } of planned) {
@@ -230,6 +247,7 @@ export class ConsulStore implements StoreCalls {
           }
           return results;
         }
+        const owners = planned.flatMap(({ step, operations }) => operations.map(() => step));
         const failed = new Map([...result.problems].map(([index, problem]) => [owners[index], problem]));
         if (failed.size === 0)
           throw new TargetError('unavailable', `writing ${planned[0]!.step.key}: Consul rejected the transaction`);
@@ -259,7 +277,7 @@ function transactionsOf(steps: readonly PlannedStep[]): PlannedStep[][] {
   let operations = operationsMax;
   let bytes = 0;
   for (const planned of steps) {
-    const size = planned.operations.reduce((sum, { Key, Value }) => sum + Key.length + (Value?.length ?? 0) + 64, 0);
+    const size = bytesOf(planned.operations);
     if (operations + planned.operations.length > operationsMax || bytes + size > transactionBytesMax) {
       transactions.push([]);
       operations = 0;

@@ -1,10 +1,12 @@
-import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
+import { TargetError } from '@env-cli/outbox';
 import { batchesOf } from '@env-cli/provider-common';
 
 import type { ApiResponse, HttpApi } from './http-api.ts';
 
 /** Maximum number of operations in a transaction. */
 export const operationsMax = 64;
+
+const noBytes = new Uint8Array();
 
 /** One operation of a transaction. `Value` is Base64. */
 export interface Operation {
@@ -31,10 +33,8 @@ export type TransactionResult =
 
 /** Reads the existing ones of `keys`. */
 export async function readEntries(
-  api: HttpApi,
-  query: string,
   keys: readonly string[],
-  calls: ReadCalls,
+  execute: (operations: readonly Operation[]) => Promise<TransactionResult>,
 ): Promise<Map<string, Entry>> {
   const found = new Map<string, Entry>();
   for (const batch of batchesOf(keys, operationsMax)) {
@@ -43,11 +43,11 @@ export async function readEntries(
     while (left.length > 0) {
       const operations = left.map((Key): Operation => ({ Verb: 'get', Key }));
       const doing = `reading ${left[0]}`;
-      const result = resultOf(await calls.read((signal) => api.send(requestOf(operations, query, doing), signal)), doing);
+      const result = await execute(operations);
       if (result.kind === 'committed') {
         // Consul leaves out keys that the token must not read.
         if (left.some((key) => !result.entries.has(key))) throw refusedBy(doing);
-        for (const [key, entry] of result.entries) found.set(key, entry);
+        for (const key of left) found.set(key, result.entries.get(key)!);
         break;
       }
       const { problems } = result;
@@ -58,22 +58,26 @@ export async function readEntries(
   return found;
 }
 
-export async function writeEntries(
+/** Makes the call of one transaction. `query` selects the datacenter. */
+export async function sendTransaction(
   api: HttpApi,
   query: string,
   operations: readonly Operation[],
-  calls: WriteCalls,
+  signal: AbortSignal,
 ): Promise<TransactionResult> {
-  const doing = `writing ${operations[0]?.Key}`;
-  return resultOf(await calls.write((signal) => api.send(requestOf(operations, query, doing), signal)), doing);
+  // The operations can belong to several environments, and the status of one must not name the keys of another.
+  const doing = operations[0]?.Verb === 'get' ? 'reading keys' : 'writing keys';
+  const body = JSON.stringify(operations.map((KV) => ({ KV })));
+  return resultOf(await api.send({ method: 'PUT', path: `/v1/txn${query}`, body, doing }, signal), doing);
+}
+
+/** The approximate size of operations in a request. */
+export function bytesOf(operations: readonly Operation[]): number {
+  return operations.reduce((sum, { Key, Value }) => sum + Key.length + (Value?.length ?? 0) + 64, 0);
 }
 
 export function refusedBy(doing: string): TargetError {
   return new TargetError('refused', `${doing}: the token has no permission: see docs/mirrors-hashicorp.md`);
-}
-
-function requestOf(operations: readonly Operation[], query: string, doing: string) {
-  return { method: 'PUT', path: `/v1/txn${query}`, body: JSON.stringify(operations.map((KV) => ({ KV }))), doing } as const;
 }
 
 interface TransactionBody {
@@ -91,8 +95,9 @@ function resultOf({ status, body }: ApiResponse, doing: string): TransactionResu
   const { Results, Errors } = body as TransactionBody;
   if (status === 409)
     return { kind: 'rejected', problems: new Map((Errors ?? []).map(({ OpIndex, What }) => [OpIndex, problemOf(What)])) };
-  const entries = (Results ?? []).flatMap(({ KV }) => (KV === undefined ? [] : [[KV.Key, entryOf(KV)] as const]));
-  return { kind: 'committed', entries: new Map(entries) };
+  const entries = new Map<string, Entry>();
+  for (const { KV } of Results ?? []) if (KV !== undefined) entries.set(KV.Key, entryOf(KV));
+  return { kind: 'committed', entries };
 }
 
 /** The only place that reads a message of Consul. The message is not passed on. */
@@ -102,5 +107,5 @@ function problemOf(message: string): OperationProblem {
 }
 
 function entryOf({ Value, ModifyIndex }: { readonly Value: string | null; readonly ModifyIndex: number }): Entry {
-  return { bytes: new Uint8Array(Buffer.from(Value ?? '', 'base64')), index: ModifyIndex };
+  return { bytes: Value ? new Uint8Array(Buffer.from(Value, 'base64')) : noBytes, index: ModifyIndex };
 }

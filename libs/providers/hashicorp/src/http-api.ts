@@ -56,7 +56,7 @@ export class HttpApi {
     this.#client = new HttpClient({ env: this.#url.protocol === 'https:' ? env : {}, names });
   }
 
-  /** Rejects with a {@link TargetError} if the server did not process the request. */
+  /** Rejects with a {@link TargetError} if the server did not process the request. `signal` must have a time limit. */
   async send(sent: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
     const { doing } = sent;
     const { indexHeader } = this.#access;
@@ -95,7 +95,7 @@ export class HttpApi {
     };
     const tls = this.#url.protocol === 'https:' ? tlsOf(variables, env) : undefined;
     return await this.#client
-      .send({ url: this.#url, path, method, headers, body, tls, signal, responseBytesMax })
+      .send({ url: this.#url, path, method, headers, body, tls, signal, timeoutMs: null, responseBytesMax })
       .catch((error: HttpError) => Promise.reject(unansweredCall(error, doing)));
   }
 }

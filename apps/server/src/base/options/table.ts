@@ -463,7 +463,7 @@ export const optionTable = {
     'mirror-deliveries-max',
     integer(1, 1_000_000),
     10_000,
-    'Maximum number of concurrent deliveries, for all mirrors together.',
+    'Maximum number of concurrent deliveries, for all mirrors together. A low limit on open files reduces it.',
   ),
   'mirrors.scan_interval': option(
     'mirror-scan-interval',

@@ -1,3 +1,4 @@
+import { openFilesMax } from '@env-cli/http';
 import { NotDelivering, TargetError } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { BrokenInvariant } from '@env-cli/support';
@@ -10,6 +11,7 @@ import { framesOf } from '../../calls/errors/faults.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
+import { deliverySlotsOf } from './delivery-slots.ts';
 import { MemberOutbox } from './outbox.ts';
 import type { OutboxView } from './outbox-view.ts';
 
@@ -43,7 +45,8 @@ export interface OutboxParts {
 export function outboxService(member: Member, parts: OutboxParts): Service<Outbox> {
   const { options, providerSettings, secrets, audit, tracer, log, fail } = parts;
   const { 'mirrors.deliveries_max': deliveriesMax, 'mirrors.scan_interval': scanIntervalMs } = options;
-  const outboxOptions = { deliveriesMax, scanIntervalMs, providerSettings, secrets, audit, tracer };
+  const slots = deliverySlotsOf({ deliveriesMax, openFilesMax: openFilesMax(), hasHttpApi: options['http.listen'] !== null });
+  const outboxOptions = { slots, scanIntervalMs, providerSettings, secrets, audit, tracer };
   const reportFault = (error: unknown): void =>
     fail(error instanceof BrokenInvariant ? error.message : `a fault in the mirror worker: ${framesOf(error)}`);
   return {

@@ -1,7 +1,7 @@
-import { createHmac } from 'node:crypto';
+import { createHmac, createSecretKey } from 'node:crypto';
 
 import { readClusterIdentity } from '@env-cli/keyspace';
-import { readMirrors, readOutbox } from '@env-cli/mirroring';
+import { readMirrors, readOutbox, statusOfAll } from '@env-cli/mirroring';
 import {
   type AttemptEvent,
   defaultOutboxLimits,
@@ -21,6 +21,7 @@ import type { Secrets } from '../../calls/secrets/secrets.ts';
 import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
 import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
+import type { DeliverySlots } from './delivery-slots.ts';
 import { MemberImportSink } from './import-sink.ts';
 import { MirrorCosts } from './mirror-costs.ts';
 import { MemberOutboxSource } from './outbox-source.ts';
@@ -30,7 +31,7 @@ import { targetAdapters } from './target-adapters.ts';
 import { WriteLoad } from './write-load.ts';
 
 export interface OutboxOptions {
-  readonly deliveriesMax: number;
+  readonly slots: DeliverySlots;
   readonly scanIntervalMs: number;
   readonly providerSettings: ProviderSettings;
   readonly secrets: Secrets;
@@ -54,6 +55,8 @@ export class MemberOutbox implements OutboxView {
   readonly #operations = new Map<string, number>();
   readonly #costs: MirrorCosts;
   readonly #unsubscribe: readonly (() => void)[];
+  readonly #slots: DeliverySlots;
+  #hasLoggedShortage = false;
 
   /** Creates the worker, which runs while the member is the leader. `broken` receives errors after which the member must stop. */
   static async on(member: Member, options: OutboxOptions, log: Log, broken: (error: unknown) => void): Promise<MemberOutbox> {
@@ -63,8 +66,9 @@ export class MemberOutbox implements OutboxView {
 
   private constructor(member: Member, options: OutboxOptions, hashKey: Uint8Array, log: Log, broken: (error: unknown) => void) {
     this.#member = member;
+    this.#slots = options.slots;
     // Others can read the stamps at targets. Their key therefore differs from the key of the hashes in API responses.
-    const stampKey = createHmac('sha256', hashKey).update('stamps of mirrors').digest();
+    const stampKey = createSecretKey(createHmac('sha256', hashKey).update('stamps of mirrors').digest());
     const reports = new MemberReportSink(member);
     const writeLoad = new WriteLoad(member, () => reports.pending);
     this.#worker = new OutboxWorker({
@@ -76,7 +80,7 @@ export class MemberOutbox implements OutboxView {
       hash: (bytes) => createHmac('sha256', stampKey).update(bytes).digest('hex'),
       host: { ...processHost, hasWrites: () => writeLoad.hasWrites(), isBusy: () => writeLoad.isBusy() },
       observer: this.#observer(log, options),
-      limits: { ...defaultOutboxLimits, deliveriesMax: options.deliveriesMax, scanIntervalMs: options.scanIntervalMs },
+      limits: { ...defaultOutboxLimits, deliveriesMax: options.slots.count, scanIntervalMs: options.scanIntervalMs },
     });
     this.#worker.run().catch(broken);
     this.#costs = new MirrorCosts(member, this.usage);
@@ -91,7 +95,9 @@ export class MemberOutbox implements OutboxView {
   }
 
   status(mirror: number, environment: string, due: 'deliver' | 'withdraw' | null): LiveStatus | null {
-    return this.#worker.status(mirror, environment, due);
+    const live = this.#worker.status(mirror, environment, due);
+    const shortage = live === null && due !== null ? this.#shortage() : null;
+    return shortage === null ? live : { status: statusOfAll('PENDING', shortage), attempts: 0, nextAttemptInMs: null };
   }
 
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]> {
@@ -154,6 +160,7 @@ export class MemberOutbox implements OutboxView {
     return {
       attempted: (event) => {
         this.#count(event);
+        this.#logShortage(log);
         tracer?.attempted(event);
         for (const delivery of secretDeliveriesOf(event)) audit.record(delivery);
         // A rollout or the write rate of a key delays the delivery. That is not a fault.
@@ -176,6 +183,18 @@ export class MemberOutbox implements OutboxView {
         );
       },
     };
+  }
+
+  /** Null unless the limit on open files delays deliveries now. */
+  #shortage(): string | null {
+    return this.#worker.deliveries >= this.#slots.count ? this.#slots.shortage : null;
+  }
+
+  #logShortage(log: Log): void {
+    const why = this.#shortage();
+    if (why === null || this.#hasLoggedShortage) return;
+    this.#hasLoggedShortage = true;
+    log.warn({ why }, 'the limit on open files delays deliveries');
   }
 
   #count({ mirror, outcome }: AttemptEvent): void {
