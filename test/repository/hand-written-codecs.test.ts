@@ -188,6 +188,7 @@ function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
     writer.started(ids, 2),
     writer.changes(ids, { changes: [new Uint8Array(0)], revision: 2 }),
     writer.progress(ids, 2),
+    writer.bundle([writer.progress(ids, 2)]),
     writer.ended(ids, 2, null),
   ];
   return [

@@ -4,6 +4,9 @@
  */
 export const sharedMessagesKey = 'env-cli-shared-messages';
 
+/** Metadata key of a watch stream: the client accepts several messages in one (`WatchResponse.bundle`). Earlier members ignore it. */
+export const bundlesKey = 'env-cli-bundles';
+
 /** Metadata key of a watch stream: the client can repeat a watch with `WatchStart.span_regions`. Earlier members ignore it. */
 export const spansRegionsKey = 'env-cli-spans-regions';
 

@@ -78,6 +78,7 @@ server.addService(serviceDefinition(Environments), {
       statusOf: statusWithin,
       progressIntervalMs: 1_000,
       sharesMessages: false,
+      acceptsBundles: false,
       draining: new AbortController().signal,
     });
     void pull(counted(stream.messages()), call);

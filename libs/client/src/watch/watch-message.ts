@@ -34,6 +34,13 @@ export class WatchMessage {
   }
 }
 
+/** Decodes a message, or the messages of a bundle. Throws if the bytes are not valid. */
+export function decodeWatchMessages(bytes: Uint8Array): readonly WatchMessage[] {
+  const message = new WatchMessage(bytes);
+  const { bundle } = message.response;
+  return bundle.length === 0 ? [message] : bundle.map((each) => new WatchMessage(each));
+}
+
 /** Encoded size of a watch id. */
 function varintBytes(id: bigint): number {
   let bytes = 1;

@@ -1,6 +1,7 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import {
   anyHome,
+  bundlesKey,
   Environments,
   sharedMessagesKey,
   spansRegionsKey,
@@ -18,7 +19,7 @@ import { closedError, type Members } from '../connection/members.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall, errorOfStatus, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
-import { WatchMessage } from './watch-message.ts';
+import { decodeWatchMessages, type WatchMessage } from './watch-message.ts';
 import { canResume, type Watch, type WatchTransport } from './watch.ts';
 
 /** Maximum number of watches on a stream (see `WatchRequest.watch_id`). */
@@ -28,7 +29,7 @@ interface WatchStream {
   readonly channel: Channel;
   /** The number of the access token that the stream uses. */
   readonly generation: number;
-  readonly stream: ClientDuplexStream<WatchRequest, WatchMessage>;
+  readonly stream: ClientDuplexStream<WatchRequest, readonly WatchMessage[]>;
   readonly watches: Map<bigint, Watch>;
   ended: boolean;
 }
@@ -180,18 +181,20 @@ export class WatchStreams implements WatchTransport {
     const stream: WatchStream = {
       channel,
       generation,
-      stream: channel.stream<WatchRequest, WatchMessage>(
+      stream: channel.stream<WatchRequest, readonly WatchMessage[]>(
         Environments.method.watch,
         (request) => Buffer.from(toBinary(WatchRequestSchema, request)),
-        (bytes) => new WatchMessage(bytes),
-        [sharedMessagesKey, spansRegionsKey],
+        decodeWatchMessages,
+        [sharedMessagesKey, bundlesKey, spansRegionsKey],
       ),
       watches: new Map(),
       ended: false,
     };
     this.#streams.add(stream);
     const ended = (error: EnvCliError): void => this.#onEnded(stream, error);
-    stream.stream.on('data', (message: WatchMessage) => this.#onReceived(stream, message));
+    stream.stream.on('data', (messages: readonly WatchMessage[]) => {
+      for (const message of messages) this.#onReceived(stream, message);
+    });
     stream.stream.on('error', (error: ServiceError) => ended(errorOfCall(error, channel.address)));
     stream.stream.on('status', (at: StatusObject) => {
       const message = `${channel.address} ended its watches`;

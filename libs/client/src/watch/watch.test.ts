@@ -1,5 +1,5 @@
-import { create, type MessageInitShape } from '@bufbuild/protobuf';
-import { ChangeKind, StatusSchema, type WatchRequest, type WatchResponseSchema } from '@env-cli/wire';
+import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
+import { ChangeKind, StatusSchema, type WatchRequest, WatchResponseSchema } from '@env-cli/wire';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
@@ -278,6 +278,24 @@ describe('a consumer can end a watch', () => {
     secondAbort.abort();
     expect(await client.environments.watch({ signal: secondAbort.signal }).next()).toEqual({ done: true, value: undefined });
   });
+});
+
+test('the messages of a bundle reach their watch in order, up to its end', async () => {
+  const watched = await WatchedMember.start();
+  watched.onStart = (_send, from, stream, watchId) => {
+    const messages = [
+      started(from),
+      changed(1),
+      changed(2),
+      at(2, { case: 'ended', value: { status: refusal('COMPACTED') } }),
+      changed(3),
+    ];
+    const bundle = messages.map((message) => toBinary(WatchResponseSchema, { ...create(WatchResponseSchema, message), watchId }));
+    stream.write(create(WatchResponseSchema, { bundle }));
+  };
+  const watch = (await clientOf([watched])).environments.watch({ startRevision: 1 });
+  expect([await watch.next(), await watch.next()]).toMatchObject([{ value: { revision: 1 } }, { value: { revision: 2 } }]);
+  expect((await failure(watch.next())).reason).toBe('COMPACTED');
 });
 
 test('a message for several watches reaches each of them, and the ids do not count as buffered events', async () => {

@@ -155,9 +155,13 @@ export class Dispatcher implements Feed {
    * starts a new watch.
    */
   #checkRights(): void {
+    // Other calls wait meanwhile, so the proof of a stream is checked only once.
+    const refusals = new Map<Watch['refusalOfProof'], Refused | null>();
     for (const watch of this.#watches.keys()) {
-      const sameRights = watch.accept(this.#access.rightsOf(watch.identity));
-      const refused = watch.refusalOfProof() ?? (sameRights ? null : new Refused({ code: 'rights-changed' }));
+      const { refusalOfProof } = watch;
+      if (!refusals.has(refusalOfProof)) refusals.set(refusalOfProof, refusalOfProof());
+      const sameRights = watch.seesSameWith(this.#access.rightsOf(watch.identity));
+      const refused = refusals.get(refusalOfProof) ?? (sameRights ? null : new Refused({ code: 'rights-changed' }));
       if (refused !== null) this.#endOne(watch, refused);
     }
   }

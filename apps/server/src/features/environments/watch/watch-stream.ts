@@ -1,4 +1,3 @@
-import { toRevision } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 import { type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
 
@@ -8,7 +7,6 @@ import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/ref
 import type { Reads } from '../../../calls/reads/reads.ts';
 import { issuerOf } from '../../../calls/reads/snapshot.ts';
 import { spanOffer } from '../../../calls/regions/placed-names.ts';
-import { natural } from '../../../calls/requests/integers.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { viewOf } from '../../../calls/responses/environment-writer.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
@@ -20,6 +18,7 @@ import { scopeOf } from './scope.ts';
 import { abortListenersOf } from './shared-signal.ts';
 import type { SlotLogs } from './spanning/slot-logs.ts';
 import { SpanningWatches } from './spanning/spanning-watches.ts';
+import { revisionBefore } from './start-revision.ts';
 import { WatchIds } from './watch-ids.ts';
 import { demandOfWatch } from './watch-rights.ts';
 import { WatchWriter } from './watch-writer.ts';
@@ -30,6 +29,8 @@ import { spannedSlots, WatchedCopies } from './watched-copies.ts';
 const watchesMax = 10_000;
 /** Number of unread replies to starts and cancels. At this limit, the member stops reading from the stream. */
 const repliesMax = 1_024;
+/** After this many bytes, a bundle accepts no further message. */
+const bundleBytesMax = 16 * 1024;
 
 /** The parts of the member that a watch stream uses. */
 export interface WatchServices {
@@ -44,6 +45,8 @@ export interface WatchServices {
   readonly progressIntervalMs: number;
   /** Whether the client accepts messages for several watches. */
   readonly sharesMessages: boolean;
+  /** Whether the client accepts several messages in one. */
+  readonly acceptsBundles: boolean;
   /** Aborts when the member stops. */
   readonly draining: AbortSignal;
   /** Only in a region. */
@@ -74,6 +77,8 @@ export class WatchStream {
   readonly #idle = new Set<Watch>();
   readonly #progressDue = new Set<Watch>();
   readonly #backlog = new Backlog();
+  /** The context of an earlier request. The watches share it, so that they do not keep one each. */
+  #caller: CallContext | undefined;
   #inboxEnded = false;
   #closed = false;
   #failure: unknown;
@@ -103,7 +108,7 @@ export class WatchStream {
         if (draining.aborted) throw new Refused({ code: 'stopping', problem: 'the member is stopping' });
         const message = await this.#next();
         if (message !== null) {
-          yield message;
+          yield this.#canBundle() ? await this.#bundleFrom(message) : message;
           continue;
         }
         if (this.#isIdle()) {
@@ -138,6 +143,25 @@ export class WatchStream {
     return this.#replyCount === 0 && this.#ready.size === 0 && this.#progressDue.size === 0;
   }
 
+  /** Whether another message can follow at once. A bundle never waits. */
+  #canBundle(): boolean {
+    if (!this.#services.acceptsBundles || this.#failure !== undefined) return false;
+    const [watch] = this.#ready;
+    return this.#replyCount > 0 || (watch === undefined ? this.#progressDue.size > 0 : !watch.needsRead);
+  }
+
+  /** grpc-js writes each message separately to the socket, which costs more than all other work for an event. */
+  async #bundleFrom(first: Encoded): Promise<Encoded> {
+    const messages = [first];
+    for (let bytes = first.length; bytes < bundleBytesMax && this.#canBundle();) {
+      const message = await this.#next();
+      if (message === null) continue;
+      messages.push(message);
+      bytes += message.length;
+    }
+    return messages.length === 1 ? first : this.#writer.bundle(messages);
+  }
+
   /** The next message. Null if there is none, or if a late watch has read changes without a match. */
   async #next(): Promise<Encoded | null> {
     const reply = this.#replies.shift() ?? this.#spanning?.take();
@@ -154,7 +178,7 @@ export class WatchStream {
   }
 
   async #nextOf(watch: Watch): Promise<Encoded | null> {
-    if (!watch.hasPending && watch.state === 'late') {
+    if (watch.needsRead) {
       try {
         await this.#services.dispatcher.catchUp(watch, this.#lateWatches());
       } catch (error) {
@@ -262,7 +286,7 @@ export class WatchStream {
     } = this.#services;
     const resumed =
       start.resumeToken === '' ? null : decodeResumeToken(issuerOf(member), start.resumeToken, 'start.resume_token');
-    const after = resumed?.revision ?? (await this.#afterOf(context, start));
+    const after = resumed?.revision ?? (await revisionBefore(this.#services.reads, context, start));
     if (this.#closed) return;
     if (start.spanRegions === true) {
       if (regions === null) throw invalid('start.span_regions', 'needs a region of a federation');
@@ -280,51 +304,41 @@ export class WatchStream {
       offersSpan && start.spanRegions === undefined
         ? (federation: Federation) => spannedSlots(federation, scope, view, access.rightsOf(context.identity))
         : null;
+    if (this.#caller?.principal !== context.principal) this.#caller = context;
     const watch = new Watch({
       id: watchId,
       scope,
       view,
       identity: context.identity,
-      refusalOfProof: () => context.refusalOfProof(),
+      refusalOfProof: this.#refusalOfProof,
       // No rule can change between this line and the next one, which adds the watch to the dispatcher.
       rights: this.#services.access.rightsOf(context.identity),
       after,
-      reveals: this.#services.reads.revealsOf(context),
+      reveals: this.#services.reads.revealsOf(this.#caller),
       copies: regions && new WatchedCopies(regions.known, scope, { reach: 'local', slotsIn }),
       backlog: this.#backlog,
-      onReady: (ready) => {
-        this.#ready.add(ready);
-        this.#wakeWriter?.();
-      },
+      onReady: this.#onReady,
     });
     this.#byId.set(watchId, watch);
     this.#watches.add(watch);
-    this.#services.dispatcher.add(watch, (ended, reason) => {
-      // The proof belongs to the whole stream. The client needs a new stream with another one.
-      this.#failure ??= context.refusalOfProof() ?? undefined;
-      this.#end(ended, reason);
-    });
+    this.#services.dispatcher.add(watch, this.#onEnded);
     this.#replies.push(this.#writer.started(watch.ids, after + 1));
     this.#ready.add(watch);
     this.#merge(watch);
   }
 
-  /** The revision after which the watch starts. */
-  async #afterOf(context: CallContext, start: WatchStart): Promise<number> {
-    const first = natural(start.startRevision, 'start.start_revision');
-    const newest = await this.#newest(context, 'any');
-    if (first === 0) return newest;
-    if (first - 1 <= newest) return first - 1;
-    // The local state can be older than the one that the client has seen. Ask the cluster before refusing the revision.
-    const known = await this.#newest(context, 'strong');
-    if (first - 1 <= known) return first - 1;
-    throw new Refused({ code: 'future-revision', asked: toRevision(first), newest: toRevision(known) });
-  }
+  readonly #refusalOfProof = (): Refused | null => this.#caller!.refusalOfProof();
 
-  #newest(context: CallContext, kind: 'any' | 'strong'): Promise<number> {
-    const demand = { freshness: { kind }, appliedIndex: 0 } as const;
-    return this.#services.reads.readLocal(context, demand, (snapshot) => snapshot.progress.revision);
-  }
+  readonly #onReady = (watch: Watch): void => {
+    this.#ready.add(watch);
+    this.#wakeWriter?.();
+  };
+
+  readonly #onEnded = (watch: Watch, reason: unknown): void => {
+    // The proof belongs to the whole stream. The client needs a new stream with another one.
+    this.#failure ??= this.#refusalOfProof() ?? undefined;
+    this.#end(watch, reason);
+  };
 
   #cancel(watch: Watch, watchId: bigint): void {
     if (watch.ids.size === 1) {

@@ -8,7 +8,7 @@ import type { WatchBatch } from './watch.ts';
 import type { WatchIds } from './watch-ids.ts';
 
 /** Field numbers of `envcli.v1.WatchResponse`. {@link WatchIds} writes the others. */
-const field = { started: 2, changes: 3, progress: 4, ended: 5, revision: 6, resumeToken: 7 } as const;
+const field = { started: 2, changes: 3, progress: 4, ended: 5, revision: 6, resumeToken: 7, bundle: 9 } as const;
 /** Field numbers of the nested messages. */
 const startRevisionField = 1;
 const changeField = 1;
@@ -57,6 +57,12 @@ export class WatchWriter {
       writer.presentBytes(statusField, status === null ? new Uint8Array(0) : toBinary(StatusSchema, status));
       writer.end(start);
     });
+  }
+
+  bundle(messages: readonly Encoded[]): Encoded {
+    writer.truncate(0);
+    for (const message of messages) writer.presentBytes(field.bundle, message);
+    return writer.take();
   }
 
   #message(ids: WatchIds, revision: Position | null, writeEvent: () => void): Encoded {

@@ -1,4 +1,4 @@
-import { sharedMessagesKey, spansRegionsKey, type WatchRequest, type WatchSetRequest } from '@env-cli/wire';
+import { bundlesKey, sharedMessagesKey, spansRegionsKey, type WatchRequest, type WatchSetRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
 
@@ -46,6 +46,7 @@ export class WatchController {
       statusOf,
       progressIntervalMs: this.options['server.watch_progress_interval'],
       sharesMessages: metadata.get(sharedMessagesKey).length > 0,
+      acceptsBundles: metadata.get(bundlesKey).length > 0,
       draining: this.stopping,
       ...(this.logs && { logs: this.logs, offersSpan: metadata.get(spansRegionsKey).length > 0 }),
     }).messages();

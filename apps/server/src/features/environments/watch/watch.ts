@@ -49,12 +49,12 @@ export class Watch {
   readonly scope: WatchScope;
   readonly view: ValueView;
   readonly identity: Identity;
-  /** Why the identity of the caller is no longer accepted. Null if it still is. */
+  /** Why the identity of the caller is no longer accepted. Null if it still is. The watches of a stream share this function. */
   readonly refusalOfProof: () => Refused | null;
   /** Equal for watches that show the same changes, in the same way and to the same caller. */
   readonly key: string;
   /** What the caller can see. */
-  #rights: WatchRights;
+  readonly #rights: WatchRights;
   readonly #reveals: Reveals;
   readonly copies: WatchedCopies | null;
   /** Called when the watch has changes to send. */
@@ -119,6 +119,11 @@ export class Watch {
     return this.#pending.length > 0;
   }
 
+  /** Whether the watch must read the change log before it can send anything. */
+  get needsRead(): boolean {
+    return this.#state === 'late' && !this.hasPending;
+  }
+
   /** Takes over the ids of a watch with the same key. Returns false if the two watches will not send the same changes. */
   merge(other: Watch): boolean {
     const isEven = !this.hasPending && !other.hasPending && this.sent === other.sent;
@@ -127,11 +132,9 @@ export class Watch {
     return isPossible;
   }
 
-  /** Uses newer access rules. Returns false if the caller now sees other changes than before. The watch must then end. */
-  accept(rights: CallerRights): boolean {
-    const before = this.#rights.key;
-    this.#rights = new WatchRights(rights, this.scope, this.view);
-    return this.#rights.key === before;
+  /** Checks newer access rules. Returns false if the caller now sees other changes than before. The watch must then end. */
+  seesSameWith(rights: CallerRights): boolean {
+    return new WatchRights(rights, this.scope, this.view).key === this.#rights.key;
   }
 
   /** Makes the watch live. It must have caught up with the feed. */

@@ -1,0 +1,42 @@
+import { create } from '@bufbuild/protobuf';
+import { Access, Environments, WatchRequestSchema } from '@env-cli/wire';
+import { expect, test } from '@jest/globals';
+
+import { AccessControl } from '../../../calls/rights/access-control.ts';
+import { FakeMember } from '../../../testing/fake-member.ts';
+import { InProcessApi } from '../../../testing/in-process-calls.ts';
+import { Dispatcher } from './dispatcher.ts';
+
+const faults = { unexpected: () => undefined, broken: () => undefined };
+const watchCount = 20;
+
+test('new access rules check the proof of a stream once, and end only the watches of the blocked caller', async () => {
+  const api = await InProcessApi.of(FakeMember.alone(), { deadlineMs: 2_000, faults, hasTls: true });
+  const calls = ['alice', 'eve'].map((principal) => api.start(Environments.method.watch, principal));
+  const streams = calls.map((call) => api.responses(call)[Symbol.asyncIterator]());
+  const dispatcher = api.modules.get(Dispatcher);
+  try {
+    for (const [place, call] of calls.entries()) {
+      for (let n = 1; n <= watchCount; n++) {
+        const value = { scope: { case: 'name', value: `e/${n}` } } as const;
+        call.send(create(WatchRequestSchema, { watchId: BigInt(n), action: { case: 'start', value } }));
+      }
+      while (dispatcher.count < (place + 1) * watchCount) await streams[place]!.next();
+    }
+    const alice = calls[0]!;
+    const certificate = alice.certificate();
+    let checks = 0;
+    alice.certificate = () => {
+      checks++;
+      return certificate;
+    };
+
+    const block = { edit: { case: 'limitIdentity', value: { subject: 'eve', blocked: true } } } as const;
+    await api.call(Access.method.change, { edits: [block] }, 'root');
+    await api.modules.get(AccessControl).refresh('strong');
+    expect({ checks, watches: dispatcher.count }).toEqual({ checks: 1, watches: watchCount });
+  } finally {
+    for (const stream of streams) await stream.return(undefined);
+    await api.close();
+  }
+});
