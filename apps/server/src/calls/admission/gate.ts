@@ -4,7 +4,7 @@ import { Refused } from '../errors/refusal.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { Demands } from '../rights/demand.ts';
 import { type MethodRule, ruleOf } from '../rights/rules.ts';
-import type { TokenProofs } from '../rights/token-proofs.ts';
+import type { TokenProof, TokenProofs } from '../rights/token-proofs.ts';
 import {
   type CallContext,
   forwardedByKey,
@@ -69,9 +69,9 @@ export class Gate {
     const { access } = this.#options;
     if (!access.isLoaded) return access.load().then(() => this.admit(call, request));
     if (rule === 'nothing') return this.#contextOf(call, anonymous, null, 0);
-    const proving = this.prove(call);
-    if (proving !== null) return proving.then(() => this.admit(call, request));
-    const caller = this.callerOf(call);
+    const proof = this.#proofOf(call);
+    if (proof instanceof Promise) return proof.then(() => this.admit(call, request));
+    const caller = proof === null || call.via !== undefined ? this.callerOf(call) : callerWith(proof);
     const rights = access.rightsOf(caller.identity);
     const demands: Demands = (mirrors) => (rule === 'identity' ? [] : rule(request, mirrors));
     if (rights.accepts(demands)) return this.#contextOf(call, caller, demands, rights.version);
@@ -83,10 +83,16 @@ export class Gate {
 
   /** Verifies the access token of a call. Returns null if this is not necessary. Rejects with {@link Refused}. */
   prove(call: IncomingCall): Promise<void> | null {
+    const proof = this.#proofOf(call);
+    return proof instanceof Promise ? proof : null;
+  }
+
+  /** What the access token of a call proves, or its verification if it is not known. Null without a token. */
+  #proofOf(call: IncomingCall): TokenProof | Promise<void> | null {
     const token = tokenOf(call);
     if (token === null) return null;
     if (call.certificate() === null) return Promise.reject(new Refused({ code: 'token-unencrypted' }));
-    return this.#options.tokens.known(token) === null ? this.#prove(call, token) : null;
+    return this.#options.tokens.known(token) ?? this.#prove(call, token);
   }
 
   async #prove(call: IncomingCall, token: string): Promise<void> {
@@ -149,7 +155,7 @@ export class Gate {
     if (call.via !== undefined) return this.#callerVia(call.via);
     const { access, proofs } = this.#options;
     const token = tokenOf(call);
-    if (token !== null) return this.#callerWith(token);
+    if (token !== null) return callerWith(this.#options.tokens.known(token));
     const identity = call.certificate();
     const [forwardedBy] = call.metadata.get(forwardedByKey);
     if (forwardedBy === undefined) {
@@ -194,14 +200,13 @@ export class Gate {
     if (!access.rules.acceptsProof(principal, Infinity)) throw blockOf(access, principal);
     return { ...anonymous, principal: recordedVia(principal, region), proof: 'region', identity, viaRegion: region };
   }
+}
 
-  #callerWith(token: string): Caller {
-    const proof = this.#options.tokens.known(token);
-    // The token has ended, or the rules changed since `prove`. The client starts again.
-    if (proof === null) throw new Refused({ code: 'token-expired' });
-    const { identity, endMs } = proof;
-    return { ...anonymous, principal: identity.principal, proof: proof.id, identity, identityEndMs: endMs };
-  }
+function callerWith(proof: TokenProof | null): Caller {
+  // The token has ended, or the rules changed since `prove`. The client starts again.
+  if (proof === null) throw new Refused({ code: 'token-expired' });
+  const { identity, endMs } = proof;
+  return { ...anonymous, principal: identity.principal, proof: proof.id, identity, identityEndMs: endMs };
 }
 
 function blockOf({ rules }: AccessControl, principal: string): Refused {
