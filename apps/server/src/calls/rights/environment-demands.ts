@@ -55,19 +55,15 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
   const { operations, conditions } = request;
   requireAtMost('operationsMax', 'operations', operations.length);
   requireAtMost('conditionsMax', 'conditions', conditions.length);
-  const demands = operations.flatMap((operation, at) => {
+  const demands: Demand[] = [];
+  for (const [at, operation] of operations.entries()) {
     const { action } = operation;
     const environment = writtenName(operation.environment, `operations[${at}].environment`);
-    const demand = forOne(
-      action.case === 'delete' ? 'delete' : action.case === 'linkGrants' ? 'grant' : 'write',
-      namespace,
-      environment,
-    );
+    const verb = action.case === 'delete' ? 'delete' : action.case === 'linkGrants' ? 'grant' : 'write';
+    demands.push(forOne(verb, namespace, environment));
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
-    return selects || readsKeptValue(operation) || movesValues(operation)
-      ? [demand, forOne('reveal', namespace, environment)]
-      : [demand];
-  });
+    if (selects || readsKeptValue(operation) || movesValues(operation)) demands.push(forOne('reveal', namespace, environment));
+  }
   for (const [at, { environment, demand }] of conditions.entries()) {
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
     demands.push(forOne(verb, namespace, writtenName(environment, `conditions[${at}].environment`)));

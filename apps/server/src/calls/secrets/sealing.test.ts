@@ -54,9 +54,8 @@ describe.each(ciphers)('a value that is encrypted with $name', (cipher) => {
   });
 
   test('each encryption uses a new nonce', () => {
-    const nonces = new Set<string>();
-    for (let i = 0; i < 10_000; i++) nonces.add(Buffer.from(sealValue(cipher, 1, place, text).nonce).toString('hex'));
-    expect(nonces.size).toBe(10_000);
+    const values = Array.from({ length: 10_000 }, () => sealValue(cipher, 1, place, text));
+    expect(new Set(values.map(({ nonce }) => nonce.join())).size).toBe(10_000);
   });
 });
 

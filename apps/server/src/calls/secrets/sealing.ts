@@ -13,17 +13,18 @@ type SealedValue = Extract<VariableValue, { readonly kind: 'sealed' }>;
 
 /** Number of nonces to generate at a time. A system call costs more than an encryption. */
 const noncesAtOnce = 256;
-const nonces = new Uint8Array(noncesAtOnce * nonceBytes);
+let nonces = new Uint8Array(0);
 let noncesUsed = noncesAtOnce;
 
 /** Returns 96 random bits (SP 800-38D §8.2.2) that were never used. */
 function freshNonce(): Uint8Array {
   if (noncesUsed === noncesAtOnce) {
-    randomFillSync(nonces);
+    // Earlier nonces are views of the previous array.
+    nonces = randomFillSync(new Uint8Array(noncesAtOnce * nonceBytes));
     noncesUsed = 0;
   }
   const start = noncesUsed++ * nonceBytes;
-  return nonces.slice(start, start + nonceBytes);
+  return nonces.subarray(start, start + nonceBytes);
 }
 
 const writer = new ByteWriter(1024);

@@ -168,8 +168,9 @@ describe('an invalid request is refused with its field', () => {
 });
 
 test('only a write with undeclared values must read the present state', () => {
-  const requests = [undefined, false].map((secret) =>
+  const requests = [undefined, false, true].map((secret) =>
     create(WriteRequestSchema, { operations: [set('a', 'KEY', secret)] as never }),
   );
-  expect(requests.map(needsState)).toEqual([true, false]);
+  expect(requests.map((request) => needsState(request, true))).toEqual([true, false, false]);
+  expect(requests.map((request) => needsState(request, false))).toEqual([true, false, true]);
 });

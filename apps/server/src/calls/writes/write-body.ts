@@ -28,14 +28,15 @@ import { templateInputOf } from './template-inputs.ts';
 
 /**
  * Whether the member must read the present state before it proposes the write: the request does not declare whether a variable is
- * secret or the type of a secret, keeps a value, restores an environment, or has a condition on a value.
+ * secret, keeps a value, restores an environment, or has a condition on a value. Unless `applyDecides`, the member must also look up
+ * the type of a secret.
  */
-export function needsState(request: WriteRequest): boolean {
+export function needsState(request: WriteRequest, applyDecides: boolean): boolean {
   for (const { action } of request.operations) {
     if (action.case === 'restore') return true;
     if (action.case !== 'set' && action.case !== 'replace' && action.case !== 'create') continue;
     for (const { secret, type, keepValue } of action.value.variables) {
-      if (keepValue || secret === undefined || (secret && type === undefined)) return true;
+      if (keepValue || secret === undefined || (secret && type === undefined && !applyDecides)) return true;
     }
   }
   return comparesValue(request);

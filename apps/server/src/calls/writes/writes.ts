@@ -107,7 +107,8 @@ export class Writes {
 
   #startAll(context: CallContext, requests: readonly WriteRequest[], callbacks: WriteCallbacks): void {
     const knownSettings = this.#settings;
-    if (knownSettings !== undefined && !requests.some(needsState)) {
+    const applyDecides = this.#secrets.seals && this.#member.view().featureLevel >= undeclaredLevel;
+    if (knownSettings !== undefined && !requests.some((request) => needsState(request, applyDecides))) {
       const inputs = new UndeclaredInputs(noVariables, knownSettings.hashKey);
       for (let at = 0; at < requests.length; at++) this.#start(context, requests[at]!, inputs, knownSettings, callbacks, at);
       return;
