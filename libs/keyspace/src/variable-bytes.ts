@@ -101,6 +101,11 @@ function encodedLength({ name, value, comment, changedRevision }: Variable, flag
   return length;
 }
 
+/** Copies a part of a record into a field of a response. */
+interface RangeWriter {
+  presentRange(field: number, bytes: Uint8Array, start: number, end: number): void;
+}
+
 /**
  * Iterates over encoded variables without creating objects.
  *
@@ -215,8 +220,13 @@ export class VariableCursor {
     return length - name.length;
   }
 
-  get nameBytes(): Uint8Array {
-    return this.#bytes.subarray(this.#nameStart, this.#nameEnd);
+  writeName(writer: RangeWriter, field: number): void {
+    writer.presentRange(field, this.#bytes, this.#nameStart, this.#nameEnd);
+  }
+
+  /** Writes {@link valueBytes}. */
+  writeValue(writer: RangeWriter, field: number): void {
+    writer.presentRange(field, this.#bytes, this.#valueStart, this.#end);
   }
 
   get secret(): boolean {

@@ -113,15 +113,30 @@ export class ProtoWriter {
     this.raw(value);
   }
 
+  /** The bytes from `start` to `end`. For short ranges, this is faster than {@link presentBytes} with a view. */
+  presentRange(field: number, source: Uint8Array, start: number, end: number): void {
+    if (end - start > shortStringLengthMax) return this.presentBytes(field, source.subarray(start, end));
+    this.#tag(field, bytesType);
+    this.#reserve(1 + shortStringLengthMax);
+    const bytes = this.#bytes;
+    let at = this.#length;
+    bytes[at++] = end - start;
+    for (let i = start; i < end; i++) bytes[at++] = source[i]!;
+    this.#length = at;
+  }
+
   /** Bytes as a string of lower-case hexadecimal digits. */
   hex(field: number, value: Uint8Array): void {
     this.#tag(field, bytesType);
     this.#varint(value.length * 2);
     this.#reserve(value.length * 2);
-    for (const byte of value) {
-      this.#bytes[this.#length++] = hexDigits[byte >> 4]!;
-      this.#bytes[this.#length++] = hexDigits[byte & 15]!;
+    const bytes = this.#bytes;
+    let at = this.#length;
+    for (let i = 0; i < value.length; i++) {
+      bytes[at++] = hexDigits[value[i]! >> 4]!;
+      bytes[at++] = hexDigits[value[i]! & 15]!;
     }
+    this.#length = at;
   }
 
   /** Encoded fields. */

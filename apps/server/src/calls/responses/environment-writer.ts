@@ -1,6 +1,6 @@
 import { auditedVariablesMax } from '@env-cli/audit';
 import { templateText } from '@env-cli/environments';
-import { type EnvironmentReader, type Label, type VariableCursor, type VariableType, variableTypes } from '@env-cli/keyspace';
+import { type EnvironmentReader, type Label, type VariableCursor, variableTypes } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
@@ -75,11 +75,6 @@ const environmentField = {
 /** Field numbers of `envcli.v1.Template`. */
 const templateField = { text: 1, secret: 2, sources: 3 } as const;
 
-const typeNumbers = new Map<VariableType | null, number>([
-  [null, 0],
-  ...variableTypes.map((type, at) => [type, at + 1] as const),
-]);
-
 /** The parts of an environment to write. */
 export interface EnvironmentOptions {
   /** The view of variables that are not secret. */
@@ -150,18 +145,19 @@ export function writeVariable(
   { view, secrets, reveals, namespace, environment, revision, selected }: VariableContext,
   secret: boolean = cursor.secret,
 ): void {
-  writer.bytes(variableField.name, cursor.nameBytes);
+  cursor.writeName(writer, variableField.name);
   if (secret && view === 'full') reveals.add(namespace, environment, revision, selected);
   const isShown = view === 'full' || ((view === 'masked' || view === 'concealed') && !secret);
   const isMeasured = view !== 'blank' && (!secret || (view !== 'concealed' && (!cursor.isTemplate || secrets.hashKey !== null)));
   // The state has neither the length nor the hash of the result of a template.
   const result = isMeasured && cursor.isTemplate ? plaintextOf(secrets, { namespace, environment }, cursor) : null;
-  if (isShown) writer.presentBytes(variableField.value, result ?? plaintextOf(secrets, { namespace, environment }, cursor));
+  if (isShown && !cursor.isHashed) cursor.writeValue(writer, variableField.value);
+  else if (isShown) writer.presentBytes(variableField.value, result ?? plaintextOf(secrets, { namespace, environment }, cursor));
   writer.bool(variableField.secret, secret);
   if (isMeasured) writer.uint(variableField.valueBytes, result?.length ?? cursor.plainLengthBytes);
   if (cursor.secret && isMeasured)
     writer.hex(variableField.valueHash, result === null ? cursor.hash! : keyedHash(secrets.hashKey!, result));
-  writer.uint(variableField.type, typeNumbers.get(cursor.type)!);
+  if (cursor.type !== null) writer.uint(variableField.type, variableTypes.indexOf(cursor.type) + 1);
   writer.bytes(variableField.comment, cursor.comment);
   writer.uint(variableField.modifyRevision, cursor.changedRevision);
   const { details } = cursor;

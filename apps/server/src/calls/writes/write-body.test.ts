@@ -17,7 +17,7 @@ const known = {
   of: (environment: string, variable: string) => {
     const secret = `${environment} ${variable}` === 'a KEY';
     const common = { type: 'number', valueBytes: new Uint8Array(), changedRevision: toRevision(1) } as const;
-    return environment === 'none' ? null : { ...common, secret, hash: secret ? new Uint8Array(16) : null };
+    return environment === 'none' ? null : { ...common, secret, isHashed: secret };
   },
 };
 

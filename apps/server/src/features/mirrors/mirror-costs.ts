@@ -149,7 +149,7 @@ function pageOf(
     const cursor = found.environment.variables();
     while (cursor.next())
       variables.push({
-        nameBytes: cursor.nameBytes.length,
+        nameBytes: cursor.name.length,
         valueBytes: cursor.isTemplate ? resolvedBytesMax(cursor.variable()) : cursor.plainLengthBytes,
       });
     return [{ variables }];
