@@ -8,7 +8,6 @@ import { accessLines } from './access-lines.ts';
 import type { Slice } from './access-messages.ts';
 import { decisionsRatio, formatAccessCosts, membersRatio } from './access-report.ts';
 import { accessRules } from './access-rules.ts';
-import { alternatingOf } from './alternating-writes.ts';
 import { benchmarkFigures, partOf } from './benchmark-figures.ts';
 import { threadOf, threadTime, type CpuProfile } from './cpu-profile.ts';
 import { writtenBytes } from './cost-watch.ts';
@@ -19,9 +18,8 @@ import { Deliveries } from './deliveries.ts';
 import { flameGraph, flameOf } from './flame-graph.ts';
 import { estimate, ordersOf } from './interleaved.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import { median, summary, type Measurement } from './measurement.ts';
+import { joined, type Measurement, median, summary } from './measurement.ts';
 import { readBenchOptions } from './options.ts';
-import { ratioOf } from './report.ts';
 import { unaryRequests } from './requests.ts';
 import { scaleChart } from './scale-chart.ts';
 import { figure, textTable } from './text-table.ts';
@@ -36,7 +34,6 @@ function round(ratePerSecond: number, others: number): Measurement {
     firstFailure: '',
     cpu: { members: 1, clients: 0.5, others },
     cost: { cpuSeconds: others * 100, writtenMib: 1 },
-    consensusDelayMs: 2,
   };
 }
 
@@ -113,31 +110,13 @@ describe('summaries', () => {
     expect(median([4, 1, 3, 2])).toBe(2.5);
   });
 
-  test('the ratio to etcd is our value divided by the value of etcd, for latencies and rates', () => {
-    const [fast, slow] = [[round(200, 0)], [round(100, 0)]];
-    expect(
-      ratioOf(
-        ourRuns.find((run) => run.compares === 'p50')!,
-        slow,
-        fast,
-      ),
-    ).toBe(2);
-    expect(
-      ratioOf(
-        ourRuns.find((run) => run.compares === 'rate')!,
-        slow,
-        fast,
-      ),
-    ).toBe(0.5);
-    expect(ratioOf(ourRuns[0]!, slow, undefined)).toBeNull();
-  });
-
-  test('the ratio to etcd compares results of the same round', () => {
-    const [ours, etcd] = [
-      [100, 200, 900],
-      [50, 400, 450],
-    ].map((rates) => rates.map((rate) => round(rate, 0)));
-    expect(ratioOf({ compares: 'rate' }, ours!, etcd)).toBe(2);
+  test('the cost of a round counts each operation of its slices once', () => {
+    expect(joined([round(100, 1), round(400, 0), round(100, 2)])).toMatchObject({
+      ratePerSecond: 200,
+      failures: 3,
+      cpu: { others: 1 },
+      cost: { cpuSeconds: 50 },
+    });
   });
 });
 
@@ -198,6 +177,7 @@ describe('parsers for the output of other programs', () => {
     const output = '  Requests/sec:\t1520.5\n\n  50% in 0.00063 secs.\n  99% in 1.3e-03 secs.\n  99.9% in 0.448 secs.\n';
     expect(benchmarkFigures(output)).toEqual({ callsPerSecond: 1520.5, p50Ms: 0.63, p99Ms: 1.3 });
     expect(() => benchmarkFigures('dial tcp: refused')).toThrow(/Requests/);
+    expect(() => benchmarkFigures(`${output}Error distribution:\n [9] space exceeded`)).toThrow(/space exceeded/);
   });
 
   test('the output of the etcd benchmark for watches has several summaries, which are found by title', () => {
@@ -314,6 +294,7 @@ describe('options and reports', () => {
     expect(() => readBenchOptions(['--only', 'W9'])).toThrow(/W9/);
     expect(() => readBenchOptions(['--curve', '--only', 'W1'])).toThrow(/W1/);
     expect(() => readBenchOptions(['--rounds', '0'])).toThrow(/--rounds/);
+    expect(() => readBenchOptions(['--against', 'docs'])).toThrow(/npm run build/);
   });
 
   test('the columns of the report table are aligned', () => {
@@ -328,14 +309,4 @@ describe('options and reports', () => {
     ).toBe(['            rate', '--------  ------', 'W1        12,346', 'W2 unary       –'].join('\n'));
     expect([figure(0.634), figure(12.34), figure(123.4)]).toEqual(['0.63', '12.3', '123']);
   });
-});
-
-const pair = (etcdMs: number, ratio: number) => ({ oursMs: etcdMs * ratio, etcdMs });
-
-test('alternating writes compare adjacent slices, so that a slow period of the machine does not change the ratio', () => {
-  const result = alternatingOf([
-    [pair(1, 2), pair(8, 2), pair(1, 9)],
-    [pair(4, 1), pair(2, 2)],
-  ]);
-  expect(result).toMatchObject({ pairs: 5, oursMs: 4, etcdMs: 2, ratio: 2, roundRatios: [2, 1.5] });
 });

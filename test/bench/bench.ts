@@ -3,51 +3,42 @@ import { join } from 'node:path';
 
 import { type LineCost, measureAccessCost } from './access-cost.ts';
 import { formatAccessCosts } from './access-report.ts';
-import { alternatingOf, formatAlternating, type SlicePair } from './alternating-writes.ts';
+import { compare } from './comparison.ts';
 import { measureConsole } from './console.ts';
 import { measureCounters } from './counters.ts';
 import { measureCurves } from './curve.ts';
 import { curveChart } from './curve-chart.ts';
-import { EtcdCluster } from './etcd-cluster.ts';
-import { stoppableEtcd, type Failovers, measureOurs, measurePauses } from './failover.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
 import { measureLinks } from './links.ts';
-import { machine, noise, type Noise } from './machine.ts';
-import { summary, type Measurement, type Summary } from './measurement.ts';
+import { machine } from './machine.ts';
+import type { Measurement } from './measurement.ts';
 import { measureDeliveries } from './mirror-deliveries.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
-import { startOurs } from './our-cluster.ts';
 import { killOwnChildren } from '../support/own-children.ts';
-import { measureMirrorBurst, type MirrorBurst } from './mirror-burst.ts';
 import { profileOf } from './profile-run.ts';
 import { measureRegions } from './regions.ts';
-import { ratioOf, formatReport, type BenchReport } from './report.ts';
-import { comparedRuns, measureRound } from './round.ts';
+import { formatReport } from './report.ts';
+import { Results } from './results.ts';
 import { measureScale } from './scale.ts';
 import { measureSdks } from './sdks.ts';
 import { measureStretched } from './stretched.ts';
 import { figure } from './text-table.ts';
-import { ourRuns, timesOf, type EtcdRun, type OurRun, type WatchRun } from './workloads.ts';
+import { ourRuns, productionRuns, timesOf } from './workloads.ts';
 
 const cache = '.cache/bench';
 const results = '.results';
-/** Number of times that each leader is stopped in a round. */
-const stopsPerRound = 3;
 /** Maximum time for the cleanup after a stop signal, in milliseconds. */
 const cleanUpMsMax = 2000;
 
-/** The measurements of each run, one per round. */
-type Rounds<Run> = Map<Run, Measurement[]>;
+const stop = new AbortController();
 
 function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-/** Records a measurement and prints it immediately, so that a long run shows its progress. */
-function note<Run extends { readonly id: string }>(rounds: Rounds<Run>, run: Run, measured: Measurement): void {
-  rounds.set(run, [...(rounds.get(run) ?? []), measured]);
-  noteLine(run.id, measured);
+function note(text: string): void {
+  process.stderr.write(`bench: ${text}\n`);
 }
 
 function noteLine(id: string, measured: Measurement): void {
@@ -56,103 +47,33 @@ function noteLine(id: string, measured: Measurement): void {
   process.stderr.write(`bench: ${id}: ${figure(ratePerSecond)} per second, p50 ${figure(p50Ms)} ms${failed}\n`);
 }
 
-/** Stops the leaders of both systems, one after the other. */
-async function failoversOf(programs: GoPrograms | null, data: string, { rounds }: BenchOptions): Promise<Failovers> {
-  const stops = rounds * stopsPerRound;
-  let etcdKilledMs: readonly number[] = [];
-  if (programs !== null) {
-    const etcd = await EtcdCluster.start(programs.etcd, join(data, 'etcd'));
-    try {
-      etcdKilledMs = await measurePauses(stoppableEtcd(etcd), 'SIGKILL', stops);
-    } finally {
-      await etcd.close();
-    }
-  }
-  const directory = join(data, 'ours');
-  const ours = await startOurs(directory);
-  try {
-    const killedMs = await measureOurs(ours, 'SIGKILL', stops);
-    return { etcdKilledMs, killedMs, stoppedMs: await measureOurs(ours, 'SIGTERM', stops) };
-  } finally {
-    await ours.cluster.close();
-    rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-/** Runs once, because it takes a minute and compares rates of the same run. */
-async function burstOfMirrors(data: string, options: BenchOptions): Promise<MirrorBurst> {
-  const directory = join(data, 'ours');
-  try {
-    return await measureMirrorBurst((env) => startOurs(directory, undefined, env), options);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+async function requireGoPrograms(): Promise<GoPrograms> {
+  const programs = await buildGoPrograms(cache);
+  if ('missing' in programs) throw new Error(programs.missing);
+  return programs;
 }
 
 async function measure(data: string, options: BenchOptions): Promise<void> {
-  const isCompared = comparedRuns.some(({ work }) => options.only.has(work));
-  const built = isCompared || options.only.has('F1') ? await buildGoPrograms(cache) : { missing: 'M1 needs no other system' };
-  const programs = 'missing' in built ? null : built;
+  const hasPeer = [...options.only].some((work) => work !== 'M1' && work !== 'R3');
+  const built = hasPeer ? await buildGoPrograms(cache) : { missing: 'these lines need no other system' };
   if ('missing' in built) printLine(`Only env-cli is measured: ${built.missing}`);
-  const etcd: Rounds<EtcdRun> = new Map();
-  const ours: Rounds<OurRun | WatchRun> = new Map();
-  const noises: Noise[] = [noise(data)];
-  const rounds = isCompared ? options.rounds : 0;
-  const alternating: (readonly SlicePair[])[] = [];
-  let elections = 0;
-  for (let round = 0; round < rounds; round++) {
-    elections += await measureRound({
-      programs,
-      data,
-      options,
-      onEtcd: (run, measured) => note(etcd, run, measured),
-      onAlternating: (pairs) => {
-        alternating.push(pairs);
-        process.stderr.write(`bench: ${formatAlternating(alternatingOf([pairs]))}\n`);
-      },
-      onOurs: (run, measured) => note(ours, run, measured),
-    });
-    noises.push(noise(data));
-  }
-  const failovers = options.only.has('F1') ? await failoversOf(programs, data, options) : null;
-  const mirrors = options.only.has('M1') ? await burstOfMirrors(data, options) : null;
-  const etcds = summaries(etcd);
-  const report: BenchReport = {
-    machine: machine(),
-    rounds: options.rounds,
-    warmMs: options.warmMs,
-    measureMs: options.measureMs,
-    noises,
-    etcd: etcds,
-    ours: summaries(ours).map(({ run, summary: own }) => {
-      const against = etcds.find(({ run: { id } }) => id === run.against)?.run;
-      return { run, summary: own, ratio: ratioOf(run, ours.get(run)!, against && etcd.get(against)) };
-    }),
-    alternating: alternating.length === 0 ? null : alternatingOf(alternating),
-    elections,
-    failovers,
-    mirrors,
-  };
-  printLine(formatReport(report));
-  writeFileSync(join(results, 'bench.json'), `${JSON.stringify(report, null, 2)}\n`);
-}
-
-function summaries<Run>(rounds: Rounds<Run>): { readonly run: Run; readonly summary: Summary }[] {
-  return [...rounds].map(([run, measured]) => ({ run, summary: summary(measured) }));
+  const collected = new Results(results, options, note, stop.signal);
+  await compare({ programs: 'missing' in built ? null : built, data, options, results: collected });
+  printLine(formatReport(collected.report));
+  if (collected.report.errors.length > 0) process.exitCode = 1;
 }
 
 async function profile(data: string, options: BenchOptions): Promise<void> {
-  for (const run of ourRuns.filter(({ work, profiled }) => profiled && options.only.has(work))) {
+  for (const run of [...productionRuns, ...ourRuns].filter(({ work, profiled }) => profiled && options.only.has(work))) {
     const directories = { data: join(data, 'ours'), profiles: join(results, 'profiles') };
-    printLine(`\n${await profileOf(run, timesOf(run, options), directories)}`);
+    const generator = run.way === 'unary' ? { generator: (await requireGoPrograms()).unary, directory: directories.data } : null;
+    printLine(`\n${await profileOf(run, timesOf(run, options), directories, generator)}`);
     rmSync(directories.data, { recursive: true, force: true });
   }
 }
 
 async function curve(data: string, options: BenchOptions): Promise<void> {
-  const programs = await buildGoPrograms(cache);
-  if ('missing' in programs) throw new Error(programs.missing);
-  const panels = await measureCurves(programs, data, options, noteLine);
+  const panels = await measureCurves(await requireGoPrograms(), data, options, noteLine);
   writeFileSync(join(results, 'curve.json'), `${JSON.stringify({ machine: machine(), panels }, null, 2)}\n`);
   writeFileSync(join(results, 'curve.svg'), curveChart(panels));
   printLine(`The picture is in ${join(results, 'curve.svg')}.`);
@@ -187,6 +108,7 @@ if (options.help) {
   const remove = (): void => rmSync(data, { recursive: true, force: true });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
+      stop.abort();
       killOwnChildren();
       // Wait for the running operations, which end because their processes were killed. Then exit even if some did not end.
       setTimeout(() => {

@@ -7,6 +7,8 @@ export interface BenchmarkFigures {
 
 /** Parses the summary of `benchmark --precise` of etcd. */
 export function benchmarkFigures(output: string): BenchmarkFigures {
+  const errorsAt = output.indexOf('Error distribution');
+  if (errorsAt >= 0) throw new Error(`calls to etcd failed. ${output.slice(errorsAt, errorsAt + 500)}`);
   const number = (pattern: RegExp): number => {
     const found = pattern.exec(output)?.[1];
     if (found === undefined)

@@ -11,7 +11,7 @@ import {
   valuesCount,
   variableBytes,
 } from './payload.ts';
-import { batchedEnvironments, variablesPerLargeWrite, type OperationName } from './workloads.ts';
+import { batchedEnvironments, type OperationName, secretsPerMixedWrite, variablesPerLargeWrite } from './workloads.ts';
 
 /**
  * Makes the calls of one client through the SDK, each for its next environment. Names and values are created in advance, because
@@ -32,12 +32,27 @@ export class Calls {
 
 function maker(client: Client, operation: OperationName, clientIndex: number): (n: number) => Promise<unknown> {
   const { environments } = client;
-  const largeNames = Array.from({ length: largeEnvironmentsCount }, (_, n) => largeEnvironmentName(clientIndex, n));
-  if (operation === 'batch') {
+  const suffix = operation === 'batch-reveal' || operation === 'write-100-mixed' ? '-mixed' : '';
+  const largeNames = Array.from({ length: largeEnvironmentsCount }, (_, n) => `${largeEnvironmentName(clientIndex, n)}${suffix}`);
+  if (operation === 'batch' || operation === 'batch-reveal') {
     const batches = Array.from({ length: largeEnvironmentsCount / batchedEnvironments }, (_, n) =>
       largeNames.slice(n * batchedEnvironments, (n + 1) * batchedEnvironments),
     );
-    return (n) => environments.batchGet(batches[n % batches.length]!);
+    if (operation === 'batch') return (n) => environments.batchGet(batches[n % batches.length]!);
+    return async (n) => {
+      const batch = await environments.batchGet(batches[n % batches.length]!, { view: 'full' });
+      let revealed = 0;
+      for (const { variables } of batch.environments)
+        for (const { secret, value } of variables) if (value?.length === smallVariableBytes && secret) revealed++;
+      if (revealed !== batchedEnvironments * secretsPerMixedWrite) throw new Error(`a batch revealed ${revealed} secrets`);
+    };
+  }
+  if (operation === 'write-100-mixed') {
+    return (n) => {
+      const values = randomValues(variablesPerLargeWrite, smallVariableBytes);
+      const variables = values.map((value, i) => [`VARIABLE_${i}`, { value, secret: i < secretsPerMixedWrite }] as const);
+      return environments.set(largeNames[n % largeEnvironmentsCount]!, Object.fromEntries(variables), { createIfAbsent: true });
+    };
   }
   if (operation === 'write-100' || operation === 'write-100-plain') {
     const values = randomValues(valuesCount, smallVariableBytes).map((value) =>

@@ -2,13 +2,15 @@ import { join } from 'node:path';
 
 import type { Curve, CurvePanel, CurvePoint } from './curve-chart.ts';
 import { EtcdCluster, readKey } from './etcd-cluster.ts';
-import { loadEtcd } from './etcd-load.ts';
+import { etcdLoad } from './etcd-load.ts';
 import type { GoPrograms } from './go-programs.ts';
+import { measureOnce } from './load.ts';
 import type { Measurement } from './measurement.ts';
 import type { BenchOptions } from './options.ts';
 import { startOurs } from './our-cluster.ts';
 import { randomValues, variableBytes } from './payload.ts';
-import { loadByUnary } from './unary-load.ts';
+import { unaryRequests } from './requests.ts';
+import { unaryLoad } from './unary-load.ts';
 import type { EtcdRun, UnaryOperation, WorkloadName } from './workloads.ts';
 
 /** The loads of the picture: the number of concurrent calls and their connections. */
@@ -65,7 +67,7 @@ export async function measureCurves(
   try {
     await etcd.put(readKey, randomValues(1, variableBytes)[0]!);
     etcdCurves = await curvesOf('etcd', ({ command }, load) =>
-      loadEtcd(etcd, programs.benchmark, { id: command, command, ...load }, measureMs),
+      measureOnce(etcdLoad(etcd, programs.benchmark, { id: command, command, ...load }), { warmMs, measureMs }),
     );
   } finally {
     await etcd.close();
@@ -74,7 +76,7 @@ export async function measureCurves(
   try {
     const how = { generator: programs.unary, directory: data };
     const ourCurves = await curvesOf('env-cli', ({ operation }, load) =>
-      loadByUnary(ours, { operation, ...load }, { warmMs, measureMs }, how),
+      measureOnce(unaryLoad(ours, unaryRequests(operation), load, how), { warmMs, measureMs }),
     );
     return chosen.map(({ title }, at) => ({ title, curves: [ourCurves[at]!, etcdCurves[at]!] }));
   } finally {

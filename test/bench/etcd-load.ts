@@ -4,10 +4,11 @@ import { CpuWatch } from './cpu-watch.ts';
 import { type EtcdCluster, readKey } from './etcd-cluster.ts';
 import { loadEtcdWatches } from './etcd-watches.ts';
 import { runGenerator } from './generator-run.ts';
+import type { Load } from './load.ts';
 import type { Measurement } from './measurement.ts';
 import { variablesPerLargeWrite, type EtcdRun } from './workloads.ts';
 
-/** Number of warm-up calls per concurrent call, and its limits. Their rate determines how many calls the measurement needs. */
+/** Number of calls per concurrent call while the rate is unknown, and its limits. */
 const warmCalls = { each: 40, min: 500, max: 20_000 } as const;
 const callsMax = 2_000_000;
 const keysCount = 10_000;
@@ -31,10 +32,28 @@ const commands: Record<
   'range-serializable': { args: ['range', readKey, '--consistency=s'], counts: 1 },
 };
 
-/** Loads the leader of etcd with its own load generator: first a warm-up, then as many calls as take about `measureMs`. */
-export async function loadEtcd(cluster: EtcdCluster, benchmark: string, run: EtcdRun, measureMs: number): Promise<Measurement> {
-  if (run.command === 'watch' || run.command === 'watch-latency')
-    return await loadEtcdWatches(cluster, benchmark, { ...run, command: run.command }, measureMs);
+/** Loads the leader of etcd with its own load generator. That needs a number of calls, which follows from the previous rate. */
+export function etcdLoad(cluster: EtcdCluster, benchmark: string, run: EtcdRun): Load {
+  const { command } = run;
+  let rate: number | null = null;
+  return {
+    async measure(durationMs) {
+      const measured = await (command === 'watch' || command === 'watch-latency'
+        ? loadEtcdWatches(cluster, benchmark, { ...run, command, rate }, durationMs)
+        : loadEtcdCalls(cluster, benchmark, { ...run, command, rate }, durationMs));
+      rate = measured.ratePerSecond;
+      return measured;
+    },
+    close: async () => undefined,
+  };
+}
+
+async function loadEtcdCalls(
+  cluster: EtcdCluster,
+  benchmark: string,
+  run: EtcdRun & { readonly command: keyof typeof commands; readonly rate: number | null },
+  measureMs: number,
+): Promise<Measurement> {
   const { args, counts } = commands[run.command];
   const call = async (total: number): Promise<BenchmarkFigures> =>
     benchmarkFigures(
@@ -52,8 +71,9 @@ export async function loadEtcd(cluster: EtcdCluster, benchmark: string, run: Etc
         measureMs * 20 + 30_000,
       ),
     );
-  const warm = await call(Math.max(warmCalls.min, Math.min(warmCalls.max, run.inFlight * warmCalls.each)));
-  const total = Math.max(warmCalls.min, Math.min(callsMax, Math.round((warm.callsPerSecond * measureMs) / 1000)));
+  const wanted =
+    run.rate === null ? Math.min(warmCalls.max, run.inFlight * warmCalls.each) : (run.rate * measureMs) / 1000 / counts;
+  const total = Math.max(warmCalls.min, Math.min(callsMax, Math.round(wanted)));
   const watch = new CpuWatch(cluster.pids);
   const costWatch = new CostWatch(cluster.pids);
   const { callsPerSecond, p50Ms, p99Ms } = await call(total);
@@ -66,6 +86,5 @@ export async function loadEtcd(cluster: EtcdCluster, benchmark: string, run: Etc
     ...failures,
     cpu: watch.end(),
     cost,
-    consensusDelayMs: Number.NaN,
   };
 }

@@ -7,14 +7,14 @@ import type { Measurement } from './measurement.ts';
 import { type EtcdRun, watchesCount, watchEventsPerSecond } from './workloads.ts';
 
 const streamsCount = 10;
-/** Number of warm-up puts. Their rate determines how many puts the measurement needs. */
-const warmPuts = 400;
+/** Number of puts while the rate is unknown. */
+const warmPuts = 2000;
 
 /** Loads the leader of etcd with watches from its own load generator. */
 export async function loadEtcdWatches(
   cluster: EtcdCluster,
   benchmark: string,
-  run: EtcdRun & { readonly command: 'watch' | 'watch-latency' },
+  run: EtcdRun & { readonly command: 'watch' | 'watch-latency'; readonly rate: number | null },
   measureMs: number,
 ): Promise<Measurement> {
   const watchesPerStream = watchesCount / streamsCount;
@@ -52,8 +52,8 @@ export async function loadEtcdWatches(
     return { ...benchmarkFigures(partOf(output, 'Watch events summary')), callsPerSecond: callsPerSecond * watchesPerKey };
   };
   const putsIn = (ms: number, eventRate: number): number => Math.max(1, Math.round((eventRate * ms) / 1000 / watchesPerKey));
-  const rate = isFixedRate ? watchEventsPerSecond : (await call(warmPuts)).callsPerSecond;
-  const puts = putsIn(measureMs, rate);
+  const rate = isFixedRate ? watchEventsPerSecond : run.rate;
+  const puts = rate === null ? warmPuts : putsIn(measureMs, rate);
   const watch = new CpuWatch(cluster.pids);
   const costWatch = new CostWatch(cluster.pids);
   const { callsPerSecond, p50Ms, p99Ms } = await call(puts);
@@ -65,6 +65,5 @@ export async function loadEtcdWatches(
     firstFailure: '',
     cpu: watch.end(),
     cost: costWatch.end(puts * watchesPerKey),
-    consensusDelayMs: Number.NaN,
   };
 }

@@ -34,5 +34,5 @@ function announce(program: string): void {
 }
 
 function skipped(missing: string): { readonly missing: string } {
-  return { missing: `${missing}: the comparison with etcd and the unary calls are skipped` };
+  return { missing: `${missing}: the comparisons with etcd and Vault and the unary calls are skipped` };
 }

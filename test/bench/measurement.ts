@@ -12,8 +12,6 @@ export interface Measurement {
   readonly firstFailure: string;
   readonly cpu: CpuShares | null;
   readonly cost: Cost | null;
-  /** The 99th percentile of the event-loop delay of the consensus threads, in milliseconds. NaN if it is unknown, as for etcd. */
-  readonly consensusDelayMs: number;
 }
 
 /** The results of one run in all rounds. */
@@ -50,7 +48,26 @@ export function summary(rounds: readonly Measurement[]): Summary {
             cpuSeconds: median(costs.map((cost) => cost.cpuSeconds)),
             writtenMib: median(costs.map((cost) => cost.writtenMib)),
           },
-    consensusDelayMs: median(rounds.map((round) => round.consensusDelayMs)),
     spread: (Math.max(...rates) - Math.min(...rates)) / median(rates),
+  };
+}
+
+/** Combines the equally long slices of a round. Rates and costs are means, so that rare work such as a checkpoint counts. */
+export function joined(slices: readonly Measurement[]): Measurement {
+  const { p50Ms, p99Ms, failures, firstFailure } = summary(slices);
+  const mean = (of: (slice: Measurement) => number): number => slices.reduce((sum, slice) => sum + of(slice), 0) / slices.length;
+  const ratePerSecond = mean((slice) => slice.ratePerSecond);
+  const cores = (key: keyof CpuShares): number => mean((slice) => slice.cpu![key]);
+  const each = (key: keyof Cost): number => mean((slice) => slice.cost![key] * slice.ratePerSecond) / ratePerSecond;
+  return {
+    ratePerSecond,
+    p50Ms,
+    p99Ms,
+    failures,
+    firstFailure,
+    cpu: slices.every(({ cpu }) => cpu)
+      ? { members: cores('members'), clients: cores('clients'), others: cores('others') }
+      : null,
+    cost: slices.every(({ cost }) => cost) ? { cpuSeconds: each('cpuSeconds'), writtenMib: each('writtenMib') } : null,
   };
 }

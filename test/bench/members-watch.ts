@@ -1,33 +1,43 @@
-import { CostWatch } from './cost-watch.ts';
-import type { Measurement } from './measurement.ts';
 import type { OurCluster } from './our-cluster.ts';
+import { figure } from './text-table.ts';
 
 const requestMsMax = 10_000;
+/** The goal for the 99th percentile of the event-loop delay, in milliseconds. */
+const delayMsGoal = 20;
 
-/** Observes our members until `end()`. */
+/** Observes the consensus threads of our members for the line E1. */
 export class MembersWatch {
-  readonly #ours: OurCluster;
-  readonly #cost: CostWatch;
+  readonly #ours: Pick<OurCluster, 'cluster'>;
+  #firstTerm: number | null = null;
+  #elections = 0;
+  #delayMs = 0;
 
-  constructor(ours: OurCluster) {
+  constructor(ours: Pick<OurCluster, 'cluster'>) {
     this.#ours = ours;
-    this.#cost = new CostWatch(ours.pids);
   }
 
-  /** The delay is the highest of all members in the last minute. */
-  async end(operations: number): Promise<Pick<Measurement, 'cost' | 'consensusDelayMs'>> {
-    const cost = this.#cost.end(operations);
-    return { cost, consensusDelayMs: Math.max(...(await metricsOf(this.#ours)).map(consensusDelayMs)) };
+  /** Members report the highest delay of the last minute, so call this before the first load and after each measurement. */
+  async sample(): Promise<void> {
+    const texts = await metricsOf(this.#ours);
+    const highest = (series: string): number => Math.max(...texts.map((text) => metric(text, series)));
+    const term = highest('env_cli_raft_term');
+    this.#firstTerm ??= term;
+    this.#elections = term - this.#firstTerm;
+    this.#delayMs = Math.max(
+      this.#delayMs,
+      highest('env_cli_event_loop_delay_seconds{thread="consensus",quantile="0.99"}') * 1000,
+    );
+  }
+
+  format(): string {
+    const delay = `E1: event-loop delay of the consensus threads, p99: up to ${figure(this.#delayMs)} ms (goal ≤ ${delayMsGoal})`;
+    return `${delay}; elections without a fault: ${this.#elections} (goal 0)`;
   }
 }
 
 /** The newest term that a member knows. Each election starts a new one. */
 export async function termOf(ours: Pick<OurCluster, 'cluster'>): Promise<number> {
   return Math.max(...(await metricsOf(ours)).map((text) => metric(text, 'env_cli_raft_term')));
-}
-
-function consensusDelayMs(text: string): number {
-  return metric(text, 'env_cli_event_loop_delay_seconds{thread="consensus",quantile="0.99"}') * 1000;
 }
 
 function metric(text: string, series: string): number {

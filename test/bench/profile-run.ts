@@ -1,12 +1,17 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 
+import { ownBuild } from './build.ts';
 import { threadOf, threadTime, type CpuProfile, type Window } from './cpu-profile.ts';
 import { flameGraph, flameOf } from './flame-graph.ts';
+import type { Load } from './load.ts';
 import { startOurs } from './our-cluster.ts';
+import { ourSystem } from './plain-systems.ts';
+import { startProduction } from './production-ours.ts';
 import { figure, textTable } from './text-table.ts';
-import { loadBySdk } from './sdk-load.ts';
 import { ownerOf, sourceLocation } from './source-location.ts';
+import { warmUp } from './turns.ts';
+import type { UnaryGenerator } from './unary-load.ts';
 import type { OurRun, Times } from './workloads.ts';
 
 const samplingUs = 500;
@@ -21,23 +26,35 @@ export async function profileOf(
   run: OurRun,
   times: Times,
   directories: { readonly data: string; readonly profiles: string },
+  generator: UnaryGenerator | null,
 ): Promise<string> {
-  const directory = resolve(directories.profiles, run.id.replaceAll(' ', '-'));
+  const directory = resolve(directories.profiles, run.id.replaceAll(/,? /g, '-'));
   rmSync(directory, { recursive: true, force: true });
   const of = (memberId: number): string => join(directory, `member-${memberId}`);
-  const ours = await startOurs(directories.data, (id) => {
+  const nodeFlags = (id: number): string[] => {
     mkdirSync(of(id), { recursive: true });
     return ['--cpu-prof', `--cpu-prof-dir=${of(id)}`, `--cpu-prof-interval=${samplingUs}`];
-  });
-  const { cluster, leaderId } = ours;
+  };
+  const system = await (run.against === 'vault' && generator !== null
+    ? startProduction(ownBuild, generator, nodeFlags)
+    : startOurs(directories.data, nodeFlags).then((ours) => ({ ...ours, ...ourSystem(ours, generator) })));
+  const { cluster, leaderId } = system;
   const followerId = cluster.members.find(({ id }) => id !== leaderId)!.id;
+  let load: Load | null = null;
   try {
-    const { window, ratePerSecond, p50Ms, p99Ms, cpu } = await loadBySdk(ours, run, times);
+    load = await system.open(run);
+    if (load === null) throw new Error(`${run.id} needs Go`);
+    await warmUp(load, times.warmMs);
+    const fromUs = nowUs();
+    const { ratePerSecond, p50Ms, p99Ms, cpu, cost, failures, firstFailure } = await load.measure(times.measureMs);
+    const window = { fromUs, toUs: nowUs() };
+    if (failures > 0) throw new Error(`${failures} calls failed, the first with: ${firstFailure}`);
+    await load.close();
     // Node.js writes the profile when the process exits by itself.
     await Promise.all(cluster.members.map(({ id }) => cluster.end(id, 'SIGTERM')));
     const figures =
       `${run.id}, profiled: ${figure(ratePerSecond)} per second, p50 ${figure(p50Ms)} ms, p99 ${figure(p99Ms)} ms; ` +
-      `cores: members ${figure(cpu?.members)}, clients ${figure(cpu?.clients)}, others ${figure(cpu?.others)}`;
+      `members ${figure(cost?.cpuSeconds)} µs each; cores: members ${figure(cpu?.members)}, clients ${figure(cpu?.clients)}, others ${figure(cpu?.others)}`;
     const flames = join(directory, 'leader.svg');
     writeFileSync(flames, flamesOf(of(leaderId), window));
     return [
@@ -49,8 +66,13 @@ export async function profileOf(
       ...threads(of(followerId), window),
     ].join('\n');
   } finally {
-    await cluster.close();
+    await load?.close();
+    await system.close();
   }
+}
+
+function nowUs(): number {
+  return Number(process.hrtime.bigint() / 1000n);
 }
 
 /** Returns the profiles of a member, by thread. */

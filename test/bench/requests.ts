@@ -12,16 +12,35 @@ export interface UnaryRequests {
   readonly requests: readonly Buffer[];
 }
 
+/** Calls over HTTP/2 with TLS, as etcd/unary/https.go reads them. */
+export interface HttpsRequests {
+  readonly ca: string;
+  readonly method: 'GET' | 'POST';
+  readonly headers: Readonly<Record<string, string>>;
+  readonly requests: readonly HttpsRequest[];
+}
+
+/** `body` and `expected` are in base64. */
+type HttpsRequest = Readonly<Record<'path' | 'body' | 'expected', string>>;
+
+/** The call fails unless its response contains `expected`. */
+export function httpsRequest(request: { path: string; body?: string | Buffer; expected?: string }): HttpsRequest {
+  const { path, body = '', expected = '' } = request;
+  return { path, body: Buffer.from(body).toString('base64'), expected: Buffer.from(expected).toString('base64') };
+}
+
+export function environmentsMethod(name: 'Write' | 'Get'): ServiceDefinition[string] {
+  const definitions = loadSync('envcli/v1/environments.proto', { includeDirs: ['proto'], keepCase: true, longs: Number });
+  return (definitions['envcli.v1.Environments'] as ServiceDefinition)[name]!;
+}
+
 /** Number of write requests: two for each environment, with different values. */
 const writesCount = environmentsCount * 2;
 
 /** Creates the requests of an operation. */
 export function unaryRequests(operation: UnaryOperation): UnaryRequests {
   const writes = isWrite(operation);
-  const service = loadSync('envcli/v1/environments.proto', { includeDirs: ['proto'], keepCase: true, longs: Number })[
-    'envcli.v1.Environments'
-  ] as ServiceDefinition;
-  const method = service[writes ? 'Write' : 'Get']!;
+  const method = environmentsMethod(writes ? 'Write' : 'Get');
   const values = randomValues(valuesCount, variableBytes);
   const declared = operation === 'write-plain' ? { secret: false } : {};
   const message = (n: number): object =>
@@ -53,7 +72,7 @@ export function etcdPutRequests(): UnaryRequests {
   return { method: '/etcdserverpb.KV/Put', requests };
 }
 
-function withLength(request: Uint8Array): Buffer {
+export function withLength(request: Uint8Array): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(request.length);
   return Buffer.concat([length, request]);

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { sdkOf } from './build.ts';
@@ -17,43 +16,31 @@ const notify = (event: SdkEvent): void => void process.send?.(event);
 const { connect } = await sdkOf(build);
 const client = await connect(addresses, { timeoutMs: 30_000 });
 if (operation === 'batch') await seed(client, 'write-100-plain', largeEnvironmentsCount, index);
+if (operation === 'batch-reveal') await seed(client, 'write-100-mixed', largeEnvironmentsCount, index);
 const calls = new Calls(client, operation, index);
-const over = new AbortController();
-/** The current measurement. Null during the warm-up. */
-let histogram: LatencyHistogram | null = null;
-let failures = 0;
-let firstFailure = '';
 
-async function worker(): Promise<void> {
-  while (!over.signal.aborted) {
-    const sentMs = performance.now();
-    try {
-      await calls.next();
-      histogram?.note(performance.now() - sentMs);
-    } catch (error) {
-      if (over.signal.aborted) return;
-      failures++;
-      if (firstFailure === '') firstFailure = String(error);
-      await pause(afterFailureMs);
+async function measure({ measureMs }: SdkCommand): Promise<void> {
+  const histogram = new LatencyHistogram();
+  const beganMs = performance.now();
+  let failures = 0;
+  let firstFailure = '';
+  const worker = async (): Promise<void> => {
+    for (let sentMs = performance.now(); sentMs < beganMs + measureMs; sentMs = performance.now()) {
+      try {
+        await calls.next();
+        histogram.note(performance.now() - sentMs);
+      } catch (error) {
+        failures++;
+        if (firstFailure === '') firstFailure = String(error);
+        await pause(afterFailureMs);
+      }
     }
-  }
+  };
+  await Promise.all(Array.from({ length: inFlight }, worker));
+  notify({ kind: 'measured', seconds: (performance.now() - beganMs) / 1000, counts: histogram.counts, failures, firstFailure });
 }
 
-// The parent process has exited, or it has received its results.
+// The parent process has exited.
 process.once('disconnect', () => process.exit(0));
-const commandReceived = once(process, 'message') as Promise<[SdkCommand]>;
-const workers = Array.from({ length: inFlight }, worker);
-notify({ kind: 'loading' });
-
-const [{ measureMs }] = await commandReceived;
-const measured = new LatencyHistogram();
-histogram = measured;
-failures = 0;
-const beganMs = performance.now();
-await pause(measureMs);
-histogram = null;
-const seconds = (performance.now() - beganMs) / 1000;
-over.abort();
-notify({ kind: 'measured', seconds, counts: measured.counts, failures, firstFailure });
-await Promise.all(workers);
-await client.close();
+process.on('message', (command: SdkCommand) => void measure(command));
+notify({ kind: 'ready' });

@@ -1,10 +1,8 @@
-import { setTimeout as pause } from 'node:timers/promises';
-
 import { ended, nextEvent, startClient } from './client-process.ts';
-import type { Window } from './cpu-profile.ts';
+import { CostWatch } from './cost-watch.ts';
 import { CpuWatch } from './cpu-watch.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import { MembersWatch } from './members-watch.ts';
+import { type Load, measureOnce } from './load.ts';
 import type { Measurement } from './measurement.ts';
 import type { OurCluster } from './our-cluster.ts';
 import type { SdkEvent, SdkCommand, SdkStart } from './sdk-messages.ts';
@@ -15,8 +13,13 @@ type Measured = Extract<SdkEvent, { readonly kind: 'measured' }>;
 /** Additional time that a client process may need, in milliseconds. */
 const slackMs = 60_000;
 
+/** Measures one load through the SDK after its warm-up. */
+export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Promise<Measurement> {
+  return await measureOnce(await sdkLoad(ours, run), times);
+}
+
 /** Loads our members through the SDK, from separate client processes. */
-export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Promise<Measurement & { readonly window: Window }> {
+export async function sdkLoad(ours: OurCluster, run: OurRun): Promise<Load> {
   const children = Array.from({ length: run.connections }, (_, index) => {
     const start: SdkStart = {
       addresses: ours.cluster.addresses,
@@ -27,25 +30,24 @@ export async function loadBySdk(ours: OurCluster, run: OurRun, times: Times): Pr
     };
     return startClient('./sdk-child.ts', start);
   });
+  const close = async (): Promise<void> => void (await Promise.all(children.map(ended)));
   try {
-    await Promise.all(children.map((child) => nextEvent<SdkEvent, 'loading'>(child, 'loading', slackMs)));
-    await pause(times.warmMs);
-    const watch = new CpuWatch(
-      ours.pids,
-      children.flatMap((child) => child.pid ?? []),
-    );
-    const membersWatch = new MembersWatch(ours);
-    const fromUs = nowUs();
-    const results = children.map((child) => nextEvent<SdkEvent, 'measured'>(child, 'measured', times.measureMs + slackMs));
-    const command: SdkCommand = { measureMs: times.measureMs };
-    for (const child of children) child.send(command);
-    const measured = await Promise.all(results);
-    const [cpu, window] = [watch.end(), { fromUs, toUs: nowUs() }];
-    const use = await membersWatch.end(countsOf(run.operation) * totalOf(measured));
-    return { ...combined(measured, run), cpu, ...use, window };
-  } finally {
-    await Promise.all(children.map(ended));
+    await Promise.all(children.map((child) => nextEvent<SdkEvent, 'ready'>(child, 'ready', slackMs)));
+  } catch (error) {
+    await close();
+    throw error;
   }
+  const clientPids = children.flatMap((child) => child.pid ?? []);
+  return {
+    async measure(measureMs) {
+      const [cpu, cost] = [new CpuWatch(ours.pids, clientPids), new CostWatch(ours.pids)];
+      const results = children.map((child) => nextEvent<SdkEvent, 'measured'>(child, 'measured', measureMs + slackMs));
+      for (const child of children) child.send({ measureMs } satisfies SdkCommand);
+      const measured = await Promise.all(results);
+      return { cpu: cpu.end(), cost: cost.end(countsOf(run.operation) * totalOf(measured)), ...combined(measured, run) };
+    },
+    close,
+  };
 }
 
 /** Returns the number of measured calls. */
@@ -53,7 +55,7 @@ function totalOf(measured: readonly Measured[]): number {
   return measured.reduce((sum, { counts }) => sum + new LatencyHistogram(counts).total, 0);
 }
 
-function combined(measured: readonly Measured[], run: OurRun): Omit<Measurement, 'cpu' | 'cost' | 'consensusDelayMs'> {
+function combined(measured: readonly Measured[], run: OurRun): Omit<Measurement, 'cpu' | 'cost'> {
   const histogram = new LatencyHistogram();
   let callsPerSecond = 0;
   for (const { counts, seconds } of measured) {
@@ -67,8 +69,4 @@ function combined(measured: readonly Measured[], run: OurRun): Omit<Measurement,
     failures: measured.reduce((sum, { failures }) => sum + failures, 0),
     firstFailure: measured.find(({ firstFailure }) => firstFailure !== '')?.firstFailure ?? '',
   };
-}
-
-function nowUs(): number {
-  return Number(process.hrtime.bigint() / 1000n);
 }

@@ -11,14 +11,14 @@ export interface SdkStart {
   readonly index: number;
 }
 
-/** Starts the measurement. The client process reports the result after `measureMs` and exits. */
+/** The client process starts calls for `measureMs`, and reports the result after the last response. */
 export interface SdkCommand {
   readonly measureMs: number;
 }
 
 export type SdkEvent =
-  /** The client is connected and its load is running. */
-  | { readonly kind: 'loading' }
+  /** The client is connected and its environments exist. */
+  | { readonly kind: 'ready' }
   | {
       readonly kind: 'measured';
       readonly seconds: number;

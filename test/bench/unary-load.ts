@@ -1,17 +1,18 @@
-import { writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { createInterface } from 'node:readline';
 
+import { ended } from './client-process.ts';
+import { CostWatch } from './cost-watch.ts';
 import { CpuWatch } from './cpu-watch.ts';
-import { runGenerator } from './generator-run.ts';
-import { MembersWatch } from './members-watch.ts';
-import type { Measurement } from './measurement.ts';
-import type { OurCluster } from './our-cluster.ts';
-import { unaryRequests } from './requests.ts';
-import { isUnary, type OurRun, type Times } from './workloads.ts';
+import type { Load } from './load.ts';
+import type { HttpsRequests, UnaryRequests } from './requests.ts';
+import type { OurRun } from './workloads.ts';
 
 /** The output of etcd/unary/main.go. */
-export interface UnaryReport {
+interface UnaryReport {
   readonly operations: number;
   readonly failures: number;
   readonly firstFailure: string;
@@ -20,35 +21,49 @@ export interface UnaryReport {
   readonly p99Ms: number;
 }
 
-/** Loads our leader with single gRPC calls. The requests are written to `directory`. */
-export async function loadByUnary(
-  ours: OurCluster,
-  run: Pick<OurRun, 'operation' | 'inFlight' | 'connections'>,
-  times: Times,
-  how: { readonly generator: string; readonly directory: string },
-): Promise<Measurement> {
-  if (!isUnary(run.operation)) throw new TypeError(`the operation ${run.operation} has no unary load`);
-  const { method, requests } = unaryRequests(run.operation);
-  const file = join(how.directory, 'requests');
-  writeFileSync(file, Buffer.concat(requests));
-  const watch = new CpuWatch(ours.pids);
-  const generated = runGenerator(
-    how.generator,
-    [
-      `-address=${ours.leaderAddress}`,
-      `-method=${method}`,
-      `-requests=${file}`,
-      `-clients=${run.inFlight}`,
-      `-conns=${run.connections}`,
-      `-warm=${times.warmMs}ms`,
-      `-measure=${times.measureMs}ms`,
-    ],
-    times.warmMs + times.measureMs + 60_000,
-  );
-  // The generator counts no calls of the warm-up.
-  const [output, membersWatch] = await Promise.all([generated, pause(times.warmMs).then(() => new MembersWatch(ours))]);
-  const cpu = watch.end();
-  const { operations, seconds, p50Ms, p99Ms, failures, firstFailure } = JSON.parse(output) as UnaryReport;
-  const use = await membersWatch.end(operations);
-  return { ratePerSecond: operations / seconds, p50Ms, p99Ms, failures, firstFailure, cpu, ...use };
+export interface UnaryGenerator {
+  /** The program of etcd/unary. */
+  readonly generator: string;
+  /** For the files with the requests. */
+  readonly directory: string;
+}
+
+export interface UnaryTarget {
+  readonly leaderAddress: string;
+  readonly pids: readonly number[];
+  /** Receives the number of successful calls of each measurement. */
+  readonly onCalls?: (count: number) => void;
+}
+
+/** Loads the leader of any system with single calls from the load generator in Go. */
+export function unaryLoad(
+  { leaderAddress, pids, onCalls }: UnaryTarget,
+  calls: UnaryRequests | HttpsRequests,
+  { inFlight, connections }: Pick<OurRun, 'inFlight' | 'connections'>,
+  { generator, directory }: UnaryGenerator,
+): Load {
+  const file = join(directory, `requests-${randomUUID()}`);
+  writeFileSync(file, 'ca' in calls ? JSON.stringify(calls) : Buffer.concat(calls.requests), { mode: 0o600 });
+  const target = [`-address=${leaderAddress}`, 'ca' in calls ? '-https' : `-method=${calls.method}`, `-requests=${file}`];
+  const child = spawn(generator, [...target, `-clients=${inFlight}`, `-conns=${connections}`, '-slices'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  // `measure` reports a generator that has exited.
+  child.stdin.on('error', () => undefined);
+  const reports = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  return {
+    async measure(durationMs) {
+      const [cpu, cost] = [new CpuWatch(pids, [child.pid!]), new CostWatch(pids)];
+      child.stdin.write(`${durationMs}ms\n`);
+      const line = await reports.next();
+      if (line.done === true) throw new Error('the load generator has exited');
+      const { operations, seconds, ...figures } = JSON.parse(line.value) as UnaryReport;
+      onCalls?.(operations);
+      return { ratePerSecond: operations / seconds, ...figures, cpu: cpu.end(), cost: cost.end(operations) };
+    },
+    async close() {
+      await ended(child);
+      rmSync(file, { force: true });
+    },
+  };
 }

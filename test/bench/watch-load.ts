@@ -1,11 +1,11 @@
 import { ended, nextEvent, startClient } from './client-process.ts';
+import { CostWatch } from './cost-watch.ts';
 import { CpuWatch } from './cpu-watch.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
-import type { Measurement } from './measurement.ts';
-import { MembersWatch } from './members-watch.ts';
+import type { Load } from './load.ts';
 import type { OurCluster } from './our-cluster.ts';
 import type { WatchClientCommand, WatchClientEvent, WatchClientStart } from './watch-messages.ts';
-import { type Times, watchesCount, type WatchRun } from './workloads.ts';
+import { watchesCount, type WatchRun } from './workloads.ts';
 
 /** Number of writes of each client that estimate the rate of events. */
 const firstWrites = 200;
@@ -19,7 +19,7 @@ interface Delivered {
 }
 
 /** Watches environments through the SDK, from separate client processes, and writes to them. */
-export async function loadByWatches(ours: OurCluster, run: WatchRun, times: Times): Promise<Measurement> {
+export async function watchLoad(ours: OurCluster, run: WatchRun): Promise<Load> {
   const { connections, environments, eventsPerSecond } = run;
   const watchesPerEnvironment = watchesCount / environments;
   const children = Array.from({ length: connections }, (_, index) => {
@@ -33,9 +33,9 @@ export async function loadByWatches(ours: OurCluster, run: WatchRun, times: Time
     };
     return startClient('./watch-child.ts', start);
   });
-  const deliver = async (command: WatchClientCommand): Promise<Delivered> => {
+  const deliver = async (command: WatchClientCommand, expectedMs = 0): Promise<Delivered> => {
     const results = children.map((child) =>
-      nextEvent<WatchClientEvent, 'delivered'>(child, 'delivered', times.measureMs * 20 + slackMs),
+      nextEvent<WatchClientEvent, 'delivered'>(child, 'delivered', expectedMs * 20 + slackMs),
     );
     for (const child of children) child.send(command);
     const histogram = new LatencyHistogram();
@@ -47,35 +47,36 @@ export async function loadByWatches(ours: OurCluster, run: WatchRun, times: Time
       histogram,
     };
   };
+  const close = async (): Promise<void> => void (await Promise.all(children.map(ended)));
   try {
     await Promise.all(children.map((child) => nextEvent<WatchClientEvent, 'watching'>(child, 'watching', startMsMax)));
-    const writesPerSecond = eventsPerSecond === null ? null : eventsPerSecond / watchesPerEnvironment / connections;
-    const writesIn = (ms: number, eventRate: number): number =>
-      Math.max(1, Math.round((eventRate * ms) / 1000 / watchesPerEnvironment / connections));
-    const rateOf = async (command: WatchClientCommand): Promise<number> => {
-      const warm = await deliver(command);
-      return warm.events / warm.seconds;
-    };
-    const firstRate = eventsPerSecond ?? (await rateOf({ writes: firstWrites, writesPerSecond }));
-    const warmRate = await rateOf({ writes: writesIn(times.warmMs, firstRate), writesPerSecond });
-    const writes = writesIn(times.measureMs, eventsPerSecond ?? warmRate);
-    const cpuWatch = new CpuWatch(
-      ours.pids,
-      children.flatMap((child) => child.pid ?? []),
-    );
-    const membersWatch = new MembersWatch(ours);
-    const { events, seconds, histogram } = await deliver({ writes, writesPerSecond });
-    const cpu = cpuWatch.end();
-    return {
-      ratePerSecond: events / seconds,
-      p50Ms: histogram.percentileMs(0.5),
-      p99Ms: histogram.percentileMs(0.99),
-      failures: 0,
-      firstFailure: '',
-      cpu,
-      ...(await membersWatch.end(events)),
-    };
-  } finally {
-    await Promise.all(children.map(ended));
+  } catch (error) {
+    await close();
+    throw error;
   }
+  const clientPids = children.flatMap((child) => child.pid ?? []);
+  const writesPerSecond = eventsPerSecond === null ? null : eventsPerSecond / watchesPerEnvironment / connections;
+  let last: Delivered | undefined;
+  return {
+    async measure(durationMs) {
+      const rate = eventsPerSecond ?? rateOf(last ?? (await deliver({ writes: firstWrites, writesPerSecond })));
+      const writes = Math.max(1, Math.round((rate * durationMs) / 1000 / watchesPerEnvironment / connections));
+      const [cpu, cost] = [new CpuWatch(ours.pids, clientPids), new CostWatch(ours.pids)];
+      last = await deliver({ writes, writesPerSecond }, durationMs);
+      return {
+        ratePerSecond: rateOf(last),
+        p50Ms: last.histogram.percentileMs(0.5),
+        p99Ms: last.histogram.percentileMs(0.99),
+        failures: 0,
+        firstFailure: '',
+        cpu: cpu.end(),
+        cost: cost.end(last.events),
+      };
+    },
+    close,
+  };
+}
+
+function rateOf({ events, seconds }: Delivered): number {
+  return events / seconds;
 }

@@ -1,5 +1,5 @@
 /** The measured workloads of the performance goals. */
-export const workloadNames = ['W1', 'W2', 'W3', 'W4', 'R1', 'R2', 'R3', 'C1', 'F1', 'M1'] as const;
+export const workloadNames = ['P1', 'P2', 'W1', 'W2', 'W3', 'W4', 'R1', 'R2', 'R3', 'C1', 'F1', 'M1'] as const;
 
 export type WorkloadName = (typeof workloadNames)[number];
 
@@ -11,9 +11,18 @@ export type WorkloadName = (typeof workloadNames)[number];
  * - `strong`, `eventual` and `read-your-writes` read an environment with this consistency.
  * - `reveal` is a strong read of the secret that `write-secret` has written.
  * - `batch` reads {@link batchedEnvironments} environments with 100 variables each.
+ * - `batch-reveal` does the same with the environments of `write-100-mixed`, and reveals their {@link secretsPerMixedWrite} secrets.
  */
 export type OperationName =
-  UnaryOperation | 'write-secret' | 'write-100' | 'write-100-plain' | 'read-your-writes' | 'reveal' | 'batch';
+  | UnaryOperation
+  | 'write-secret'
+  | 'write-100'
+  | 'write-100-plain'
+  | 'read-your-writes'
+  | 'reveal'
+  | 'batch'
+  | 'batch-reveal'
+  | 'write-100-mixed';
 
 /** The operations that the load generators for single gRPC calls support. */
 const unaryOperations = ['write', 'write-plain', 'strong', 'eventual'] as const;
@@ -47,7 +56,7 @@ export interface EtcdRun {
   readonly connections: number;
 }
 
-/** A load on our members, and the etcd run that it is compared with. */
+/** A load on our members, and the load on a peer that it is compared with. */
 interface ComparedRun {
   /** Unique among all runs. */
   readonly id: string;
@@ -56,11 +65,11 @@ interface ComparedRun {
   readonly inFlight: number;
   /** Number of connections. Clients in Node.js have one connection each. */
   readonly connections: number;
-  /** Null if etcd has no such operation. */
+  /** The id of an etcd run, or `vault` for the same load on Vault. Null if the peer has no such operation. */
   readonly against: string | null;
   /** The compared value. A ratio of latencies should be low, a ratio of rates should be high. */
   readonly compares: 'p50' | 'p99' | 'rate';
-  /** The ratio, or the rate of a run that is not compared with etcd. Null if the run only shows a cost. */
+  /** The ratio to the peer. Null if the run only shows a cost. */
   readonly goal: number | null;
 }
 
@@ -81,6 +90,8 @@ export interface WatchRun extends ComparedRun {
   readonly eventsPerSecond: number | null;
 }
 
+export type Line = OurRun | WatchRun;
+
 /** Number of watches of all clients together. */
 export const watchesCount = 10_000;
 /** The fixed rate of the runs that measure the latency of events. */
@@ -88,11 +99,12 @@ export const watchEventsPerSecond = 50_000;
 
 /** Number of variables of a large environment, and of puts in a `txn-put`. Rates count these and not the calls. */
 export const variablesPerLargeWrite = 100;
+export const secretsPerMixedWrite = 30;
 
 /** Returns how much one call adds to a rate. */
 export function countsOf(operation: OperationName): number {
-  if (operation === 'batch') return batchedEnvironments * variablesPerLargeWrite;
-  return operation === 'write-100' || operation === 'write-100-plain' ? variablesPerLargeWrite : 1;
+  if (operation.startsWith('batch')) return batchedEnvironments * variablesPerLargeWrite;
+  return operation.startsWith('write-100') ? variablesPerLargeWrite : 1;
 }
 
 export const etcdRuns: readonly EtcdRun[] = [
@@ -112,11 +124,20 @@ export const etcdRuns: readonly EtcdRun[] = [
 const one = { inFlight: 1, connections: 1, compares: 'p50', goal: 1, profiled: false } as const;
 const at128 = { way: 'unary', inFlight: 128, connections: 8, compares: 'rate', profiled: false } as const;
 const piped = { way: 'sdk', inFlight: 2048, connections: 2, compares: 'rate', profiled: true } as const;
-const encrypted = { goal: null, profiled: false } as const;
+const secretRead = { work: 'P2', operation: 'reveal', way: 'unary', against: 'vault', compares: 'rate', profiled: true } as const;
+const secretWrite = { ...secretRead, work: 'P1', operation: 'write-secret' } as const;
+
+export const vaultVersion = '2.0.1';
+
+/** The reads are first, because they expect the initial values. */
+export const productionRuns: readonly OurRun[] = [
+  { id: 'P2 128', ...secretRead, inFlight: 128, connections: 8, goal: 7 },
+  { id: 'P2 one', ...secretRead, inFlight: 1, connections: 1, goal: 1.5 },
+  { id: 'P1 128', ...secretWrite, inFlight: 128, connections: 8, goal: 10 },
+  { id: 'P1 one', ...secretWrite, inFlight: 1, connections: 1, goal: 3 },
+];
 
 export const ourRuns: readonly OurRun[] = [
-  { id: 'W1 unary', work: 'W1', operation: 'write-plain', way: 'unary', against: 'put-1', ...one },
-  { id: 'W1 SDK', work: 'W1', operation: 'write-plain', way: 'sdk', against: 'put-1', ...one, profiled: true },
   { id: 'W2 unary 128', work: 'W2', operation: 'write-plain', against: 'put-128', goal: 1, ...at128, profiled: true },
   {
     id: 'W2 unary 1024',
@@ -128,6 +149,9 @@ export const ourRuns: readonly OurRun[] = [
     inFlight: 1024,
     connections: 16,
   },
+  // W2 has created all keys and warmed up the members, which takes long with one call at a time.
+  { id: 'W1 unary', work: 'W1', operation: 'write-plain', way: 'unary', against: 'put-1', ...one },
+  { id: 'W1 SDK', work: 'W1', operation: 'write-plain', way: 'sdk', against: 'put-1', ...one, profiled: true },
   { id: 'W3 SDK', work: 'W3', operation: 'write-plain', against: 'put-1024', goal: 5, ...piped },
   { id: 'W4 SDK', work: 'W4', operation: 'write-100-plain', against: 'txn-64', goal: 10, ...piped, inFlight: 128 },
   { id: 'R1 unary', work: 'R1', operation: 'strong', way: 'unary', against: 'linearizable-1', ...one },
@@ -135,10 +159,11 @@ export const ourRuns: readonly OurRun[] = [
   { id: 'R1 SDK', work: 'R1', operation: 'strong', against: 'linearizable-128', goal: 4, ...piped },
   { id: 'R2 unary 128', work: 'R2', operation: 'eventual', against: 'serializable-128', goal: 0.6, ...at128 },
   { id: 'R2 SDK', work: 'R2', operation: 'eventual', against: 'serializable-1024', goal: 4, ...piped },
-  { id: 'R3 SDK', work: 'R3', operation: 'batch', against: null, goal: 3_000_000, ...piped, inFlight: 32 },
+  { id: 'R3 SDK', work: 'R3', operation: 'batch', against: null, goal: null, ...piped, inFlight: 32 },
+  { id: 'R3 SDK, secrets', work: 'R3', operation: 'batch-reveal', against: null, goal: null, ...piped, inFlight: 32 },
   // These runs are the last, because all reads would decrypt the values that they leave.
-  { id: 'W3 SDK, encrypted', work: 'W3', operation: 'write', against: 'put-1024', ...piped, ...encrypted },
-  { id: 'W4 SDK, encrypted', work: 'W4', operation: 'write-100', against: 'txn-64', ...piped, ...encrypted, inFlight: 128 },
+  { id: 'W3 SDK, encrypted', work: 'W3', operation: 'write', against: 'put-1024', goal: 3, ...piped },
+  { id: 'W4 SDK, encrypted', work: 'W4', operation: 'write-100', against: 'txn-64', goal: 3.5, ...piped, inFlight: 128 },
 ];
 
 export const watchRuns: readonly WatchRun[] = [
@@ -179,18 +204,11 @@ export const watchRuns: readonly WatchRun[] = [
   },
 ];
 
-/**
- * Factor for the warm-up of a load with one concurrent call. It makes few calls per second, and V8 optimizes a function only
- * after a few thousand calls.
- */
-const singleCallWarmupFactor = 5;
-
-/** The same for writes through the SDK. They form fewer than 100 batches a second, and most functions run once for each batch. */
+/** Factor for the warm-up of concurrent writes through the SDK. They form fewer than 100 batches a second, and most functions run once for each batch. */
 const batchedWarmupFactor = 4;
 
 /** The durations for one load on our members. */
-export function timesOf(run: OurRun, times: Times): Times {
-  const isBatched = run.way === 'sdk' && isWrite(run.operation);
-  const factor = run.inFlight === 1 ? singleCallWarmupFactor : isBatched ? batchedWarmupFactor : 1;
-  return { warmMs: times.warmMs * factor, measureMs: times.measureMs };
+export function timesOf(run: Line, times: Times): Times {
+  const isBatched = 'way' in run && run.way === 'sdk' && run.inFlight > 1 && isWrite(run.operation);
+  return { warmMs: times.warmMs * (isBatched ? batchedWarmupFactor : 1), measureMs: times.measureMs };
 }

@@ -1,7 +1,8 @@
 // Command unary makes one unary call again and again, from many goroutines over few connections, and prints what it
 // measured as JSON. Requests are bytes that were made before, and answers are not decoded: what it costs is the call.
 //
-// It reaches env-cli and etcd alike. Why not ghz: measured side by side at 128 in flight, ghz takes 53 µs of CPU a call and
+// It reaches env-cli and etcd alike, and with -https env-cli and Vault.
+// Why not ghz: measured side by side at 128 in flight, ghz takes 53 µs of CPU a call and
 // this 32, about what etcd's own benchmark takes. On a machine that members and generator share, that is 35 % of the rate.
 package main
 
@@ -47,21 +48,22 @@ func main() {
 	warm := flag.Duration("warm", time.Second, "time before the measurement")
 	measure := flag.Duration("measure", 5*time.Second, "time of the measurement")
 	sliced := flag.Bool("slices", false, "keep the connections, and measure for each duration that is read from the standard input")
+	https := flag.Bool("https", false, "use the HTTP/2 client of Go with TLS; the file of requests is JSON, see https.go")
 	flag.Parse()
 
-	requests := read(*file)
-	connections := make([]*grpc.ClientConn, *conns)
-	for i := range connections {
-		conn, err := grpc.NewClient("passthrough:///"+*address, grpc.WithTransportCredentials(insecure.NewCredentials()))
-		if err != nil {
-			log.Fatal(err)
-		}
-		connections[i] = conn
+	requests, err := os.ReadFile(*file)
+	if err != nil {
+		log.Fatal(err)
 	}
-
-	calls := &load{connections: connections, method: *method, requests: requests, clients: *clients}
+	calls := &load{clients: *clients}
+	if *https {
+		calls.call = httpsCall(*address, requests, *conns)
+	} else {
+		calls.call = grpcCall(*address, *method, split(requests), *conns)
+	}
 	if !*sliced {
-		write(calls.run(*warm, *measure))
+		calls.run(*warm)
+		write(calls.run(*measure))
 		return
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
@@ -69,21 +71,38 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		write(calls.run(0, duration))
+		write(calls.run(duration))
+	}
+}
+
+// call makes the n-th request on the connection of a client.
+type call func(ctx context.Context, client, n int) error
+
+func grpcCall(address, method string, requests [][]byte, conns int) call {
+	connections := make([]*grpc.ClientConn, conns)
+	for i := range connections {
+		conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		if err != nil {
+			log.Fatal(err)
+		}
+		connections[i] = conn
+	}
+	return func(ctx context.Context, client, n int) error {
+		var response []byte
+		return connections[client%conns].Invoke(ctx, method, &requests[n%len(requests)], &response, grpc.ForceCodec(raw{}))
 	}
 }
 
 // load is the calls of one process. Each run continues with the next request.
 type load struct {
-	connections []*grpc.ClientConn
-	method      string
-	requests    [][]byte
-	clients     int
-	next        atomic.Int64
+	call    call
+	clients int
+	next    atomic.Int64
 }
 
-func (l *load) run(warm, measure time.Duration) report {
-	began := time.Now().Add(warm)
+// run also counts the calls that end after its time, and their time. A system with long latencies would otherwise lose more work.
+func (l *load) run(measure time.Duration) report {
+	began := time.Now()
 	ends := began.Add(measure)
 	var failures atomic.Int64
 	var firstFailure atomic.Pointer[string]
@@ -93,34 +112,29 @@ func (l *load) run(warm, measure time.Duration) report {
 		all.Add(1)
 		go func() {
 			defer all.Done()
-			conn := l.connections[c%len(l.connections)]
-			var answer []byte
-			for {
-				request := l.requests[int(l.next.Add(1)-1)%len(l.requests)]
+			for time.Now().Before(ends) {
 				// A call that hangs must end the run, not lengthen it.
 				ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 				sent := time.Now()
-				err := conn.Invoke(ctx, l.method, &request, &answer, grpc.ForceCodec(raw{}))
+				err := l.call(ctx, c, int(l.next.Add(1)-1))
 				cancel()
 				done := time.Now()
-				if done.After(ends) {
-					return
-				}
 				if err != nil {
 					failures.Add(1)
 					text := err.Error()
 					firstFailure.CompareAndSwap(nil, &text)
-				} else if done.After(began) {
+				} else {
 					latencies[c] = append(latencies[c], done.Sub(sent))
 				}
 			}
 		}()
 	}
 	all.Wait()
+	seconds := time.Since(began).Seconds()
 
 	sorted := slices.Concat(latencies...)
 	slices.Sort(sorted)
-	result := report{Operations: len(sorted), Failures: int(failures.Load()), Seconds: measure.Seconds()}
+	result := report{Operations: len(sorted), Failures: int(failures.Load()), Seconds: seconds}
 	if text := firstFailure.Load(); text != nil {
 		result.FirstFailure = *text
 	}
@@ -139,11 +153,7 @@ func write(result report) {
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-func read(file string) [][]byte {
-	bytes, err := os.ReadFile(file)
-	if err != nil {
-		log.Fatal(err)
-	}
+func split(bytes []byte) [][]byte {
 	var requests [][]byte
 	for len(bytes) > 0 {
 		length := binary.BigEndian.Uint32(bytes)
@@ -151,7 +161,7 @@ func read(file string) [][]byte {
 		bytes = bytes[4+length:]
 	}
 	if len(requests) == 0 {
-		log.Fatal("no requests in " + file)
+		log.Fatal("the file has no requests")
 	}
 	return requests
 }
