@@ -12,6 +12,7 @@ import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
 import { measureLinks } from './links.ts';
 import { machine } from './machine.ts';
+import { measureManyWatches } from './many-watches.ts';
 import type { Measurement } from './measurement.ts';
 import { measureDeliveries } from './mirror-deliveries.ts';
 import { helpText, readBenchOptions, type BenchOptions } from './options.ts';
@@ -125,6 +126,7 @@ if (options.help) {
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));
     else if (options.deliveries) await measureDeliveries(data, options.against, printLine);
+    else if (options.watches) printLine(await measureManyWatches(data, options));
     else if (options.console) printLine(await measureConsole(data));
     else
       await (

@@ -14,7 +14,7 @@ export interface BenchOptions {
   readonly rounds: number;
   /** Duration of the load before each measurement, in milliseconds. Defaults to 3,000, and to 1,000 with `curve`. */
   readonly warmMs: number;
-  /** Duration of each measurement, in milliseconds. Defaults to 8,000, to 10,000 with `access`, and to 2,000 with `curve`. */
+  /** Duration of each measurement, in milliseconds. Defaults to 8,000, to 10,000 with `access`, to 45,000 with `watches`, and to 2,000 with `curve`. */
   readonly measureMs: number;
   /** Number of environments that are due at the same time in M1. Defaults to 100,000. */
   readonly environments: number;
@@ -34,6 +34,10 @@ export interface BenchOptions {
   readonly links: boolean;
   /** Measure deliveries of mirrors instead of comparing with etcd. */
   readonly deliveries: boolean;
+  /** Measure 100,000 watches (C2) instead of comparing with etcd. */
+  readonly watches: boolean;
+  /** The heap limit of the members with `watches`; null for the default of Node.js. */
+  readonly heapMib: number | null;
   /** Measure the console in Chromium instead of comparing with etcd. */
   readonly console: boolean;
   /** Count the instructions and allocations of the state machine instead of comparing with etcd. */
@@ -70,6 +74,8 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
   --deliveries   measure M2 instead: the processor time of a delivery, and 10,000 deliveries to a slow target (two minutes)
+  --watches      measure C2 instead: 100,000 watches on 1,000 connections in the production configuration (90 s; --seconds applies)
+  --heap 512     with --watches: limit the heaps of the members to this number of MiB
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
@@ -103,6 +109,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       sdks: { type: 'boolean', default: false },
       links: { type: 'boolean', default: false },
       deliveries: { type: 'boolean', default: false },
+      watches: { type: 'boolean', default: false },
+      heap: { type: 'string' },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
       scale: { type: 'string' },
@@ -143,6 +151,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     sdks: values.sdks,
     links: values.links,
     deliveries: values.deliveries,
+    watches: values.watches,
+    heapMib: values.heap === undefined ? null : within('--heap', Number(values.heap), 65_536),
     console: values.console,
     counters: values.counters,
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
@@ -157,8 +167,14 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
 const curveWorkNames: readonly WorkloadName[] = ['W2', 'R1'];
 const profiledByDefault: readonly WorkloadName[] = ['W1', 'W3', 'R1'];
 
-function measureMsDefault({ quick, curve, access }: Readonly<Record<'quick' | 'curve' | 'access', boolean>>): number {
+function measureMsDefault({
+  quick,
+  curve,
+  access,
+  watches,
+}: Readonly<Record<'quick' | 'watches' | 'curve' | 'access', boolean>>): number {
   if (curve) return 2000;
+  if (watches) return 45_000;
   if (quick) return 4000;
   return access ? 10_000 : 8000;
 }

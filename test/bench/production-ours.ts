@@ -23,13 +23,7 @@ export async function startProduction(
 ): Promise<System<OurRun> & Pick<OurCluster, 'cluster' | 'leaderId'>> {
   const { certs, ca } = await createCertificates(directory);
   const { connect } = await sdkOf(build);
-  const cluster = await LocalCluster.start({
-    program: () => build.member,
-    directory,
-    nodeFlags,
-    flags: [`--tls-ca=${certs}/ca.pem`, '--client-certificates=optional'],
-    memberFlags: (id) => [`--tls-cert=${certs}/member-${id}.pem`, `--tls-key=${certs}/member-${id}-key.pem`],
-  });
+  const cluster = await startWithTls(build, { directory, certs }, nodeFlags);
   const asAdmin = async <Result>(work: (admin: Client) => Promise<Result>): Promise<Result> => {
     const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 60_000 });
     return await work(admin).finally(() => admin.close());
@@ -70,6 +64,21 @@ export async function startProduction(
     await cluster.close();
     throw error;
   }
+}
+
+/** Starts three members that accept certificates and tokens. */
+export function startWithTls(
+  build: Build,
+  { directory, certs }: { readonly directory: string; readonly certs: string },
+  nodeFlags: (memberId: number) => readonly string[],
+): Promise<LocalCluster> {
+  return LocalCluster.start({
+    program: () => build.member,
+    directory,
+    nodeFlags,
+    flags: [`--tls-ca=${certs}/ca.pem`, '--client-certificates=optional'],
+    memberFlags: (id) => [`--tls-cert=${certs}/member-${id}.pem`, `--tls-key=${certs}/member-${id}-key.pem`],
+  });
 }
 
 /** Returns the token. */
