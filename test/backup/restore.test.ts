@@ -113,6 +113,7 @@ describe('a restore from a backup that was taken under load', () => {
     await cli('backup', backup);
     await load.stop();
     expect(statSync(backup).mode & 0o777).toBe(0o600);
+    expect(readFileSync(backup).toString('latin1', 10, 20)).toBe('envcliBK\x00\x02');
     const facts = JSON.parse((await cli('backup', 'verify', backup, '-o', 'json')).stdout) as {
       readonly revision: number;
       readonly environments: number;

@@ -21,6 +21,7 @@ import { profileOf } from './profile-run.ts';
 import { measureRegions } from './regions.ts';
 import { formatReport } from './report.ts';
 import { Results } from './results.ts';
+import { measureRecovery } from './scale-recovery.ts';
 import { measureScale } from './scale.ts';
 import { measureSdks } from './sdks.ts';
 import { measureStretched } from './stretched.ts';
@@ -122,6 +123,7 @@ if (options.help) {
   try {
     if (options.regions !== null) await measureRegions(data, options, join(results, 'regions.json'));
     else if (options.stretched) printLine(await measureStretched(data));
+    else if (options.recovery !== null) printLine(await measureRecovery(data, { ...options, ...options.recovery }));
     else if (options.http) printLine(await measureHttp(data));
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));

@@ -48,6 +48,8 @@ export interface BenchOptions {
   readonly pauseMs: number;
   /** Whether `scale` also measures etcd. */
   readonly withEtcd: boolean;
+  /** Measure backups and replacements of a member with this state instead of comparing with etcd; null otherwise. */
+  readonly recovery: { readonly environments: number; readonly isEncrypted: boolean } | null;
   /** Measure a federation with these sizes instead of comparing with etcd; null otherwise. */
   readonly regions: RegionSizes | null;
   readonly help: boolean;
@@ -81,6 +83,8 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
   --pause 0      with --scale: seconds without load after each tenth of the import, for machines that others use
   --no-etcd      with --scale: measure only env-cli
+  --recovery 700000  measure a backup and the replacement of a member with this number of environments instead (--against and --rounds apply)
+  --encrypted    with --recovery: do not declare the values as not secret
   --regions      measure a federation instead: ${regionLineNames.join(', ')} (--only and --seconds apply)
   --members 1    with --regions: members of each region
   --no-loss      with --regions: no chunk is late
@@ -116,6 +120,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       scale: { type: 'string' },
       pause: { type: 'string' },
       'no-etcd': { type: 'boolean', default: false },
+      recovery: { type: 'string' },
+      encrypted: { type: 'boolean', default: false },
       regions: { type: 'boolean', default: false },
       members: { type: 'string', default: '1' },
       moves: { type: 'string', default: '10' },
@@ -158,6 +164,10 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     scale: values.scale === undefined ? null : within('--scale', Number(values.scale), 20_000_000),
     pauseMs: values.pause === undefined ? 0 : within('--pause', Number(values.pause), 3600) * 1000,
     withEtcd: !values['no-etcd'],
+    recovery:
+      values.recovery === undefined
+        ? null
+        : { environments: within('--recovery', Number(values.recovery), 2_000_000), isEncrypted: values.encrypted },
     regions: values.regions ? regionSizes : null,
     help,
   };

@@ -166,6 +166,8 @@ describe.each(pairs)('$title', ({ build, released }) => {
     await output('grant', 'frank', 'viewer', 'cli/');
     expect(await output('cluster', 'status')).toContain('leader');
     await output('backup', 'cluster.backup');
+    // An earlier program gets no compressed backup.
+    expect(await output('backup', 'verify', 'cluster.backup')).toContain('is valid');
     expect([await cli('get', 'none'), await cli('create', 'cli/prod')]).toEqual([
       { code: 3, stdout: '' },
       { code: 4, stdout: '' },

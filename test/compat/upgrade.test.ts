@@ -280,6 +280,44 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
   }, 600_000);
 });
 
+if (isFullRun)
+  test.each(releasedBuilds())(
+    'snapshots pass in both directions between this build and %s',
+    async (build) => {
+      const mixed = await MixedCluster.start(3, unpackBuild(build, join(folder, `${build}-snapshots`)));
+      const client = await connect(mixed.cluster.addresses, { timeoutMs: waitMs });
+      try {
+        await mixed.change(1, 'present');
+        for (const [sender, receiver] of [
+          [1, 2],
+          [2, 1],
+        ] as const) {
+          await mixed.cluster.ready();
+          await client.cluster.transferLeader(sender);
+          await mixed.cluster.end(receiver);
+          const { commitIndex } = await client.cluster.status();
+          const address = mixed.cluster.member(sender).apiAddress;
+          for (let write = 0; (await client.cluster.status({ address })).firstLogIndex <= commitIndex + 1; write++) {
+            const value = { value: String(write).padEnd(220_000), secret: false };
+            await client.environments.set(
+              `filler/${sender}-${write}`,
+              { A: value, B: value, C: value, D: value },
+              { createIfAbsent: true },
+            );
+          }
+          mixed.cluster.startMember(receiver);
+          await mixed.cluster.ready();
+          await mixed.waitUntilApplied(client, receiver);
+          expect(readFileSync(join(mixed.cluster.member(receiver).dataDir, 'CURRENT'), 'utf8')).not.toContain('state-000001');
+        }
+      } finally {
+        await client.close();
+        await mixed.cluster.close();
+      }
+    },
+    600_000,
+  );
+
 test.each(packedBuilds())('the packed build %s contains its commit, and test/compat/README.md lists it', (build) => {
   expect(readBuild(build)).toMatchObject({ name: build, commit: expect.stringMatching(/^[0-9a-f]{40}$/) });
   expect(readFileSync(new URL('README.md', import.meta.url), 'utf8')).toContain(`\`${build}\``);

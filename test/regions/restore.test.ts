@@ -7,6 +7,7 @@ import type { Client } from '@env-cli/client';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { withDecompressedRows } from '../secrets/decompressed-rows.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { LocalFederation } from './federation.ts';
 
@@ -88,7 +89,7 @@ test('a home that is restored from an older backup rejoins with all writes that 
     return ['a', 'c'].map((name): unknown => JSON.parse(readFileSync(join(directory, 'shop', `${name}.json`), 'utf8')));
   };
   await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'backup', backup, '-e', cluster.addresses, '--timeout', '2m']);
-  expect(readFileSync(backup).includes(lostSecret)).toBe(false);
+  expect(withDecompressedRows(readFileSync(backup)).includes(lostSecret)).toBe(false);
   const newer = { 'shop/a': 'new', 'shop/c': 'created' };
   for (const [name, value] of Object.entries(newer)) await set(name, value);
   await (await federation.connect('eu')).environments.delete('shop/b');

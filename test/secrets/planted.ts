@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { isStateCopy, withDecompressedRows } from './decompressed-rows.ts';
+
 /** Number of bytes to search at a time. */
 const chunkBytes = 16 * 1024 * 1024;
 
@@ -53,6 +55,7 @@ export class PlantedSecrets {
         const read = readSync(file, buffer, carriedBytes, chunkBytes, null);
         if (read === 0) return found;
         const filled = buffer.subarray(0, carriedBytes + read);
+        if (carriedBytes === 0 && isStateCopy(filled)) return this.in(withDecompressedRows(readFileSync(path)));
         for (const text of this.in(filled)) found.add(text);
         carriedBytes = Math.min(this.#longest, filled.length);
         filled.copy(buffer, 0, filled.length - carriedBytes);

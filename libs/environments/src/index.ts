@@ -51,6 +51,7 @@ export {
 } from './secrets/keyring-row.ts';
 export {
   commandLevel,
+  compressedCopyLevel,
   featureLevelMax,
   keptValueLevel,
   ciphersLevel,

@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { idBytes, type TableName, tableNames } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter, MalformedBytes } from '@env-cli/support';
 
+import { compress, decompress } from './compression.ts';
 import { readPositionBytes, type StorePosition, writePosition } from './position.ts';
 import { keyBytesMax, valueBytesMax } from './row-limits.ts';
 
@@ -10,6 +11,8 @@ import { keyBytesMax, valueBytesMax } from './row-limits.ts';
  * header contains the details of the backup. Each kind is refused where the other is expected.
  *
  * Each block is {length of the payload u32, CRC-32 of the payload u32, payload}. The first byte of the payload is its kind.
+ *
+ * Format 2 adds a kind for compressed rows: {kind, head of the block of rows, its payload in Brotli}.
  */
 export const blockHeadBytes = 8;
 
@@ -25,6 +28,8 @@ export interface SnapshotHeader {
   readonly position: StorePosition;
   /** Null in a snapshot that one member sends to another. */
   readonly backup: BackupMark | null;
+  /** Whether the file has format 2, which versions before 0.4.0 cannot read. Defaults to false. */
+  readonly isCompressed?: boolean;
 }
 
 /** The details of a backup. */
@@ -50,21 +55,30 @@ export interface SnapshotRow {
   readonly value: Uint8Array;
 }
 
+export interface CompressedRows {
+  readonly kind: 'compressed';
+  /** The length and the checksum of the uncompressed payload. */
+  readonly head: Uint8Array;
+  readonly bytes: Uint8Array;
+}
+
 export type SnapshotBlock =
   | { readonly kind: 'header'; readonly header: SnapshotHeader; readonly tables: readonly TableName[] }
   | { readonly kind: 'rows'; readonly rows: readonly SnapshotRow[] }
+  | CompressedRows
   | { readonly kind: 'trailer'; readonly trailer: SnapshotTrailer };
 
 const magics = { snapshot: 'envcliSN', backup: 'envcliBK' } as const;
-const format = 1;
-const kinds = { header: 1, rows: 2, trailer: 3 } as const;
+const formats = { plain: 1, compressed: 2 } as const;
+const kinds = { header: 1, rows: 2, trailer: 3, compressed: 4 } as const;
 
 /** `tables` are the first names of `tableNames`. See `tablesToCopy`. */
 export function headerPayload(
-  { clusterId, position, backup }: SnapshotHeader,
+  { clusterId, position, backup, isCompressed = false }: SnapshotHeader,
   tables: readonly TableName[],
 ): Uint8Array<ArrayBuffer> {
   const magic = backup === null ? magics.snapshot : magics.backup;
+  const format = isCompressed ? formats.compressed : formats.plain;
   const writer = new ByteWriter().u8(kinds.header).text(magic).u16(format).raw(clusterId);
   writePosition(writer, position);
   if (backup !== null) writer.u64(backup.takenAtMs).u32(backup.memberId).text(backup.version);
@@ -79,7 +93,9 @@ export function trailerPayload({ rows, sum }: SnapshotTrailer): Uint8Array<Array
 
 /** Builds the payload of a block of rows. */
 export class RowsPayload {
-  readonly #writer = new ByteWriter(blockBytesTarget + 65_536);
+  // Two buffers take turns, because a new one for each block causes frequent full garbage collections.
+  #writer = new ByteWriter(blockBytesTarget + 65_536);
+  #spare = new ByteWriter(blockBytesTarget + 65_536);
 
   constructor() {
     this.#writer.u8(kinds.rows);
@@ -93,12 +109,31 @@ export class RowsPayload {
     this.#writer.u8(tableNames.indexOf(table)).bytes(key).bytes(value);
   }
 
-  /** Returns the payload and begins a new one. */
+  /** Returns the payload and begins a new one. Rows that are added after the next call overwrite the result. */
   take(): Uint8Array<ArrayBuffer> {
-    const taken = this.#writer.take();
+    const taken = this.#writer.lend();
+    [this.#writer, this.#spare] = [this.#spare, this.#writer];
     this.#writer.u8(kinds.rows);
     return taken;
   }
+}
+
+/** Compresses a payload of rows in the thread pool. Returns the payload itself if it does not become smaller. */
+export async function compressRows(payload: Uint8Array): Promise<Uint8Array> {
+  const bytes = await compress(payload);
+  const length = 1 + blockHeadBytes + bytes.length;
+  if (length >= payload.length) return payload;
+  return new ByteWriter(length).u8(kinds.compressed).u32(payload.length).u32(crc32(payload)).raw(bytes).cut();
+}
+
+/** Decompresses rows in the thread pool, and checks them like {@link readBlock}. Rejects with `MalformedBytes`. */
+export async function decompressRows(
+  { head, bytes }: CompressedRows,
+  tables: readonly TableName[],
+): Promise<readonly SnapshotRow[]> {
+  const block = readBlock(head, await decompress(bytes, payloadLength(head)), tables);
+  if (block.kind !== 'rows') throw new MalformedBytes('a compressed block without rows');
+  return block.rows;
 }
 
 /** Adds length and checksum to a payload. */
@@ -124,6 +159,8 @@ export function readBlock(head: Uint8Array, payload: Uint8Array, tables: readonl
   const reader = new ByteReader(payload);
   const kind = reader.u8();
   if (kind === kinds.rows) return { kind: 'rows', rows: readRows(reader, tables) };
+  if (kind === kinds.compressed)
+    return { kind: 'compressed', head: reader.raw(blockHeadBytes), bytes: reader.raw(reader.remaining) };
   if (kind === kinds.header) return { kind: 'header', ...readHeader(reader) };
   if (kind !== kinds.trailer) throw new MalformedBytes(`a block of the unknown kind ${kind}`);
   const trailer = { rows: reader.u64(), sum: reader.u32() };
@@ -135,7 +172,8 @@ function readHeader(reader: ByteReader): { readonly header: SnapshotHeader; read
   const magic = reader.text();
   if (magic !== magics.snapshot && magic !== magics.backup) throw new MalformedBytes('data that is not a snapshot');
   const found = reader.u16();
-  if (found !== format) throw new MalformedBytes(`a snapshot of format ${found}, but this version supports format ${format}`);
+  if (found !== formats.plain && found !== formats.compressed)
+    throw new MalformedBytes(`a snapshot of format ${found}, but this version supports formats 1 and 2`);
   const clusterId = reader.raw(idBytes).slice();
   const position = readPositionBytes(reader);
   const backup = magic === magics.backup ? { takenAtMs: reader.u64(), memberId: reader.u32(), version: reader.text() } : null;
@@ -149,7 +187,7 @@ function readHeader(reader: ByteReader): { readonly header: SnapshotHeader; read
     tables.push(table);
   }
   reader.end();
-  return { header: { clusterId, position, backup }, tables };
+  return { header: { clusterId, position, backup, isCompressed: found === formats.compressed }, tables };
 }
 
 function readRows(reader: ByteReader, tables: readonly TableName[]): SnapshotRow[] {

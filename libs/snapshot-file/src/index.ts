@@ -2,6 +2,7 @@ export { type BackupFacts, BackupReader, type BackupRefusalCode, BackupRefused, 
 export {
   type BackupMark,
   blockBytesTarget,
+  compressRows,
   frame,
   headerPayload,
   RowsPayload,

@@ -4,7 +4,15 @@ import { crc32 } from 'node:zlib';
 import type { TableName } from '@env-cli/keyspace';
 import { compareBytes, MalformedBytes } from '@env-cli/support';
 
-import { blockHeadBytes, payloadLength, readBlock, type SnapshotBlock, type SnapshotHeader, type SnapshotRow } from './block.ts';
+import {
+  blockHeadBytes,
+  decompressRows,
+  payloadLength,
+  readBlock,
+  type SnapshotBlock,
+  type SnapshotHeader,
+  type SnapshotRow,
+} from './block.ts';
 
 /** The file is not an intact snapshot. `message` is a sentence without a subject and follows the file name. */
 export class SnapshotDamaged extends Error {
@@ -19,7 +27,7 @@ export class SnapshotDamaged extends Error {
 }
 
 /**
- * Reads a snapshot file sequentially, one block at a time, and detects any corruption. It verifies the checksum of each block,
+ * Reads a snapshot file sequentially, with two blocks in memory, and detects any corruption. It verifies the checksum of each block,
  * the order of the keys, the row count and the checksum in the trailer, and the end of the file.
  *
  * All methods reject with {@link SnapshotDamaged}, or with a system error.
@@ -69,12 +77,19 @@ export class SnapshotReader {
 
   /** Yields all rows in batches. Completes only if the file is intact. Can be called once. */
   async *blocks(): AsyncGenerator<readonly SnapshotRow[], void, void> {
+    let previous: readonly SnapshotRow[] = [];
     for (;;) {
       const block = await this.#next();
-      if (block.kind !== 'rows') return this.#checkEnd(block);
-      for (const { table, key } of block.rows)
+      // The thread pool decompresses this block while the caller works on the previous one.
+      const reading = this.#rowsOf(block);
+      // The caller can stop before the result is needed.
+      reading.catch(() => undefined);
+      if (previous.length > 0) yield previous;
+      if (block.kind === 'header' || block.kind === 'trailer') return this.#checkEnd(block);
+      previous = await reading;
+      this.#rows += previous.length;
+      for (const { table, key } of previous)
         if (!this.#keyOrder.next(table, key)) throw new SnapshotDamaged('its rows are not in order');
-      yield block.rows;
     }
   }
 
@@ -107,15 +122,18 @@ export class SnapshotReader {
       this.#sumBefore = this.#sum;
       this.#sum = crc32(payload, crc32(head, this.#sum));
       this.#digest.update(head).update(payload);
-      if (block.kind === 'rows') this.#rows += block.rows.length;
       return block;
     } catch (error) {
-      if (!(error instanceof MalformedBytes)) throw error;
-      throw new SnapshotDamaged(`it holds ${error.message}`, { cause: error });
+      return rethrowAsDamage(error);
     }
   }
 
-  #checkEnd(block: Exclude<SnapshotBlock, { readonly kind: 'rows' }>): void {
+  async #rowsOf(block: SnapshotBlock): Promise<readonly SnapshotRow[]> {
+    if (block.kind === 'compressed') return decompressRows(block, this.#opened!.tables).catch(rethrowAsDamage);
+    return block.kind === 'rows' ? block.rows : [];
+  }
+
+  #checkEnd(block: SnapshotBlock): void {
     if (block.kind !== 'trailer') throw new SnapshotDamaged('it has a second header');
     const { rows, sum } = block.trailer;
     if (rows !== this.#rows) throw new SnapshotDamaged(`it has ${this.#rows} rows, but its trailer counts ${rows}`);
@@ -139,6 +157,10 @@ export class SnapshotReader {
   }
 }
 
+function rethrowAsDamage(error: unknown): never {
+  throw error instanceof MalformedBytes ? new SnapshotDamaged(`it holds ${error.message}`, { cause: error }) : error;
+}
+
 /** Checks that keys ascend within a table and that no table appears twice. */
 class KeyOrder {
   readonly #done = new Set<TableName>();
@@ -147,7 +169,7 @@ class KeyOrder {
 
   next(table: TableName, key: Uint8Array): boolean {
     const ordered = table === this.#table ? compareBytes(this.#key, key) < 0 : !this.#done.has(table);
-    this.#done.add(table);
+    if (table !== this.#table) this.#done.add(table);
     this.#table = table;
     this.#key = key;
     return ordered;

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -29,11 +30,11 @@ function apply(store: Store, from: number, to: number): void {
 }
 
 /** Writes the newest transaction of the source to a spool. */
-async function spoolSource(): Promise<string> {
+async function spoolSource(isCompressed = false): Promise<string> {
   const path = newSpoolPath(leader);
   const pin = source.pin();
   try {
-    await spool(path, pin.tables, { clusterId: owner.clusterId, position: readPosition(pin.tables), backup: null });
+    await spool(path, pin.tables, { clusterId: owner.clusterId, position: readPosition(pin.tables), backup: null, isCompressed });
   } finally {
     pin.release();
   }
@@ -79,6 +80,20 @@ describe('a snapshot copies the state to another member', () => {
     expect(readdirSync(follower).toSorted()).toEqual(['CURRENT', basename(receiver.path), 'state-000002']);
   });
 
+  test('a compressed copy of many blocks is smaller and has the same rows', async () => {
+    apply(source, 1, 500);
+    const values = Array.from({ length: 12 }, (_, at) => (at % 4 === 0 ? randomBytes(700_000) : Buffer.alloc(at * 200_000, at)));
+    source.transact((tables) => values.forEach((value, at) => tables.put('policies', Uint8Array.of(at), value)));
+    const path = await spoolSource(true);
+    expect(readFileSync(path).length).toBeLessThan(3_000_000);
+    await installSnapshot(follower, path, { owner, readPosition });
+    await target.abandon();
+    target = await openTestState(follower);
+    expect(target.snapshot((tables) => differenceAfter(tables, 500))).toBeNull();
+    const rows = target.snapshot((tables) => tables.range('policies', { limit: 99 }));
+    expect(values.map((value, at) => value.equals(rows[at]!.value))).not.toContain(false);
+  });
+
   test('a copy fails if its store is closed', async () => {
     apply(source, 1, 4_000);
     const pin = source.pin();
@@ -119,29 +134,33 @@ describe('a snapshot copies the state to another member', () => {
 });
 
 describe('a damaged snapshot is refused, and the old state stays valid', () => {
-  test('a snapshot that was changed, truncated or extended is refused', async () => {
-    apply(source, 1, 60);
-    apply(target, 1, 10);
-    const whole = readFileSync(await spoolSource());
-    const path = newSpoolPath(follower);
-    const steps = Array.from({ length: 120 }, (_, i) => Math.floor((i * whole.length) / 120));
-    const damages = [
-      ...steps.map((at) => Buffer.from(whole).fill(whole.readUInt8(at) ^ 4, at, at + 1)),
-      ...steps.map((at) => whole.subarray(0, at)),
-      Buffer.concat([whole.subarray(0, whole.length - 21), whole]),
-    ];
-    for (const damaged of damages) {
-      writeFileSync(path, damaged);
-      await expect(installSnapshot(follower, path, { owner, readPosition, mapBytes: 2 ** 26 })).rejects.toMatchObject({
-        code: 'snapshot-damaged',
-      });
-    }
-    expect(readdirSync(follower).filter((name) => name.startsWith('state-'))).toEqual(['state-000001']);
-    apply(target, 11, 20);
-    await target.stop();
-    target = await openTestState(follower);
-    expect(target.snapshot((tables) => differenceAfter(tables, 20))).toBeNull();
-  }, 20_000);
+  test.each([false, true])(
+    'a snapshot that was changed, truncated or extended is refused (compressed: %s)',
+    async (isCompressed) => {
+      apply(source, 1, 60);
+      apply(target, 1, 10);
+      const whole = readFileSync(await spoolSource(isCompressed));
+      const path = newSpoolPath(follower);
+      const steps = Array.from({ length: 120 }, (_, i) => Math.floor((i * whole.length) / 120));
+      const damages = [
+        ...steps.map((at) => Buffer.from(whole).fill(whole.readUInt8(at) ^ 4, at, at + 1)),
+        ...steps.map((at) => whole.subarray(0, at)),
+        Buffer.concat([whole.subarray(0, whole.length - 21), whole]),
+      ];
+      for (const damaged of damages) {
+        writeFileSync(path, damaged);
+        await expect(installSnapshot(follower, path, { owner, readPosition, mapBytes: 2 ** 26 })).rejects.toMatchObject({
+          code: 'snapshot-damaged',
+        });
+      }
+      expect(readdirSync(follower).filter((name) => name.startsWith('state-'))).toEqual(['state-000001']);
+      apply(target, 11, 20);
+      await target.stop();
+      target = await openTestState(follower);
+      expect(target.snapshot((tables) => differenceAfter(tables, 20))).toBeNull();
+    },
+    20_000,
+  );
 
   test('a snapshot with a missing row is refused, even if all blocks are intact', async () => {
     apply(source, 1, 60);

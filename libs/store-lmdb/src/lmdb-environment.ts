@@ -2,6 +2,7 @@ import { type Database, open, type RootDatabase } from 'lmdb';
 import { keyBytesMax } from '@env-cli/snapshot-file';
 import { assert } from '@env-cli/support';
 
+import { rowCodecs } from './row-codecs.ts';
 import { type StoredTableName, storedTableNames } from './stored-tables.ts';
 
 /** An LMDB database of byte strings, which stores one table. */
@@ -12,6 +13,8 @@ export const mapBytesDefault = 64 * 2 ** 30;
 
 export interface LmdbEnvironmentOptions {
   readonly mapBytes: number;
+  /** Defaults to `separate`. */
+  readonly rowMemory?: keyof typeof rowCodecs;
 }
 
 /**
@@ -27,8 +30,10 @@ export class LmdbEnvironment {
   readonly root: RootDatabase<Uint8Array, Uint8Array>;
   readonly #tables = new Map<StoredTableName, TableHandle>();
   readonly #ends = new Set<() => void>();
+  readonly #rowMemory: keyof typeof rowCodecs;
 
   constructor(directory: string, options: LmdbEnvironmentOptions) {
+    this.#rowMemory = options.rowMemory ?? 'separate';
     const settings = {
       path: directory,
       // Without this option, lmdb-js treats a path whose last component contains a dot as a file.
@@ -41,7 +46,7 @@ export class LmdbEnvironment {
       permissionsMode: 0o600,
       // Counts the pages that transactions write (`pagesWritten`). A checkpoint must sync these pages.
       trackMetrics: true,
-      ...bytesOnly,
+      ...rowCodecs.separate,
     };
     this.root = open<Uint8Array, Uint8Array>(settings);
     // Measured: 1,978 with pages of 4 KiB.
@@ -63,7 +68,7 @@ export class LmdbEnvironment {
     for (const name of storedTableNames) {
       if (this.#tables.has(name)) continue;
       // lmdb-js returns undefined for a missing table, which its types do not include.
-      const options = { name, create, ...bytesOnly };
+      const options = { name, create, ...rowCodecs[this.#rowMemory] };
       const handle = this.root.openDB<Uint8Array, Uint8Array>(options) as TableHandle | undefined;
       if (handle !== undefined) this.#tables.set(name, handle);
     }
@@ -90,8 +95,6 @@ export class LmdbEnvironment {
 
 export const dataFileName = 'data.mdb';
 export const lockFileName = 'lock.mdb';
-
-const bytesOnly = { keyEncoding: 'binary', encoding: 'binary' } as const;
 
 function maxKeyBytes(root: object): number {
   return (root as { readonly maxKeySize: number }).maxKeySize;

@@ -1,9 +1,10 @@
 import type { RangeOptions, Transaction } from 'lmdb';
 import type { Row, RowRange } from '@env-cli/keyspace';
 import { valueBytesMax } from '@env-cli/snapshot-file';
-import { assert, ByteWriter } from '@env-cli/support';
+import { assert } from '@env-cli/support';
 
 import type { TableHandle } from './lmdb-environment.ts';
+import { copied, plain } from './row-codecs.ts';
 import { checkKey, type StoredTableName, type StoredTables, type WritableTables } from './stored-tables.ts';
 
 type Handles = Record<StoredTableName, TableHandle>;
@@ -93,7 +94,8 @@ export class PinnedTables implements StoredTables {
 
   get(table: StoredTableName, key: Uint8Array): Uint8Array | undefined {
     checkKey(key);
-    return plain(this.#handles[table].get(key, { transaction: this.#transaction() }));
+    const value = this.#handles[table].get(key, { transaction: this.#transaction() });
+    return value === undefined ? undefined : plain(value);
   }
 
   range(table: StoredTableName, range: RowRange): Row[] {
@@ -128,23 +130,6 @@ function rowsOf(handle: TableHandle, range: RowRange, transaction: Transaction |
     if (rows.length === limit) break;
   }
   return rows;
-}
-
-/** Rows up to this length are copied into shared chunks, because a separate array costs ten times as much as the copy. */
-const sharedBytesMax = 4 * 1024;
-const chunks = new ByteWriter(64 * 1024);
-
-/** Copies a value, because the next read of lmdb-js overwrites its only buffer. */
-function copied(read: Uint8Array): Uint8Array {
-  const bytes = plain(read);
-  return bytes.length > sharedBytesMax ? bytes.slice() : chunks.raw(bytes).cut();
-}
-
-function plain(bytes: Uint8Array): Uint8Array;
-function plain(bytes: Uint8Array | undefined): Uint8Array | undefined;
-/** lmdb-js returns a `Buffer`, whose `slice` shares memory. The `slice` of a `Uint8Array` copies. */
-function plain(bytes: Uint8Array | undefined): Uint8Array | undefined {
-  return bytes === undefined ? undefined : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 const lowestKey = Uint8Array.of(0);

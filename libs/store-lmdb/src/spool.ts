@@ -3,7 +3,15 @@ import { type FileHandle, open, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { type ReadTables, type TableName, tablesToCopy } from '@env-cli/keyspace';
-import { blockBytesTarget, frame, headerPayload, RowsPayload, type SnapshotHeader, trailerPayload } from '@env-cli/snapshot-file';
+import {
+  blockBytesTarget,
+  compressRows,
+  frame,
+  headerPayload,
+  RowsPayload,
+  type SnapshotHeader,
+  trailerPayload,
+} from '@env-cli/snapshot-file';
 import { assert } from '@env-cli/support';
 
 import { isDiskError, StoreFailed } from './store-failed.ts';
@@ -74,21 +82,36 @@ class SpoolWriter {
   async write(tables: ReadTables, header: SnapshotHeader): Promise<{ readonly rows: number; readonly bytes: number }> {
     const names = tablesToCopy(tables);
     await this.#append(headerPayload(header, names));
+    let appending = Promise.resolve();
+    try {
+      for (const payload of this.#payloadsOf(tables, names)) {
+        // The next rows overwrite the previous payload.
+        await appending;
+        // The thread pool compresses this block while the rows of the next one are read.
+        appending =
+          header.isCompressed === true ? compressRows(payload).then((bytes) => this.#append(bytes)) : this.#append(payload);
+      }
+    } finally {
+      // Also after a failed read, because the caller then closes the file.
+      await appending;
+    }
+    await this.#append(trailerPayload({ rows: this.#rows, sum: this.#sum }));
+    return { rows: this.#rows, bytes: this.#bytes };
+  }
+
+  *#payloadsOf(tables: ReadTables, names: readonly TableName[]): Iterable<Uint8Array> {
     const payload = new RowsPayload();
     const empty = payload.length;
     for (const table of names) {
       for (const rows of chunksOf(tables, table)) {
         for (const { key, value } of rows) {
-          if (payload.length > empty && payload.length + key.length + value.length > blockBytesTarget)
-            await this.#append(payload.take());
+          if (payload.length > empty && payload.length + key.length + value.length > blockBytesTarget) yield payload.take();
           payload.add(table, key, value);
-          this.#rows++;
         }
+        this.#rows += rows.length;
       }
     }
-    if (payload.length > empty) await this.#append(payload.take());
-    await this.#append(trailerPayload({ rows: this.#rows, sum: this.#sum }));
-    return { rows: this.#rows, bytes: this.#bytes };
+    if (payload.length > empty) yield payload.take();
   }
 
   async #append(payload: Uint8Array): Promise<void> {

@@ -31,7 +31,7 @@ export async function openParts(path: string, owner: StateOwner, mapBytes: numbe
   const opened: { file?: number; pins?: LmdbEnvironment; environment?: LmdbEnvironment } = {};
   try {
     const file = (opened.file = openSync(join(path, dataFileName), 'r+'));
-    const pins = (opened.pins = new LmdbEnvironment(path, { mapBytes }));
+    const pins = (opened.pins = new LmdbEnvironment(path, { mapBytes, rowMemory: 'shared' }));
     // Pin before any write, and opening all tables writes if one is missing. Open the existing tables before the pin, because a
     // transaction cannot read tables that were opened later.
     pins.openExistingTables();

@@ -57,7 +57,7 @@ export class StoreReader {
    */
   pin(): Pin {
     assert(!this.#closed, 'a closed reader is not used');
-    this.#pins ??= new LmdbEnvironment(this.path, { mapBytes: this.#mapBytes });
+    this.#pins ??= new LmdbEnvironment(this.path, { mapBytes: this.#mapBytes, rowMemory: 'shared' });
     // Open the tables before the pin: a transaction cannot read tables that were opened later.
     void this.#pins.tables;
     return new Pin(this.#pins);

@@ -177,10 +177,10 @@ export interface Member {
   /**
    * Writes the newest applied state to a new backup file (libs/snapshot-file). Reads and writes continue in the meantime.
    *
-   * With `checked`, the file is synced, read again and verified. Rejects with a message for operators, also when `signal` aborts.
+   * Rejects with a message for operators, also when `signal` aborts.
    * After an error, the caller must remove the incomplete file.
    */
-  backUp(path: string, options: { readonly checked: boolean; readonly signal?: AbortSignal }): Promise<BackupResult>;
+  backUp(path: string, options: BackupRequest): Promise<BackupResult>;
 
   /** Metrics of the other threads, in base units. The names have no `env_cli_` prefix. */
   metrics(): Promise<Readonly<Record<string, number>>>;
@@ -215,6 +215,14 @@ export interface BackupResult {
   /** The last log index in the backup. */
   readonly appliedIndex: number;
   readonly bytes: number;
+}
+
+export interface BackupRequest {
+  /** Whether to sync the file, read it again and verify it. */
+  readonly checked: boolean;
+  /** Compresses the rows if the feature level allows it. Defaults to false. */
+  readonly acceptsCompression?: boolean;
+  readonly signal?: AbortSignal;
 }
 
 export const MEMBER = token<Member>('member');

@@ -10,6 +10,7 @@ import type { ConsensusReport } from './consensus/consensus-thread.ts';
 import { Listeners } from './listeners.ts';
 import {
   type Applied,
+  type BackupRequest,
   type BackupResult,
   type Member,
   MemberUnavailable,
@@ -239,15 +240,12 @@ export class ThreadedMember implements Member {
     return this.#scrubbedListeners.add(({ scrubbed, index }) => listener(scrubbed, index));
   }
 
-  async backUp(path: string, options: { readonly checked: boolean; readonly signal?: AbortSignal }): Promise<BackupResult> {
+  async backUp(path: string, { checked, acceptsCompression = false, signal }: BackupRequest): Promise<BackupResult> {
     if (this.#state !== 'running') throw stopping();
     const { mapBytes } = this.#parts;
     const mark = { takenAtMs: Date.now(), memberId: this.identity.memberId, version: softwareVersion };
     // The copy contains the staged batches, because its `StoreReader` waits for their transaction.
-    return await this.#copies.run(
-      { statePath: this.#reader.path, path, mapBytes, mark, checked: options.checked },
-      options.signal,
-    );
+    return await this.#copies.run({ statePath: this.#reader.path, path, mapBytes, mark, checked, acceptsCompression }, signal);
   }
 
   async metrics(): Promise<Readonly<Record<string, number>>> {

@@ -60,6 +60,9 @@ export const linksLevel = 4;
 /** The feature level from which a data key can have another cipher than AES. */
 export const ciphersLevel = 4;
 
+/** From this level on, snapshots and backups can be compressed. */
+export const compressedCopyLevel = 4;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 

@@ -234,7 +234,7 @@ const cluster = {
   compact: { requires: operate, fields: { revision: 'harmless', olderThan: 'harmless' } },
   setQuota: { requires: operate, fields: { quotaBytes: 'harmless' } },
   alarms: { requires: ({ clear }) => forCluster(clear.length === 0 ? 'inspect' : 'operate'), fields: { clear: 'checked' } },
-  backup: { requires: () => forCluster('backup'), fields: { options: 'harmless' } },
+  backup: { requires: () => forCluster('backup'), fields: { options: 'harmless', acceptsCompression: 'harmless' } },
   keys: { requires: inspect, fields: {} },
   rotateDataKey: { requires: operate, fields: {} },
   // With a holder of its own, a caller could decrypt every secret in a backup.

@@ -15,6 +15,7 @@ import {
 
 import { spaceMarginBytes } from '../backup/disk-space.ts';
 import type { ClusterMembership } from '../peers/peer-registry.ts';
+import { allowsCompression } from '../snapshots/copy-format.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import { EntryTimes, steps } from '../threads/entry-times.ts';
 import { unflattenEntries, flattenApplied } from '../threads/flat-messages.ts';
@@ -301,7 +302,8 @@ export class ApplyThread implements ThreadService<StateReport> {
     const path = newSpoolPath(this.#start.dataDir);
     try {
       const position = storePositionOf(pin.tables);
-      await spool(path, pin.tables, { clusterId: this.#start.clusterId, position, backup: null }, spaceMarginBytes);
+      const header = { clusterId: this.#start.clusterId, position, backup: null, isCompressed: allowsCompression(pin.tables) };
+      await spool(path, pin.tables, header, spaceMarginBytes);
       this.#toConsensus({ kind: 'spooled', path, index: position.appliedIndex, term: position.appliedTerm });
     } catch (error) {
       // A disk without space for a second copy of the state is no reason to stop. The other member retries.

@@ -15,6 +15,7 @@ export interface BackupJob {
   readonly mark: BackupMark;
   /** Whether to sync the file, read it again and verify it. */
   readonly checked: boolean;
+  readonly acceptsCompression: boolean;
 }
 
 type BackupOutcome = { readonly copied: BackupResult } | { readonly problem: string };

@@ -7,6 +7,7 @@ import { spool, StoreReader, syncFile } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
 
 import type { BackupResult } from '../member.ts';
+import { allowsCompression } from '../snapshots/copy-format.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import type { BackupJob } from './backup-copy.ts';
 import { freeBytesOf, spaceMarginBytes } from './disk-space.ts';
@@ -16,7 +17,7 @@ import { guardStateSpace } from './state-space-guard.ts';
  * Writes the newest state to a backup file. It runs on its own thread, so reads and writes of the member do not wait for it. Any
  * message cancels it.
  */
-async function copy({ statePath, path, mapBytes, mark }: BackupJob): Promise<BackupResult> {
+async function copy({ statePath, path, mapBytes, mark, acceptsCompression }: BackupJob): Promise<BackupResult> {
   let releaseState: (() => void) | null = null;
   parentPort!.on('message', () => (releaseState === null ? process.exit() : releaseState()));
   const reader = new StoreReader(statePath, mapBytes === null ? {} : { mapBytes });
@@ -27,10 +28,11 @@ async function copy({ statePath, path, mapBytes, mark }: BackupJob): Promise<Bac
     const identity = readClusterIdentity(pin.tables);
     if (identity === null) throw new Error('the cluster is not bootstrapped yet');
     const { clusterId, epoch } = identity;
+    const isCompressed = acceptsCompression && allowsCompression(pin.tables);
     // A snapshot from the leader can replace the directory of the state, so check its parent.
     const state = { freeBytes: () => freeBytesOf(dirname(statePath)), release: releaseState };
     const { bytes } = await guardStateSpace(state, () =>
-      spool(path, pin.tables, { clusterId, position, backup: mark }, spaceMarginBytes),
+      spool(path, pin.tables, { clusterId, position, backup: mark, isCompressed }, spaceMarginBytes),
     );
     // The state file grows while the pin is held, so release it before the remaining work.
     pin.release();

@@ -40,7 +40,7 @@ const payload = new RowsPayload();
 
 function blockOf(some: readonly SnapshotRow[]): Uint8Array {
   for (const { table, key, value } of some) payload.add(table, key, value);
-  return payload.take();
+  return payload.take().slice();
 }
 
 /** A file with correct checksums, so that the reader gets to the damaged content. */

@@ -69,7 +69,7 @@ export class Backups {
     try {
       // The copy that follows is at least as fresh as this read.
       await reads.readLocal(context, demand, () => undefined);
-      const copied = await this.#copy(spooled, abort.signal);
+      const copied = await this.#copy(spooled, request, abort.signal);
       const header = headerOf(member, copied.appliedIndex, copied.revision);
       const { epoch, revision, bytes } = copied;
       const clusterId = hexOf(member.identity.clusterId);
@@ -105,12 +105,12 @@ export class Backups {
     });
   }
 
-  async #copy(spooled: SpooledBackup, signal: AbortSignal): Promise<BackupResult> {
+  async #copy(spooled: SpooledBackup, { acceptsCompression }: ClusterBackupRequest, signal: AbortSignal): Promise<BackupResult> {
     const { member, dataDir, storageBytes } = this.#options;
     try {
       const missing = missingSpace(dataDir, storageBytes());
       if (missing !== null) throw new Refused({ code: 'backup-no-room', ...missing });
-      const copied = await member.backUp(spooled.path, { checked: false, signal });
+      const copied = await member.backUp(spooled.path, { checked: false, acceptsCompression, signal });
       await spooled.open();
       return copied;
     } catch (error) {

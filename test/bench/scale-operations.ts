@@ -1,0 +1,115 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect, type EnvCliError } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+
+import { LocalCluster } from '../support/cluster.ts';
+import type { Build } from './build.ts';
+import { secondsOf } from './scale-steps.ts';
+
+/** Three running members of one build. */
+export interface ScaleCluster {
+  readonly build: Build;
+  readonly cluster: LocalCluster;
+  readonly client: Client;
+}
+
+/** Largest quota, which is half of the default size of the state file. */
+export const quotaBytes = 32 * 2 ** 30;
+export const readyMsMax = 7_200_000;
+const logCharactersMax = 1000;
+
+export async function withCluster<T>(directory: string, build: Build, use: (started: ScaleCluster) => Promise<T>): Promise<T> {
+  const cluster = await LocalCluster.start({ program: () => build.member, directory });
+  try {
+    const client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+    try {
+      return await use({ build, cluster, client });
+    } finally {
+      await client.close();
+    }
+  } finally {
+    await cluster.close();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** The place of a follower. Prefers a member that a failed step left stopped, so that the cluster keeps its majority. */
+export async function followerOf({ cluster, client }: ScaleCluster): Promise<number> {
+  const { leaderId } = await client.cluster.status();
+  const stopped = cluster.members.find((member) => member.process === null);
+  return (stopped ?? cluster.members.findLast(({ memberId }) => memberId !== leaderId)!).id;
+}
+
+/** The process id of a member. Throws with the end of its log if it has exited. */
+export function requireRunning(cluster: LocalCluster, id: number): number {
+  const { process: child, log } = cluster.member(id);
+  if (child === null) throw new Error(`member ${id} has exited: ${log.slice(-logCharactersMax)}`);
+  return child.pid!;
+}
+
+/** Runs the command line like a user. Its progress appears on the terminal. */
+export async function envCli(build: Build, cluster: LocalCluster, args: readonly string[]): Promise<void> {
+  const env = { ...process.env, ENV_CLI_ENDPOINT: cluster.addresses };
+  const program = join(build.directory, 'apps/cli/bin/env-cli.js');
+  const child = spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'ignore', 'inherit'], env });
+  const [code] = (await once(child, 'exit')) as [number | null];
+  if (code !== 0) throw new Error(`env-cli ${args[0]} failed`);
+}
+
+export async function timeBackup({
+  build,
+  cluster,
+}: ScaleCluster): Promise<{ readonly seconds: number; readonly bytes: number }> {
+  const file = join(cluster.directory, 'backup');
+  const seconds = await secondsOf(() => envCli(build, cluster, ['backup', file]));
+  const bytes = statSync(file).size;
+  rmSync(file);
+  return { seconds, bytes };
+}
+
+export interface Replacement {
+  /** From the start of the new process until the cluster has accepted the replacement. */
+  readonly startSeconds: number;
+  /** From then until the new member votes and serves. */
+  readonly seconds: number;
+  /** False if the log still had all entries. */
+  readonly usedSnapshot: boolean;
+}
+
+/** Replaces a member whose machine was lost. */
+export async function timeReplacement(run: ScaleCluster): Promise<Replacement> {
+  const { cluster, client } = run;
+  const id = await followerOf(run);
+  const { memberId, dataDir, peerAddress } = cluster.member(id);
+  await cluster.end(id);
+  rmSync(dataDir, { recursive: true });
+  const newMemberId = Math.max(...cluster.members.map((member) => member.memberId)) + 1;
+  const joined = cluster.joinMember(id, newMemberId);
+  const isAccepted = async (): Promise<boolean> => {
+    requireRunning(cluster, id);
+    try {
+      await client.cluster.replaceMember({ memberId, newMemberId, peerAddress });
+      return true;
+    } catch (error) {
+      // The new member does not wait for the cluster yet.
+      if ((error as EnvCliError).reason === 'MEMBER_UNREACHED') return false;
+      throw error;
+    }
+  };
+  const isReplaced = async (): Promise<boolean> => {
+    requireRunning(cluster, id);
+    const { members } = await client.cluster.members();
+    const isVoter = members.some((member) => member.memberId === newMemberId && member.role !== 'learner');
+    return isVoter && !members.some((member) => member.memberId === memberId);
+  };
+  const startSeconds = await secondsOf(() => until(isAccepted, readyMsMax));
+  const seconds = await secondsOf(async () => {
+    await cluster.ready(readyMsMax);
+    await until(isReplaced, readyMsMax);
+  });
+  return { startSeconds, seconds, usedSnapshot: joined.log.includes('installing a snapshot') };
+}
