@@ -109,7 +109,11 @@ async function measureFailovers({ programs, data, options, results }: Comparison
   if (programs !== null) {
     await results.step('F1, etcd', async () => {
       const etcd = await EtcdCluster.start(programs.etcd, join(data, 'etcd'));
-      etcdKilledMs = await measurePauses(stoppableEtcd(etcd), 'SIGKILL', kills).finally(() => etcd.close());
+      try {
+        etcdKilledMs = await measurePauses(stoppableEtcd(etcd), 'SIGKILL', kills);
+      } finally {
+        await etcd.close();
+      }
     });
   }
   for (const [side, build] of buildsOf(options)) {

@@ -19,7 +19,15 @@ export function ourSystem(ours: OurCluster, generator: UnaryGenerator | null): S
     async open(run) {
       await watch.sample();
       const load = await ourLoad(ours, run, generator);
-      return load && { ...load, measure: (durationMs) => load.measure(durationMs).finally(() => watch.sample()) };
+      if (load === null) return null;
+      return {
+        ...load,
+        async measure(durationMs) {
+          const measured = await load.measure(durationMs);
+          await watch.sample();
+          return measured;
+        },
+      };
     },
     check: async () => watch.format(),
     close: () => ours.cluster.close(),

@@ -26,7 +26,11 @@ export async function startProduction(
   const cluster = await startWithTls(build, { directory, certs }, nodeFlags);
   const asAdmin = async <Result>(work: (admin: Client) => Promise<Result>): Promise<Result> => {
     const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 60_000 });
-    return await work(admin).finally(() => admin.close());
+    try {
+      return await work(admin);
+    } finally {
+      await admin.close();
+    }
   };
   try {
     const secrets = newSecrets();

@@ -19,6 +19,7 @@ export async function startVaultSystem(program: string, how: UnaryGenerator): Pr
     const headers = { 'x-vault-token': await prepare(vault, secrets, auditFile) };
     const { ca, pids, leaderAddress } = vault;
     let reads = 0;
+    const onCalls = (count: number): void => void (reads += count);
     return {
       pids,
       async open(run) {
@@ -33,7 +34,6 @@ export async function startVaultSystem(program: string, how: UnaryGenerator): Pr
           return unaryLoad(vault, { ca, method: 'POST', headers, requests }, run, how);
         }
         const requests = secrets.map(({ name, value }) => httpsRequest({ path: `/v1/${dataPath}${name}`, expected: value }));
-        const onCalls = (count: number): void => void (reads += count);
         return unaryLoad({ leaderAddress, pids, onCalls }, { ca, method: 'GET', headers, requests }, run, how);
       },
       async check() {
