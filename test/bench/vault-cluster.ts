@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { HttpClient } from '@env-cli/http';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { offlineVault } from '../support/offline-vault.ts';
 import { ended } from './client-process.ts';
 import { createCertificates } from './production.ts';
 
@@ -13,14 +14,6 @@ const membersCount = 3;
 const logCharactersMax = 2000;
 const readyMsMax = 60_000;
 const pollMs = 200;
-
-/** Vault and its libraries must not look for updates, a cloud or a desktop. It sends no telemetry unless that is configured. */
-const offline = {
-  CHECKPOINT_DISABLE: '1',
-  AWS_EC2_METADATA_DISABLED: 'true',
-  SNOWFLAKE_DISABLE_PLATFORM_DETECTION: 'true',
-  DBUS_SESSION_BUS_ADDRESS: 'disabled:',
-} as const;
 
 /** Three voters of Vault on this machine, with Raft storage and TLS. The first one is the leader. */
 export class VaultCluster {
@@ -94,7 +87,7 @@ export class VaultCluster {
       writeFileSync(file, JSON.stringify(config));
       const child = spawn(program, ['server', `-config=${file}`], {
         stdio: ['ignore', 'ignore', 'pipe'],
-        env: { HOME: home, ...offline },
+        env: { HOME: home, ...offlineVault },
       });
       child.stderr.on('data', (chunk: Buffer) => (this.#log = `${this.#log}${chunk.toString()}`.slice(-logCharactersMax)));
       this.#members.push({ address, process: child });

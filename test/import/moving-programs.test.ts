@@ -7,6 +7,7 @@ import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { hashicorpOrSkip, HashicorpServer, managementToken } from '../support/hashicorp-servers.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../support/kubernetes-server.ts';
+import { offlineVault } from '../support/offline-vault.ts';
 import { MovingPage, secret } from './moving-page.ts';
 
 jest.setTimeout(400_000);
@@ -32,7 +33,11 @@ describeWhere('Vault', missing(vault), () => {
   beforeEach(async () => {
     const server = await HashicorpServer.start('vault', vault!);
     servers.push(server);
-    page.program('vault', `exec "${vault}/vault" "$@"`, { VAULT_ADDR: server.address, VAULT_TOKEN: managementToken });
+    page.program('vault', `exec "${vault}/vault" "$@"`, {
+      ...offlineVault,
+      VAULT_ADDR: server.address,
+      VAULT_TOKEN: managementToken,
+    });
     // A new mount of KV can refuse the first writes.
     await eventually('a write to Vault', () => page.sh('vault kv put secret/shop/prod @values.json').then(() => true));
   });

@@ -7,6 +7,7 @@ import { HttpClient, type TlsSettings } from '@env-cli/http';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { condaPrograms } from './conda-programs.ts';
+import { offlineVault } from './offline-vault.ts';
 
 /** The ACL token with all permissions. */
 export const managementToken = '5f1c0b4e-8a54-4d0e-9a0f-0e5d6a1c7b11';
@@ -97,7 +98,7 @@ const recipes: Readonly<Record<ServerName, Recipe>> = {
       },
     }),
     // A development server always has a port without TLS.
-    env: ([first, second], hasTls) => ({ VAULT_DEV_LISTEN_ADDRESS: `127.0.0.1:${hasTls ? second : first}` }),
+    env: ([first, second], hasTls) => ({ ...offlineVault, VAULT_DEV_LISTEN_ADDRESS: `127.0.0.1:${hasTls ? second : first}` }),
     portCount: 3,
     healthPath: '/v1/sys/health',
     isReady: (body) => body.includes('"sealed":false'),

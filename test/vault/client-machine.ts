@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
+import { offlineVault } from '../support/offline-vault.ts';
 import { mark, recipeOf, values } from './recipes.ts';
 
 export interface Outcome {
@@ -21,7 +22,7 @@ const runMsMax = 300_000;
 export class ClientMachine {
   readonly folder = mkdtempSync(join(tmpdir(), 'env-cli-vault-'));
   readonly members: LoginCluster;
-  readonly #env: NodeJS.ProcessEnv = { PATH: process.env['PATH'], HOME: this.folder, CHECKPOINT_DISABLE: '1' };
+  readonly #env: NodeJS.ProcessEnv = { PATH: process.env['PATH'], HOME: this.folder, ...offlineVault };
 
   private constructor(members: LoginCluster) {
     this.members = members;
