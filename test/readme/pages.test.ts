@@ -29,19 +29,19 @@ test('the README links every group of the manual', () => {
 });
 
 test('the figures in the README are those of docs/performance.md', () => {
-  const figureOf = (heading: string, operation: string): string => {
-    const [, , value, , ratio] = rowsOf(sectionOf('docs/performance.md', heading)).find((row) => row[1] === operation) ?? [];
-    return ratio === '–' ? value! : `${value} (${ratio} ×)`;
+  const figuresOf = (heading: string, operation: string): Record<'ours' | 'peer' | 'ratio', string> => {
+    const [, , ours, peer, ratio] = rowsOf(sectionOf('docs/performance.md', heading)).find((row) => row[1] === operation)!;
+    return { ours: ours!, peer: peer!, ratio: ratio! };
   };
-  const single = (operation: string): string => figureOf('Single gRPC calls', operation);
-  const piped = (operation: string): string => figureOf('The pipeline of the SDK', operation);
+  const writes = figuresOf('Comparison with Vault', 'writes, 128 at the same time');
+  const reads = figuresOf('Comparison with Vault', 'strong reads, 128 at the same time');
+  const failover = figuresOf('Watches and failover', 'time without writes after a killed leader');
   const headline = sectionOf('README.md', 'Performance');
-  expect(rowsOf(headline).map((row) => row.slice(1))).toEqual([
-    [single('writes, 1,024 at the same time'), piped('writes')],
-    [single('strong reads, 128 at the same time'), piped('strong reads')],
-    [single('one write at a time, median latency'), piped('one write at a time, median latency')],
-  ]);
-  expect(headline).toContain(`the SDK writes ${piped('encrypted writes')}.`);
+  expect(headline).toContain(`${writes.ratio} times as fast as Vault, and reads them ${reads.ratio} times`);
+  expect(headline).toContain(`continue in ${failover.ours}, and those of etcd in ${failover.peer}`);
+  expect(headline).toContain(`${figuresOf('Single gRPC calls', 'strong reads, 128 at the same time').ratio} times its rate`);
+  for (const { ours, peer, ratio } of [writes, reads, figuresOf('The pipeline of the SDK', 'encrypted writes')])
+    for (const figure of [ours, peer, `${ratio} ×`]) expect(read('docs/images/headline.svg')).toContain(`>${figure}<`);
 });
 
 test('the README states that no cloud target was tested in its cloud, as docs/conformance.md shows', () => {
