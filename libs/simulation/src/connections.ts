@@ -1,9 +1,17 @@
 import { detectStop, type PortState } from '@env-cli/replica';
 
 import { Violation } from './checks.ts';
-import type { FaultContext } from './fault-context.ts';
+import type { Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { SimulatedMember } from './simulated-member.ts';
+import type { Timeline } from './timeline.ts';
+
+interface ConnectedCluster {
+  readonly timeline: Timeline;
+  readonly network: Network;
+  readonly members: readonly SimulatedMember[];
+  readonly electionMs: number;
+}
 
 interface Closure {
   readonly mayHaveProxy: boolean;
@@ -35,10 +43,10 @@ const earlyProbeProbability = 0.2;
 
 /** Closes connections between members, and runs the detection of stopped processes at their other ends. */
 export class Connections {
-  readonly #context: Pick<FaultContext, 'timeline' | 'network' | 'members' | 'electionMs'>;
+  readonly #context: ConnectedCluster;
   #wrongReport: string | null = null;
 
-  constructor(context: Pick<FaultContext, 'timeline' | 'network' | 'members' | 'electionMs'>) {
+  constructor(context: ConnectedCluster) {
     this.#context = context;
   }
 
