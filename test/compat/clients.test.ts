@@ -69,6 +69,12 @@ describe.each(pairs)('$title', ({ build, released }) => {
     rmSync(folder, { recursive: true, force: true });
   });
 
+  // This test precedes the links, whose table an earlier program does not know.
+  test('the command line gets a backup in a format that it can verify', async () => {
+    await output('backup', 'first.backup');
+    expect(await output('backup', 'verify', 'first.backup')).toContain('is valid');
+  });
+
   test('the SDK writes, reads and compares environments', async () => {
     const { environments } = client;
     const variables = { PORT: { value: '80', comment: 'public' }, KEY: { value: 'hush', secret: true }, OLD: '' };
@@ -166,8 +172,6 @@ describe.each(pairs)('$title', ({ build, released }) => {
     await output('grant', 'frank', 'viewer', 'cli/');
     expect(await output('cluster', 'status')).toContain('leader');
     await output('backup', 'cluster.backup');
-    // An earlier program gets no compressed backup.
-    expect(await output('backup', 'verify', 'cluster.backup')).toContain('is valid');
     expect([await cli('get', 'none'), await cli('create', 'cli/prod')]).toEqual([
       { code: 3, stdout: '' },
       { code: 4, stdout: '' },
