@@ -35,9 +35,9 @@ test('after repeated kills at any moment, the state opens at the last reported c
 test('a full disk stops the store within a transaction, and the state opens at its checkpoint', async () => {
   const directory = temporaryDirectory();
   await (await openTestState(directory)).stop();
-  // Limit files to 1 MiB. LMDB's write then fails in the middle of a commit, as on a full disk: a short write, which LMDB reports
-  // as EIO.
-  const child = new ChildProgram(writer, [directory], `trap '' XFSZ; ulimit -f 1024; exec "$@"`);
+  // The limit on files is in the middle of a page (in blocks of 512 bytes). A commit then fails as on a full disk: with a short
+  // write, which LMDB reports as EIO.
+  const child = new ChildProgram(writer, [directory], `trap '' XFSZ; ulimit -f 1025; exec "$@"`);
   const output: string[] = [];
   for (let line = await child.line(); line !== null; line = await child.line()) output.push(line);
   expect(output).toContain('failed io-error');

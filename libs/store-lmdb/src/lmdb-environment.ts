@@ -1,4 +1,4 @@
-import { type Database, open, type RootDatabase } from 'lmdb';
+import { ABORT, type Database, open, type RootDatabase } from 'lmdb';
 import { keyBytesMax } from '@env-cli/snapshot-file';
 import { assert } from '@env-cli/support';
 
@@ -72,6 +72,14 @@ export class LmdbEnvironment {
       const handle = this.root.openDB<Uint8Array, Uint8Array>(options) as TableHandle | undefined;
       if (handle !== undefined) this.#tables.set(name, handle);
     }
+  }
+
+  /** Runs `work` in a write transaction, like `transactionSync` of lmdb-js. All writes of rows must use this method. */
+  transact(work: () => unknown): void {
+    // An aborted transaction makes lmdb-js drop its cache of the free list. With that cache, a commit can fail or lose free pages
+    // (docs/decisions/0045-threads-and-storage.md).
+    this.root.transactionSync(() => ABORT);
+    this.root.transactionSync(work);
   }
 
   /** Pages written by transactions since the environment was opened. Takes 10 µs. */

@@ -1,5 +1,7 @@
-import { ABORT, type RootDatabase } from 'lmdb';
+import { ABORT } from 'lmdb';
 import { assert } from '@env-cli/support';
+
+import type { LmdbEnvironment } from './lmdb-environment.ts';
 
 /** A write transaction that stays open across turns of the event loop. Until it ends, all calls of its opening use it. */
 export class OpenTransaction {
@@ -9,10 +11,10 @@ export class OpenTransaction {
    * lmdb-js ends a synchronous transaction when the promise of its callback resolves. A real promise would do that in a later
    * microtask. This object receives the function that ends the transaction, so that the caller can end it synchronously.
    */
-  constructor(root: RootDatabase<Uint8Array, Uint8Array>) {
+  constructor(environment: LmdbEnvironment) {
     const ends: ((result: unknown) => void)[] = [];
     // oxlint-disable-next-line unicorn/no-thenable -- lmdb-js must take this object for a promise
-    root.transactionSync(() => ({ then: (end: (result: unknown) => void) => void ends.push(end) }));
+    environment.transact(() => ({ then: (end: (result: unknown) => void) => void ends.push(end) }));
     assert(ends.length === 1, 'lmdb-js waits for the result of a transaction');
     this.#end = ends[0]!;
   }

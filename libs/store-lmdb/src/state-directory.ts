@@ -107,7 +107,7 @@ async function fillState(path: string, options: BuildOptions, fill: Fill): Promi
     const tables = new WriteTables(environment.tables);
     tables.live = true;
     await fill((work) => {
-      environment.root.transactionSync(() => {
+      environment.transact(() => {
         work(tables);
       });
     });

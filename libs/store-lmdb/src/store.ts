@@ -150,7 +150,7 @@ export class Store implements StateStore {
     this.#inTransaction = true;
     this.#write.live = true;
     try {
-      this.#open ??= new OpenTransaction(this.#environment.root);
+      this.#open ??= new OpenTransaction(this.#environment);
       return this.#bufferedWrites.transact((tables) => {
         const result = work(tables);
         assert(!isThenable(result), 'a transaction is synchronous');
