@@ -28,7 +28,7 @@ const sections = [
   },
   {
     title: 'Default writes',
-    method: 'Both without TLS; env-cli encrypts each value and its SDK batches calls, etcd does neither',
+    method: 'Both without TLS; only env-cli encrypts values and sends several calls in one message',
     labels: { 'W3 SDK, encrypted': 'Writes of 256 bytes', 'W4 SDK, encrypted': 'Variables in writes of 100' },
   },
 ] as const;

@@ -11,14 +11,26 @@ export const smallVariableBytes = 16;
 /** Number of different successive values of an environment. A write with the current value would change nothing. */
 export const valuesCount = 64;
 
-/** The name of the n-th environment of a client. Successive names are sorted, like the keys of `--sequential-keys` in etcd. */
+/**
+ * The digits of the n-th of `count` names, the lowest first. The load generator of etcd also starts its keys with the lowest bits.
+ * Sorted names would favour env-cli, because successive writes would change the same pages.
+ */
+function scatteredDigits(n: number, count: number): string {
+  return String(n % count)
+    .padStart(8, '0')
+    .split('')
+    .toReversed()
+    .join('');
+}
+
+/** The name of the n-th environment of a client. */
 export function environmentName(clientIndex: number, n: number): string {
-  return `bench/p${clientIndex}/${String(n % environmentsCount).padStart(8, '0')}`;
+  return `bench/p${clientIndex}/${scatteredDigits(n, environmentsCount)}`;
 }
 
 /** The name of the n-th environment with a secret of a client. */
 export function secretEnvironmentName(clientIndex: number, n: number): string {
-  return `bench/s${clientIndex}/${String(n % environmentsCount).padStart(8, '0')}`;
+  return `bench/s${clientIndex}/${scatteredDigits(n, environmentsCount)}`;
 }
 
 /** The name of the n-th environment that a client watches. */
@@ -28,7 +40,7 @@ export function watchedEnvironmentName(clientIndex: number, n: number): string {
 
 /** The name of the n-th environment with a hundred variables of a client. */
 export function largeEnvironmentName(clientIndex: number, n: number): string {
-  return `hundred/p${clientIndex}/${String(n % largeEnvironmentsCount).padStart(8, '0')}`;
+  return `hundred/p${clientIndex}/${scatteredDigits(n, largeEnvironmentsCount)}`;
 }
 
 /**
