@@ -1,5 +1,5 @@
 /**
- * Packs the server, the SDK and the command line of a built clone into one small file in `test/compat/builds`, for upgrade tests:
+ * Packs the server, the SDKs and the command line of a built clone into one small file in `test/compat/builds`, for upgrade tests:
  * `npm run pack:build -- NAME [CLONE]`. The default is this clone.
  *
  * The programs of the threads stay separate. Everything else is bundled except the packages below, which come from the
@@ -65,6 +65,10 @@ const { outputFiles, metafile } = await build({
   metafile: true,
 });
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [`dist/${path.split(/[\\/]/).at(-1)}`, text]));
+// The SDKs for Python and Go and the provider for Terraform are released as sources.
+for (const path of git('ls-files', 'sdk')?.split('\n') ?? []) {
+  if (path !== '' && !/_test\.go$|\/test_\w+\.py$/.test(path)) files[path] = readFileSync(path, 'utf8');
+}
 files['THIRD-PARTY-LICENSES.txt'] = licencesOf(Object.keys(metafile.inputs));
 files['package.json'] = JSON.stringify({
   // The threads find their programs under the name of the workspace, as they do in the clone.
