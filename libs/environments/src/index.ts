@@ -52,6 +52,7 @@ export {
 export {
   commandLevel,
   compressedCopyLevel,
+  correctionsLevel,
   featureLevelMax,
   keptValueLevel,
   ciphersLevel,

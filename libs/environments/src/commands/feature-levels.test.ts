@@ -33,7 +33,7 @@ describe('the feature level of a command', () => {
       .map((kind) => commandLevel({ kind, definition: { options: [] }, edits: [] } as unknown as CommandBody));
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
-    expect([Math.max(...levels), featureLevelMax]).toEqual([4, 4]);
+    expect([Math.max(...levels), featureLevelMax]).toEqual([4, 5]);
   });
 
   test('a mirror that writes env files needs feature level 3', () => {

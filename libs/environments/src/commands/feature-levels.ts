@@ -18,6 +18,7 @@ const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
   4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy', 'take-policies'],
+  5: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -62,6 +63,9 @@ export const ciphersLevel = 4;
 
 /** From this level on, snapshots and backups can be compressed. */
 export const compressedCopyLevel = 4;
+
+/** From this level on, commands have the corrected results of version 0.5.0, which docs/upgrading.md lists. */
+export const correctionsLevel = 5;
 
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
