@@ -94,6 +94,7 @@ export {
 } from './regions/region-bodies.ts';
 export { refusalOfHome } from './regions/region-rules.ts';
 export { linksOf } from './regions/placed-links.ts';
+export { originOfRow } from './regions/taken-environment.ts';
 export { problemOfScope } from './regions/placed-policies.ts';
 export { excessOf, rowsOfRegisters } from './regions/shared/shared-writes.ts';
 export { currentEnvironment } from './writes/conditions.ts';

@@ -13,10 +13,15 @@ type EventOf<Kind> = Extract<FederationEvent, { kind: Kind }>;
 
 /**
  * Returns the federation after an event: the same object if nothing changes, and null if the event does not fit the state. The
- * proposer has then read an outdated state.
+ * proposer has then read an outdated state. `isCorrected` selects the rules of feature level 5.
  */
-export function applyEvent(federation: Federation | null, event: FederationEvent, now: Moment): Federation | null {
-  const after = event.kind === 'join' ? joined(federation, event) : federation && changed(federation, event, now);
+export function applyEvent(
+  federation: Federation | null,
+  event: FederationEvent,
+  now: Moment,
+  isCorrected = false,
+): Federation | null {
+  const after = event.kind === 'join' ? joined(federation, event) : federation && changed(federation, event, now, isCorrected);
   return after === null || after === federation ? after : settle(after, now);
 }
 
@@ -40,7 +45,12 @@ export function withPlaced(federation: Federation, { placement, holding }: Place
   return { ...federation, placements, holdings: new Map(federation.holdings).set(placement.id, holding) };
 }
 
-function changed(federation: Federation, event: Exclude<FederationEvent, { kind: 'join' }>, now: Moment): Federation | null {
+function changed(
+  federation: Federation,
+  event: Exclude<FederationEvent, { kind: 'join' }>,
+  now: Moment,
+  isCorrected: boolean,
+): Federation | null {
   if (event.kind === 'learn') return learn(federation, event.directory, event.sender);
   if (event.kind === 'rejoin') return rejoined(federation, event);
   if (standingOf(federation) !== 'active') return null;
@@ -52,7 +62,7 @@ function changed(federation: Federation, event: Exclude<FederationEvent, { kind:
     const placements = federation.placements.filter(({ id }) => id !== event.id);
     return placed.holding.kind === 'reserved' ? { ...federation, placements } : null;
   }
-  const after = placementAfter(federation, placed, event, now);
+  const after = placementAfter(federation, placed, event, now, isCorrected);
   if (after === null) return null;
   const next = { ...placed, ...after };
   return withPlaced(event.kind === 'confirm' ? withSlots(federation, next) : federation, next);

@@ -1,4 +1,4 @@
-import { extendLineage, type Lineage, lineageShape } from './mark.ts';
+import { extendLineage, type Lineage, lineageShape, type Mark } from './mark.ts';
 import type { Tenure } from './placement.ts';
 import { natural, nullable, object, type Of, oneOf, text } from './shape.ts';
 
@@ -47,6 +47,8 @@ export interface Fill {
   readonly relay: { readonly region: number; readonly revision: number } | null;
   /** The writes that all environments contain. Null during the first fill: a missing name can then exist at the home. */
   readonly contained: Lineage | null;
+  /** The last write of the earlier copy, if the source lacks it. From feature level 5 on. */
+  readonly lost?: Mark;
   readonly takenCount: number;
   /** The number of environments at the source. Null until they are counted. */
   readonly totalCount: number | null;
@@ -119,6 +121,11 @@ export function lineageAt({ lineage, source, position }: Point): Lineage {
   return extendLineage(lineage, { region: source, revision: position });
 }
 
+/** The writes that the home of a tenure has: those that it began with, and all of its own. */
+export function keptByHome({ lineage, home }: Tenure): Lineage {
+  return extendLineage(lineage, { region: home, revision: Infinity });
+}
+
 /** The writes that all environments of a copy contain. Null during its first fill. */
 export function containedIn(copy: Copy): Lineage | null {
   return copy.fill === null ? lineageAt(copy) : copy.fill.contained;
@@ -127,5 +134,5 @@ export function containedIn(copy: Copy): Lineage | null {
 /** The copy with a fill that covers a range of damaged names. `version` is the next version of the federation. */
 export function withRepair(copy: Copy, range: NameRange, version: number): Copy {
   const fill = { range: copy.fill === null ? range : allNames, version, relay: null, contained: containedIn(copy) };
-  return { ...copy, token: version, fill: { ...fill, takenCount: 0, totalCount: null } };
+  return { ...copy, token: version, fill: { ...copy.fill, ...fill, takenCount: 0, totalCount: null } };
 }

@@ -33,6 +33,7 @@ export {
   follows,
   type Holding,
   isExact,
+  keptByHome,
   isInEffect,
   isInRange,
   isStartOf,

@@ -3,7 +3,7 @@ import { unreachable } from '@env-cli/support';
 import type { FederationEvent } from './event.ts';
 import { allPlaced, type Federation, isHome, manages, ownRegion, type Placed, regionNumbered } from './federation.ts';
 import { allNames, containedIn, type Copy, isExact, isInEffect, lineageAt, withRepair } from './holding.ts';
-import { commonLineage, extendLineage } from './mark.ts';
+import { commonLineage, extendLineage, includesWrite } from './mark.ts';
 import { isInside, mayHold, overlaps } from './placement.ts';
 import { emptyCopy, firstLineage, heldFrom, type Moment } from './settle.ts';
 import { isMerging, newSharing } from './shared/sharing.ts';
@@ -18,6 +18,7 @@ export function placementAfter(
   placed: Placed,
   event: PlacementEvent,
   now: Moment,
+  isCorrected = false,
 ): Partial<Placed> | null {
   const { placement, holding } = placed;
   const { settings, tenure } = placement;
@@ -42,6 +43,8 @@ export function placementAfter(
     case 'hand-home':
       return (settings.merge === null ? handedOver : movedShared)(federation, placed, event, now);
     case 'take-home':
+      // A fill can have begun after the proposer checked the copy.
+      if (isCorrected && copy !== null && !isExact(copy) && !event.acceptsIncomplete) return null;
       return (settings.merge === null ? taken : movedShared)(federation, placed, event, now);
     case 'checked':
       return holding.kind === 'checking'
@@ -58,7 +61,7 @@ export function placementAfter(
       // A merge could bring back deleted variables, for example those of a backup.
       return { placement: heldFrom(placement, now), holding: { kind: 'dropping', token: version, after: '' } };
     case 'fill':
-      return copy?.token === event.token ? filling(copy, event, version) : null;
+      return copy?.token === event.token ? filling(copy, event, version, isCorrected) : null;
     case 'repair':
       return copy?.fill === null ? { holding: withRepair(copy, event.range, version) } : null;
     case 'counted':
@@ -139,12 +142,15 @@ function movedShared(
   return holding.kind === 'shared' && isMerging(holding) ? { placement: moved, holding: { ...holding, phase: 'open' } } : null;
 }
 
-function filling(copy: Copy, { point, relay }: EventOf<'fill'>, version: number): Partial<Placed> | null {
+function filling(copy: Copy, { point, relay }: EventOf<'fill'>, version: number, isCorrected: boolean): Partial<Placed> | null {
   // A copy never returns to an earlier state of a tenure.
   if (point.epoch < copy.epoch || (point.epoch === copy.epoch && point.position < Math.max(copy.position, copy.changed)))
     return null;
   const before = containedIn(copy);
   const contained = before && commonLineage(before, lineageAt(point));
-  const fill = { range: allNames, version, relay, contained, takenCount: 0, totalCount: null };
+  const last = { region: copy.source, revision: copy.changed };
+  const isForked = isCorrected && before !== null && !includesWrite(lineageAt(point), last);
+  const lost = copy.fill?.lost ?? (isForked ? last : null);
+  const fill = { range: allNames, version, relay, contained, takenCount: 0, totalCount: null, ...(lost && { lost }) };
   return { holding: { ...copy, ...point, token: version, fill, problem: null } };
 }

@@ -13,6 +13,7 @@ import { unreachable } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
 import type { Command, SetPolicyBody } from '../commands/command.ts';
+import { correctionsLevel } from '../commands/feature-levels.ts';
 import { setPolicy } from '../policies/set-policy.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
@@ -45,7 +46,7 @@ export class RegionCommands {
     const { revision, peopleTimeMs: timeMs } = this.#transaction.progress;
     switch (body.kind) {
       case 'change-regions':
-        return this.#store(applyEvent(this.#caches.federation, body.event, { revision, timeMs }));
+        return this.#store(applyEvent(this.#caches.federation, body.event, { revision, timeMs }, this.#isCorrected));
       case 'take-changes':
         return this.#take(body);
       case 'take-policies':
@@ -77,6 +78,10 @@ export class RegionCommands {
     if (federation !== null) this.#store(afterRestore(federation, this.#transaction.progress.gaps.at(-1)!.below));
   }
 
+  get #isCorrected(): boolean {
+    return (this.#caches.identity?.featureLevel ?? 0) >= correctionsLevel;
+  }
+
   #take(body: TakeChangesBody): CommandResult {
     const { federation, seals } = this.#caches;
     for (const { name: environment, variables } of seals ? body.changes : []) {
@@ -84,7 +89,8 @@ export class RegionCommands {
       if (plain !== undefined)
         return { kind: 'refused', refusal: { code: 'secret-not-sealed', environment, variable: plain.name } };
     }
-    return this.#store(federation && takeChanges({ transaction: this.#transaction, writer: this.#writer, federation }, body));
+    const context = { transaction: this.#transaction, writer: this.#writer, isCorrected: this.#isCorrected };
+    return this.#store(federation && takeChanges({ ...context, federation }, body));
   }
 
   #merge(body: MergeSharedBody): CommandResult {

@@ -1,12 +1,10 @@
 import type { NetChange } from '@env-cli/keyspace';
 import {
   type Copy,
-  extendLineage,
   type Federation,
   isInRange,
   isSameMark,
   isStartOf,
-  lineageAt,
   mayHold,
   type Moment,
   ownRegion,
@@ -19,7 +17,8 @@ import {
 } from '@env-cli/regions';
 
 import type { TakeChangesBody } from './region-bodies.ts';
-import { commitTaken, draftOf, editDraft, netOf, originOfRow, type TakeContext, takeState } from './taken-environment.ts';
+import { commitTaken, draftOf, editDraft, netOf, originOfRow, type TakeContext } from './taken-environment.ts';
+import { takeStates } from './taken-states.ts';
 
 /** Applies a batch together with the progress of its holdings. Returns null, and changes nothing, if the batch is outdated. */
 export function takeChanges(context: TakeContext, body: TakeChangesBody): Federation | null {
@@ -64,7 +63,7 @@ function takeRevisions(context: TakeContext, { placements, token, changes }: Tak
       // The fill takes this name later, with this change.
       if (copy.fill !== null && isInRange(copy.fill.range, change.name)) continue;
       const draft = draftOf(context, placement, change);
-      const present = originOfRow(context, placement, draft.row);
+      const present = originOfRow(federation, placement, draft.row);
       // An earlier attempt has taken this part of the revision.
       if (isSameMark(present, change.origin)) continue;
       if (isSameMark(draft.exists ? present : null, change.replaces)) {
@@ -103,10 +102,8 @@ function takeRange(
   upTo: string | null,
 ): Federation {
   const { federation } = context;
-  const { tenure } = placement;
   const copy = holding.kind === 'copy' ? holding : null;
-  const kept = copy === null ? extendLineage(tenure.lineage, { region: tenure.home, revision: Infinity }) : lineageAt(copy);
-  for (const change of changes) takeState(context, placement, change, placement.settings.merge === null ? kept : []);
+  takeStates(context, placement, copy, changes);
   const now = momentOf(context);
   if (upTo === null) {
     const ended: Placed =

@@ -1,27 +1,19 @@
 import type { EnvironmentDraft, EnvironmentRow, NetChange, Revision, StateTransaction } from '@env-cli/keyspace';
-import {
-  accountsFor,
-  type Federation,
-  isSameMark,
-  type KnownPlacement,
-  type Lineage,
-  type Origin,
-  originOf,
-  storeConflict,
-  withOrigin,
-} from '@env-cli/regions';
+import { type Federation, type KnownPlacement, type Origin, originOf, withOrigin } from '@env-cli/regions';
 
 import { LinkIndex } from '../links/link-index.ts';
 import { hasLinks } from '../links/link-properties.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
 import { sourcesOfCopy } from './copied-sources.ts';
-import { changesDefinition, withLinks } from './placed-links.ts';
+import { withLinks } from './placed-links.ts';
 import type { TakenChange } from './region-bodies.ts';
 
 export interface TakeContext {
   readonly transaction: StateTransaction;
   readonly writer: WriteApplier;
   readonly federation: Federation;
+  /** Whether the cluster has feature level 5. */
+  readonly isCorrected: boolean;
 }
 
 /** The change gets the time of this region, because the times of a log never decrease. Its origin has the time of the write. */
@@ -32,7 +24,7 @@ export function draftOf({ transaction }: TakeContext, { namespace }: KnownPlacem
 }
 
 /** The origin of an environment or of its deletion. Null if the name is unknown, or was deleted before the copy began. */
-export function originOfRow({ federation }: TakeContext, placement: KnownPlacement, row: EnvironmentRow | null): Origin | null {
+export function originOfRow(federation: Federation, placement: KnownPlacement, row: EnvironmentRow | null): Origin | null {
   if (row === null) return null;
   if (row.live !== null) return originOf(federation, placement, row.live);
   const { deleteRevision: modifyRevision, deleteTimeMs: modifyTimeMs } = row.tombstone!;
@@ -66,33 +58,6 @@ export function editDraft(
 export function netOf(draft: EnvironmentDraft, origin: Origin): NetChange | null {
   draft.properties = withOrigin(draft.properties, origin);
   return draft.net();
-}
-
-/** Replaces the state of an environment. A different definition that is not among the writes `kept` becomes a conflict. */
-export function takeState(context: TakeContext, placement: KnownPlacement, change: TakenChange, kept: Lineage): void {
-  const { transaction } = context;
-  transaction.beginWrite();
-  const draft = draftOf(context, placement, change);
-  const { row, namespace, name } = draft;
-  const origin = originOfRow(context, placement, row);
-  editDraft(draft, change);
-  if (row !== null && origin !== null) {
-    const difference = draft.net();
-    if (isSameMark(origin, change.origin)) {
-      if (difference === null) return;
-    } else if (difference !== null && !accountsFor(kept, origin) && changesDefinition(difference)) {
-      const principal = row.live?.modifiedBy ?? row.tombstone!.deletedBy;
-      const conflict = { namespace, name, revision: row.newestChange.revision, origin, principal, environment: row.live };
-      storeConflict(transaction.conflicts, conflict);
-    }
-  }
-  let net = netOf(draft, change.origin);
-  // The row is from an earlier copy. Its origin counts only if the row is written again.
-  if (net === null && draft.exists) {
-    editDraft(draft, { ...change, kind: 'recreated' });
-    net = netOf(draft, change.origin);
-  }
-  if (net !== null) commitTaken(context, [net]);
 }
 
 /** Gives one revision to changes of another region, and adds their links to the index. */

@@ -1,5 +1,6 @@
-import { type Federation, hasAllNames, isInside, mayHold, ownRegion, type Placed, type Region, slotsOf } from '@env-cli/regions';
+import { type Federation, isExact, isInside, mayHold, ownRegion, type Placed, type Region, slotsOf } from '@env-cli/regions';
 
+import type { HoldingReport } from '../messages.ts';
 import { RegionError } from '../region-error.ts';
 import type { Survey } from '../survey.ts';
 
@@ -27,14 +28,20 @@ export function lostSlotsOf(federation: Federation, head: Placed, { reached, unr
       return [];
     const needed = [tenure.home, tenure.start === null && tenure.previous?.home];
     const silent = unreached.filter(({ region }) => needed.includes(region.number)).map(({ region }) => region.name);
-    const others = reached.filter(({ state }) => state.reports.some((report) => report.id === id && report.state === 'copy'));
-    const holders = [...(hasAllNames(placed) ? [own] : []), ...others.map(({ region }) => region)].filter((region) =>
+    const others = reached.filter(({ state }) => state.reports.some((report) => report.id === id && isExactReport(report)));
+    const { holding } = placed;
+    const isComplete = holding.kind === 'home' || (holding.kind === 'copy' && isExact(holding));
+    const holders = [...(isComplete ? [own] : []), ...others.map(({ region }) => region)].filter((region) =>
       isInside(settings, region),
     );
     // The lost home may not have applied a narrower residency.
     const heir = placed === head ? own : (holders.find((region) => isInside(head.placement.settings, region)) ?? holders[0]);
     return [{ id, silent, heir: heir?.name ?? null }];
   });
+}
+
+function isExactReport({ state, point }: HoldingReport): boolean {
+  return state === 'copy' && point !== null && point.changed <= point.position;
 }
 
 /** The regions that a forced move gives up. A healthy region can miss one survey, so the operator must name them if several are silent. */

@@ -1,6 +1,5 @@
 import { readProgress } from '@env-cli/keyspace';
 import {
-  containedIn,
   delayMsOf,
   type Federation,
   isInside,
@@ -25,6 +24,7 @@ import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
 import { configure, settingsAfter } from './settings.ts';
 import { sharedElsewhere } from './shared-placements.ts';
+import { type Accepted, requireTakeable } from './takeable-copy.ts';
 
 /** The time that a move waits for a step of another region. */
 const stepMsMax = 15_000;
@@ -34,6 +34,7 @@ const targetLagRevisionsMax = 20_000;
 const catchUpMsMax = 3_000;
 const catchUpPauseMs = 50;
 const behind = 'is too far behind';
+const incomplete = 'is not complete';
 /** A forced move outranks this many planned ones that the other side of a cut has made. */
 const forcedSteps = 1_024;
 
@@ -98,14 +99,16 @@ async function awaitTarget(
       tenure.epoch,
       revision,
     );
-    if (problem !== behind || clock.monotonicMs() >= untilMs) return problem;
+    if ((problem !== behind && problem !== incomplete) || clock.monotonicMs() >= untilMs) return problem;
   }
 }
 
 /** Why a region cannot become the home now. `revision` is that of the home before it asked for the report. */
 export function problemOfTarget(report: HoldingReport | undefined, epoch: number, revision: number): string | null {
   if (report?.state === 'names-exist' || report?.state === 'overlap') return 'is blocked by names that the region has already';
-  if (report?.state !== 'copy' && report?.state !== 'shared') return 'is not complete';
+  if (report?.state !== 'copy' && report?.state !== 'shared') return incomplete;
+  // A fill follows. The source reports this also for a copy that has missed several moves.
+  if (report.problem === 'compacted') return behind;
   if (report.problem !== null) return `takes no changes (${report.problem})`;
   if (report.state === 'shared') return null;
   return report.point?.epoch !== epoch || revision - report.point.position > targetLagRevisionsMax ? behind : null;
@@ -118,20 +121,20 @@ export interface ForcedMove extends Scope {
   readonly lostRegions?: readonly string[];
 }
 
-/** A forced move to this region. It first takes the newest copy that it can reach. */
-export async function takeHome(operation: Operation, request: ForcedMove): Promise<void> {
+/** A forced move to this region. It first takes the newest copy that it can reach. Returns what that copy lacked. */
+export async function takeHome(operation: Operation, request: ForcedMove): Promise<string[]> {
   const federation = await activeFederation(operation);
   const { placement } = requirePlacement(federation, request);
-  await takeHomeAfter(
+  return takeHomeAfter(
     operation,
     await surveyRegions(operation.local, federation, operation.signal),
     placement.id,
-    request.acceptsIncomplete,
+    request.acceptsIncomplete ? 'mixed' : 'complete',
   );
 }
 
 /** {@link takeHome} for a spread placement. It leaves the lost slots of which only other regions have a copy to those. */
-export async function takeSlots(operation: Operation, request: ForcedMove): Promise<void> {
+export async function takeSlots(operation: Operation, request: ForcedMove): Promise<string[]> {
   const survey = await surveyRegions(operation.local, await activeFederation(operation), operation.signal);
   const federation = await activeFederation(operation);
   const head = requirePlacement(federation, request);
@@ -149,12 +152,13 @@ export async function takeSlots(operation: Operation, request: ForcedMove): Prom
     throw new RegionError(
       'not-ready',
       `no region that responds has a complete copy of ${missing} slots of ${prefix}. Restore their home from a backup. ` +
-        'With --accept-incomplete, the placement continues without their environments',
+        'With --accept-incomplete, the placement continues, and their environments can be missing or outdated',
     );
   if (missing > 0 && !isInside(settings, ownRegion(federation))) throw outsideError(federation.name, request, settings.stay);
   for (const { id, heir } of lost)
     if (heir === null || heir === federation.name)
-      await takeHomeAfter(operation, survey, id, heir === null || id === head.placement.id);
+      await takeHomeAfter(operation, survey, id, heir === null || id === head.placement.id ? 'mixed' : 'complete');
+  return missing === 0 ? [] : [`the environments of ${missing} slots can be missing, or older than the others`];
 }
 
 /** Takes a home that this region had before it was restored. */
@@ -164,11 +168,11 @@ export async function takeFormerHome(operation: Operation, survey: Survey, id: n
   // The backup is older than the placement, and has its environments as local ones.
   if (holding.kind === 'blocked' && holding.by === 'environments')
     await operation.local.change({ kind: 'adopt', id }, operation.propose);
-  await takeHomeAfter(operation, survey, id, true);
+  await takeHomeAfter(operation, survey, id, 'missing');
 }
 
 /** {@link takeHome} with the states of the other regions. */
-async function takeHomeAfter(operation: Operation, survey: Survey, id: number, acceptsIncomplete: boolean): Promise<void> {
+async function takeHomeAfter(operation: Operation, survey: Survey, id: number, accepted: Accepted): Promise<string[]> {
   const { local, propose } = operation;
   await waitFor(operation, id, ({ holding }) => holding.kind !== 'checking' && holding.kind !== 'dropping');
   const { federation, placement, holding } = await current(operation, id);
@@ -184,8 +188,10 @@ async function takeHomeAfter(operation: Operation, survey: Survey, id: number, a
   }
   // The newest copy can have completed a planned move to this region.
   const filled = await current(operation, id);
+  let gap: string | null = null;
   if (!manages(filled.federation, filled)) {
-    requireTakeable(filled, acceptsIncomplete);
+    gap = requireTakeable(filled.federation, filled, accepted);
+    const acceptsIncomplete = accepted === 'mixed' || gap !== null;
     const epoch = nextStamp(tenure.epoch, local.ports.random(), forcedSteps);
     await local.change({ kind: 'take-home', id, replaces: tenure.epoch, epoch, acceptsIncomplete }, propose);
   }
@@ -193,6 +199,7 @@ async function takeHomeAfter(operation: Operation, survey: Survey, id: number, a
   const after = await current(operation, id);
   if (!after.placement.settings.copies.includes(federation.name))
     await configure(operation, after.placement, settingsAfter(after.federation, after.placement.settings, {}));
+  return gap === null ? [] : [gap];
 }
 
 async function takeNewestCopy(operation: Operation, survey: Survey, id: number): Promise<void> {
@@ -213,23 +220,6 @@ async function takeNewestCopy(operation: Operation, survey: Survey, id: number):
   throw new RegionError(
     'not-ready',
     `the newer copy of ${placement.prefix} in the region ${source.name} does not arrive. Run the command again, or move the home to that region`,
-  );
-}
-
-function requireTakeable({ federation: { name }, placement, holding }: Current, acceptsIncomplete: boolean): void {
-  const { prefix, heldPolicies } = placement;
-  if (holding.kind === 'shared' && holding.phase === 'open') return;
-  if (holding.kind !== 'copy' && holding.kind !== 'remote' && holding.kind !== 'shared')
-    throw new RegionError(
-      'not-ready',
-      `the region ${name} cannot become the home of ${prefix} now. \`env-cli region status\` shows the reason`,
-    );
-  const hasPolicies = heldPolicies !== undefined || !lacksPolicies(placement);
-  if (acceptsIncomplete || (holding.kind === 'copy' && hasPolicies && containedIn(holding) !== null)) return;
-  throw new RegionError(
-    'not-ready',
-    `the region ${name} has no complete copy of ${prefix}. Choose a region that has one, or restore the home from a backup. ` +
-      'With --accept-incomplete, the placement continues without the missing environments and schemas',
   );
 }
 

@@ -5,6 +5,7 @@ import type { LocalRegion } from '../local-region.ts';
 import type { SentChange } from '../messages.ts';
 import { pagesOf } from '../pages.ts';
 import type { BatchProposer } from './batch-proposer.ts';
+import { lostDeletionsIn } from './lost-deletions.ts';
 
 export interface Replacement {
   readonly placement: Placement;
@@ -20,12 +21,17 @@ export interface Replacement {
 /** Makes a range of names equal to `states`. Only this task changes these names, so it can read them before it proposes. */
 export async function replaceRange(local: LocalRegion, proposer: BatchProposer, replacement: Replacement): Promise<void> {
   const { placement, range, isLast } = replacement;
+  let { after } = range;
   let rest = replacement.states;
   for await (const { environments, next } of pagesOf(local, placement, range)) {
     const states = rest.filter(({ name }) => next === null || name <= next);
     rest = rest.slice(states.length);
     const names = new Set(states.map(({ name }) => name));
-    const deletions = environments
+    const page = { after, upTo: next ?? range.upTo };
+    after = next ?? after;
+    // A second deletion lists the first one as a conflict.
+    const lost = await local.read('any', (federation, tables) => lostDeletionsIn(federation, tables, placement.id, page));
+    const deletions = [...environments, ...lost.map((name) => ({ name, version: 0, lengthBytes: 0 }))]
       .filter(({ name }) => !names.has(name))
       .map((environment) => deletionOf(environment, replacement));
     const changes = [...states, ...deletions].toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -33,7 +39,10 @@ export async function replaceRange(local: LocalRegion, proposer: BatchProposer, 
   }
 }
 
-function deletionOf({ name, version, lengthBytes }: EnvironmentReader, { placement, deletion }: Replacement): SentChange {
+function deletionOf(
+  { name, version, lengthBytes }: Pick<EnvironmentReader, 'name' | 'version' | 'lengthBytes'>,
+  { placement, deletion }: Replacement,
+): SentChange {
   return {
     ...deletion,
     placement: placement.id,

@@ -4,7 +4,6 @@ import {
   defaultLimits,
   encodeCommand,
   type Operation,
-  regionsLevel,
   RestoredState,
   type VariableInput,
 } from '@env-cli/environments';
@@ -26,14 +25,14 @@ export function clusterIdOf(region: string): Uint8Array {
   return encodeUtf8(region.padEnd(16));
 }
 
-export function bootstrapOf(region: string): CommandBody {
+export function bootstrapOf(region: string, featureLevel: number): CommandBody {
   const hashKey = new Uint8Array(32);
   return {
     kind: 'bootstrap',
     clusterId: clusterIdOf(region),
     members,
     hashKey,
-    featureLevel: regionsLevel,
+    featureLevel,
     limits: defaultLimits,
   };
 }

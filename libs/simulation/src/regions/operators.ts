@@ -24,7 +24,7 @@ export async function request(
   world: World,
   { name }: Cluster,
   what: string,
-  run: (operation: Operation) => Promise<void>,
+  run: (operation: Operation) => Promise<unknown>,
 ): Promise<string> {
   let outcome = { code: 'done', message: '' };
   try {

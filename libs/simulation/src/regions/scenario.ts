@@ -1,4 +1,4 @@
-import type { CommandResult } from '@env-cli/environments';
+import { type CommandResult, featureLevelMax } from '@env-cli/environments';
 import { addRegion, findPlacement, moveHome, type PlacementRequest, setPlacement, takeHome } from '@env-cli/federation';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import type { FederationEvent, Holding, Scope } from '@env-cli/regions';
@@ -46,7 +46,7 @@ export class Scenario extends World {
     return moveHome(this.admin(from), pay, to);
   }
 
-  force(to: string, acceptsIncomplete = false): Promise<void> {
+  force(to: string, acceptsIncomplete = false): Promise<string[]> {
     return takeHome(this.admin(to), { ...pay, acceptsIncomplete });
   }
 
@@ -78,9 +78,10 @@ export class Scenario extends World {
 }
 
 /** The body of a test. It begins with the regions eu, us and ap, and with `pay/a=1` in all of them. The home is eu. */
-export function scenario(steps: (world: Scenario) => Promise<void>): () => Promise<void> {
+export function scenario(steps: (world: Scenario) => Promise<void>, featureLevel = featureLevelMax): () => Promise<void> {
   return () => {
     const world = new Scenario(1);
+    world.levelOf = () => featureLevel;
     const run = async (): Promise<void> => {
       await world.federate(['eu', 'us', 'ap']);
       world.set('eu', 'pay/a', '1');

@@ -1,4 +1,4 @@
-import type { CommandResult, Operation as WriteOperation } from '@env-cli/environments';
+import { type CommandResult, featureLevelMax, type Operation as WriteOperation } from '@env-cli/environments';
 import { addRegion, type Operation, RegionError, type RegionEvent, type RegionPorts } from '@env-cli/federation';
 import { MemoryTables, readClusterIdentity } from '@env-cli/keyspace';
 import type { RegionIdentity } from '@env-cli/regions';
@@ -32,6 +32,8 @@ export class World {
   readonly record = new WriteRecord();
   /** Called after each command, so that a fault can hit a certain step. */
   readonly observers = new Set<(applied: Applied) => void>();
+  /** The feature level with which a cluster starts. */
+  levelOf = (_name: string): number => featureLevelMax;
   readonly #clusters = new Map<string, Cluster>();
   readonly #invariants: Invariants;
   #writeCount = 0;
@@ -52,7 +54,9 @@ export class World {
 
   /** Starts a cluster outside of any federation. Its jurisdiction is the first two letters of its name. */
   start(name: string): void {
-    this.#start({ name, jurisdictions: [name.slice(0, 2)] }, new MemoryTables(), new ClusterHistory()).commit(bootstrapOf(name));
+    this.#start({ name, jurisdictions: [name.slice(0, 2)] }, new MemoryTables(), new ClusterHistory()).commit(
+      bootstrapOf(name, this.levelOf(name)),
+    );
   }
 
   /** Starts clusters, and lets the first one add the others. */

@@ -162,7 +162,7 @@ function* ofOutsideSlot(federation: Federation, slot: Placement): Generator<Find
 
 const stops: Readonly<Record<CopyProblem, (region: string) => readonly [cause: string, next: string]>> = {
   compacted: () => [
-    'its source has compacted the next changes',
+    'its source has compacted the next changes, or the home has moved several times',
     'A fill begins when the home responds. Check it with `env-cli region status`',
   ],
   excluded: (region) => [
