@@ -1,0 +1,187 @@
+import type { Place } from '@env-cli/access';
+import {
+  changeAt,
+  type ChangeReader,
+  environmentKeyBytes,
+  EnvironmentRow,
+  readChange,
+  readProgress,
+  type ReadTables,
+  toRevision,
+  type VariableContent,
+  type VariableCursor,
+  VariableFinder,
+} from '@env-cli/keyspace';
+
+import { followsGap } from './history-gaps.ts';
+
+/** Whether a plain variable of an earlier revision, its origin or one of its parts became a secret afterwards. */
+export type IsLaterSecret = (variable: VariableCursor) => boolean;
+
+/** For the newest state, and for changes that have just been applied. */
+export const noLaterSecrets: IsLaterSecret = () => false;
+
+/**
+ * The secrets that count:
+ *
+ * - `present`: those that exist now. This is enough for a caller that can reveal them.
+ * - `recorded`: also those that were deleted or overwritten since. An editor could otherwise delete a secret to read its history.
+ * - `possible`: also those that a gap in the history of a copy can contain. This is for a caller without the right `reveal`.
+ */
+export type SecretSearch = 'present' | 'recorded' | 'possible';
+
+/** Tells which plain values of an environment at a revision a masked read hides. {@link SecretHistory} serves repeated reads. */
+export function laterSecretsAt(tables: ReadTables, place: Place, revision: number, search: SecretSearch): IsLaterSecret {
+  return new SecretHistory().in(tables).at(place, revision, search);
+}
+
+/** Changes that one read searches for removed secrets, which takes about 0.1 s. Values beyond them count as secrets in this read. */
+const searchedChangesMax = 50_000;
+/** Environments and names of variables that {@link SecretHistory} remembers. */
+const rememberedMax = 100_000;
+
+/** What the changes of an environment after the revision `from`, up to the revision `to`, did to its secrets. */
+interface Searched {
+  readonly from: number;
+  readonly to: number;
+  /** For each variable, the newest revision that changed or deleted it while it was a secret. */
+  readonly secretUntil: Map<string, number>;
+  /** The newest revision that follows a gap, or 0. */
+  readonly gapUntil: number;
+}
+
+/** Remembers searches in the history, so that the pages of a history and the reads of a late watch do not repeat them. */
+export class SecretHistory {
+  readonly #searched = new Map<string, Searched>();
+  #remembered = 0;
+
+  /** Finds later secrets for one read. */
+  in(tables: ReadTables): LaterSecrets {
+    return new LaterSecrets(tables, this);
+  }
+
+  /** Searches the changes after `revision`, newest first, while `budget` lasts. */
+  search(tables: ReadTables, row: EnvironmentRow, revision: number, budget: { changes: number }): Searched {
+    const key = `${row.namespace} ${row.name}`;
+    const { floor } = readProgress(tables);
+    const known = this.#searched.get(key);
+    const secretUntil = known?.secretUntil ?? new Map<string, number>();
+    const namesBefore = secretUntil.size;
+    let gapUntil = known?.gapUntil ?? 0;
+    const to = row.newestChange.revision;
+    let from: number = to;
+    let change: ChangeReader | 'compacted' | null = to > floor ? readChange(tables, row.newestChange) : null;
+    while (change !== null && change !== 'compacted') {
+      if (known !== undefined && from <= known.to && from > known.from) {
+        ({ from } = known);
+        change = from > revision ? changeAt(tables, row, toRevision(from), floor) : null;
+      } else if (from > revision && budget.changes-- > 0) {
+        for (const { name, before } of change.variableChanges())
+          if (before?.secret === true) secretUntil.set(name, Math.max(change.revision, secretUntil.get(name) ?? 0));
+        if (followsGap(change)) gapUntil = Math.max(gapUntil, change.revision);
+        from = change.previous.revision;
+        change = from > floor ? readChange(tables, change.previous) : null;
+      } else break;
+    }
+    this.#remembered += secretUntil.size - namesBefore + (known === undefined ? 1 : 0);
+    const searched = { from, to, secretUntil, gapUntil };
+    this.#searched.set(key, searched);
+    if (this.#remembered > rememberedMax) {
+      this.#searched.clear();
+      this.#remembered = 0;
+    }
+    return searched;
+  }
+}
+
+/** An environment in the state of a read. */
+interface Present {
+  readonly row: EnvironmentRow;
+  readonly variables: VariableFinder | null;
+  searched: Searched | null;
+}
+
+/** Tells which values of earlier revisions a response must treat as secrets. Valid during one read. */
+export class LaterSecrets {
+  readonly #tables: ReadTables;
+  readonly #history: SecretHistory;
+  readonly #floor: number;
+  readonly #present = new Map<string, Present | null>();
+  readonly #budget = { changes: searchedChangesMax };
+
+  constructor(tables: ReadTables, history: SecretHistory) {
+    this.#tables = tables;
+    this.#history = history;
+    this.#floor = readProgress(tables).floor;
+  }
+
+  /** For the variables of an environment at a revision that is not compacted. */
+  at(place: Place, revision: number, search: SecretSearch): IsLaterSecret {
+    const present = this.#presentOf(place);
+    if (present === null || present.row.newestChange.revision <= revision) return noLaterSecrets;
+    return (variable) => {
+      const { name, changedRevision } = variable;
+      const now = present.variables?.find(name) ?? null;
+      if (now !== null && (now.secret || now.changedRevision === changedRevision)) return now.secret;
+      if (this.#wasSecret(present, name, revision, revision, search)) return true;
+      return this.#someSource(place, variable, (source, part) => {
+        const defined = source.variables?.find(part) ?? null;
+        if (defined !== null && (defined.secret || defined.changedRevision <= changedRevision)) return defined.secret;
+        // A frozen dependent has also missed the marks between its copy of the value and `revision`.
+        return this.#wasSecret(source, part, Math.max(changedRevision, this.#floor), revision, search);
+      });
+    };
+  }
+
+  /** For the variables that a preview derives from this state: whether their origin or one of their parts is a secret in it. */
+  inPreview(place: Place): IsLaterSecret {
+    return (variable) => this.#someSource(place, variable, ({ variables }, part) => variables?.find(part)?.secret === true);
+  }
+
+  /** Whether a secret ended after the revision `secretsAfter`, or can have ended in a gap after `gapsAfter`, which is not lower. */
+  #wasSecret(present: Present, name: string, secretsAfter: number, gapsAfter: number, search: SecretSearch): boolean {
+    if (search === 'present') return false;
+    if (present.searched === null || (present.searched.from > secretsAfter && this.#budget.changes > 0))
+      present.searched = this.#history.search(this.#tables, present.row, secretsAfter, this.#budget);
+    const { from, secretUntil, gapUntil } = present.searched;
+    return from > secretsAfter || (secretUntil.get(name) ?? 0) > secretsAfter || (search === 'possible' && gapUntil > gapsAfter);
+  }
+
+  #someSource(
+    { namespace, name }: Place,
+    variable: VariableCursor,
+    isSecret: (source: Present, part: string) => boolean,
+  ): boolean {
+    if (variable.origin === '') return false;
+    for (const [environment, part] of sourcesOf(variable, name)) {
+      const source = this.#presentOf({ namespace, name: environment });
+      if (source !== null && isSecret(source, part)) return true;
+    }
+    return false;
+  }
+
+  #presentOf({ namespace, name }: Place): Present | null {
+    const key = `${namespace} ${name}`;
+    const known = this.#present.get(key);
+    if (known !== undefined) return known;
+    const bytes = this.#tables.get('environments', environmentKeyBytes(namespace, name));
+    const row = bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);
+    const present = row && { row, variables: row.live && new VariableFinder(row.live), searched: null };
+    this.#present.set(key, present);
+    return present;
+  }
+}
+
+/** The variables from which a value was derived. A part counts in the environment that defines it, and in the one that has it. */
+function* sourcesOf(
+  { name, details }: Pick<VariableContent, 'name' | 'details'>,
+  owner: string,
+): Iterable<readonly [environment: string, variable: string]> {
+  const { origin, template } = details!;
+  if (origin !== owner) yield [origin, name];
+  for (const [at, part] of template?.parts.entries() ?? []) {
+    const environment = template!.references[at]!.environment || owner;
+    yield [environment, part.name];
+    yield* sourcesOf(part, environment);
+  }
+}
