@@ -20,6 +20,7 @@ export const propertyRules = {
   parents: { code: 2, level: 4, onRollback: 'restore' },
   linkGrants: { code: 3, level: 4, onRollback: 'keep' },
   causes: { code: 4, level: 4, onRollback: 'keep' },
+  frozen: { code: 5, level: 5, onRollback: 'keep' },
 } as const satisfies Readonly<Record<string, PropertyRule>>;
 
 export type PropertyName = keyof typeof propertyRules;

@@ -13,6 +13,8 @@ export interface EnvironmentLinks {
   readonly parents: readonly string[];
   /** Sorted by scope. */
   readonly grants: readonly Required<LinkGrant>[];
+  /** Present while the environment does not follow its sources, so that its values can be outdated. Needs feature level 5. */
+  readonly frozen?: true;
 }
 
 /** The definition of a value with references. */
@@ -35,8 +37,8 @@ export interface Dependents {
   readonly pending: boolean;
 }
 
-export function linksOf({ parents, grants }: WireLinks): EnvironmentLinks {
-  return { parents, grants: grants.map(({ scope, variables }) => ({ scope, variables })) };
+export function linksOf({ parents, grants, frozen }: WireLinks): EnvironmentLinks {
+  return { parents, grants: grants.map(({ scope, variables }) => ({ scope, variables })), ...(frozen && { frozen }) };
 }
 
 export function dependentsOf({ changed, frozen, pending }: WireDependents): Dependents {

@@ -31,6 +31,15 @@ export function hasLinkGrants(properties: PropertySection): boolean {
   return !properties.isEmpty && properties.get('linkGrants') !== null;
 }
 
+/** The mark for readers, from feature level 5 on. Only the home has the cause: see `readFrozen`. */
+export function isMarkedFrozen(properties: PropertySection): boolean {
+  return !properties.isEmpty && properties.get('frozen') !== null;
+}
+
+export function withFrozenMark(properties: PropertySection, isFrozen: boolean): PropertySection {
+  return isMarkedFrozen(properties) === isFrozen ? properties : properties.with('frozen', isFrozen ? Uint8Array.of(1) : null);
+}
+
 export function parentsOf(properties: PropertySection): string[] {
   return listOf(properties.get('parents'), (reader) => reader.text());
 }
