@@ -102,7 +102,15 @@ export { sealIdOf } from './secrets/reseal.ts';
 export { definitionOf, isInherited } from './links/definition.ts';
 export type { LinkFailure, LinkRefusal } from './links/link-failure.ts';
 export { linkLimits } from './links/link-limits.ts';
-export { causesOf, hasLinkGrants, hasLinks, isInScope, linkGrantsOf, parentsOf } from './links/link-properties.ts';
+export {
+  causesOf,
+  hasLinkGrants,
+  hasLinks,
+  isInScope,
+  isMarkedFrozen,
+  linkGrantsOf,
+  parentsOf,
+} from './links/link-properties.ts';
 export { linkLists, nextDue, readDue, readFrozen, readLinkList, readSources, subjectOfList } from './links/link-rows.ts';
 export { filledTemplate, parseTemplate, templateText } from './links/template-syntax.ts';
 export type { Policy, ValueRule, VariableRule } from './policies/policy.ts';
@@ -110,3 +118,5 @@ export { refusalOfPolicy } from './policies/policy-rules.ts';
 export { PolicySet } from './policies/policy-set.ts';
 export { problemOfViolation, type SchemaViolation, violationOfPresence, violationOfValue } from './policies/schema-violation.ts';
 export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from './policies/value-check.ts';
+export { refillReason } from './secrets/history-gaps.ts';
+export { type IsLaterSecret, type LaterSecrets, laterSecretsAt, noLaterSecrets, SecretHistory } from './secrets/later-secrets.ts';
