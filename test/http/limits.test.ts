@@ -7,6 +7,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { STOPPING } from '../../apps/server/src/base/providers.ts';
 import { ShortValueHmac } from '../../apps/server/src/calls/secrets/keyed-hash.ts';
 import { limits } from '../../libs/http-api/src/limits.ts';
+import { Connections } from '../../libs/http-api/src/listener/connections.ts';
 import { HttpUser, writeOf } from './requests.ts';
 import { ServedApi } from './served-api.ts';
 
@@ -44,6 +45,23 @@ test('a connection is closed when it has been idle, but not during a request', a
   expect(watching.session!.remoteSettings.maxConcurrentStreams).toBe(100);
 });
 
+test.each([
+  ['a trusted proxy', 620, '127.0.0.1'],
+  ['another client', 75, '192.0.2.1'],
+])('an idle connection of %s stays open for %i s', async (_client, seconds, proxy) => {
+  const added = jest.spyOn(Connections.prototype, 'add');
+  api = await ServedApi.start(undefined, { 'http.trusted_proxies': [proxy] });
+  const [client, startMs] = [silentClient(), performance.now()];
+  client.write('GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(client, 'data');
+  await until(() => figure('requests_open') === 0);
+  const [connections, socket] = [added.mock.contexts[0] as Connections, added.mock.calls[0]![0] as Socket];
+  connections.closeIdle(startMs + seconds * 1_000);
+  expect([socket.destroyed, socket.timeout ?? 0]).toEqual([false, 0]);
+  connections.closeIdle(performance.now() + seconds * 1_000);
+  expect(socket.destroyed).toBe(true);
+});
+
 test.each([1, 2] as const)('HTTP/%i: a request above the limit is refused until another one ends', async (version) => {
   lower('requestsMax', 2);
   api = await ServedApi.start('required');
@@ -54,6 +72,14 @@ test.each([1, 2] as const)('HTTP/%i: a request above the limit is refused until 
   await watches[0].return();
   await until(() => figure('requests_open') === 1);
   expect((await user.call('Access/WhoAmI')).outcome).toBe('200');
+});
+
+test('with TLS and HTTP/1.1, headers may have 32 KiB', async () => {
+  api = await ServedApi.start('required');
+  const user = await api.user('ann');
+  const statusWith = async (kiB: number): Promise<number> =>
+    (await user.open('/readyz', { headers: { cookie: 'x'.repeat(kiB * 1024) } })).status;
+  expect([await statusWith(31), await statusWith(32)]).toEqual([200, 431]);
 });
 
 test('an unread response counts with its full size, and only for 60 s', async () => {

@@ -18,8 +18,8 @@ import { type ClientTls, HttpUser } from './requests.ts';
 
 type Listener = Awaited<ReturnType<ReturnType<typeof httpApiService>['start']>>;
 
-export async function listenerOf({ modules }: TestServer): Promise<Listener> {
-  return httpApiService({ host: '127.0.0.1', port: 0 }, (token) => modules.get(token)).start();
+export async function listenerOf({ modules }: TestServer, isReady = (): boolean => true): Promise<Listener> {
+  return httpApiService({ host: '127.0.0.1', port: 0 }, (token) => modules.get(token), isReady).start();
 }
 
 /** The modules of a member in this process, with both of their ports. */
@@ -45,7 +45,7 @@ export class ServedApi {
       audit: { ...noAudit, record: (event) => void api.events.push(event) },
       providers: [constant(TLS, api.#tls)],
     });
-    api.listener = await listenerOf(api.server);
+    api.listener = await listenerOf(api.server, () => !api.member.leaderless);
     return api;
   }
 

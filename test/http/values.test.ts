@@ -1,6 +1,8 @@
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { replyTo } from '../../apps/cli/src/verbs/agent/routes.ts';
+import type { Served } from '../../apps/cli/src/verbs/agent/served.ts';
 import { changeAccess, grantOf, switchAccessOn } from '../../apps/server/src/testing/access-rules.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { HttpUser, type WholeReply, writeOf } from './requests.ts';
@@ -45,13 +47,38 @@ test.each([
   '?variable=A&variable=B',
   '?variable=A&format=json',
   '?secrets=no',
-  '?wait=6m',
+  '?wait=11m',
   '?wait=x',
   '?revision=-1',
   '?token=x',
   '/../web',
 ])('a request for values that ends with %s is refused', async (rest) => {
   expect((await read(root, `shop/web${rest}`)).outcome).toBe('400 INVALID_FIELD');
+});
+
+test.each([
+  ['GET', 'web?wait=1s', '200'],
+  ['GET', 'web?wait=600', '200'],
+  ['GET', 'web?wait=10m', '200'],
+  ['GET', 'web?wait=601', '400 INVALID_FIELD'],
+  ['GET', 'web?wait=-1s', '400 INVALID_FIELD'],
+  ['GET', 'web?format=xml', '400 INVALID_FIELD'],
+  ['GET', 'web?variable=B', '404 VARIABLE_NOT_FOUND'],
+  ['GET', 'web?format=env-file', '422 FORMAT_UNFIT'],
+  ['GET', 'none', '404 ENVIRONMENT_NOT_FOUND'],
+  ['POST', 'web', '405 REQUEST_UNSUPPORTED'],
+])('a member and the agent both respond to %s %s with %s', async (method, rest, outcome) => {
+  const url = `/v1/environments/shop/${rest}`;
+  const servedOf = (name: string): Served =>
+    name === 'shop/web'
+      ? { kind: 'values', variables: [{ name: 'SECRET', value: 'a\nb' }], revision: 2, source: 'cluster', ageMs: 0 }
+      : { kind: 'missing', why: '' };
+  const { status, body } = await replyTo(
+    { method, url, headers: { host: 'localhost', 'x-env-cli-agent': 'true' } },
+    { environments: [], prefixes: [{ prefix: 'shop/', servedOf }], password: null, isReady: () => true },
+  );
+  const { reason = '' } = JSON.parse(body) as { readonly reason?: string };
+  expect([(await root.send(url, { method })).outcome, `${status} ${reason}`.trim()]).toEqual([outcome, outcome]);
 });
 
 test('a 304 needs the right of the full response, and is not audited', async () => {

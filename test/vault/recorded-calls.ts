@@ -13,7 +13,7 @@ const mount = {
   call: 'GET sys/internal/ui/mounts/secret/payments/prod',
   json: { data: { path: 'secret/', type: 'kv', options: { version: '2' } } },
 };
-const lookup = { call: 'GET auth/token/lookup-self', json: { data: { id: 'TOKEN', type: 'service', renewable: false } } };
+const lookup = { call: 'GET auth/token/lookup-self', json: { data: { id: 'TOKEN', type: 'service', renewable: true } } };
 const read = {
   call: 'GET secret/data/payments/prod',
   json: {
@@ -32,7 +32,7 @@ const lists = [
 ] as const;
 
 function login(call: string, body: object = { role: 'unused', jwt: 'TOKEN' }): RecordedCall {
-  return { call, body, json: { auth: { client_token: 'TOKEN', renewable: false } } };
+  return { call, body, json: { auth: { client_token: 'TOKEN', renewable: true } } };
 }
 
 /** The methods and paths that a member received from the versions in the manual. Those of the action come from its source code. */

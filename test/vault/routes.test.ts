@@ -1,8 +1,9 @@
 import { type Role, roles } from '@env-cli/access';
+import { parseVariables } from '@env-cli/formats';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 
 import { grantOf, switchAccessOn } from '../../apps/server/src/testing/access-rules.ts';
-import { type HttpUser, writeOf } from '../http/requests.ts';
+import { HttpUser, writeOf } from '../http/requests.ts';
 import { ServedApi } from '../http/served-api.ts';
 import { mark, values } from './recipes.ts';
 import { recordedCalls } from './recorded-calls.ts';
@@ -99,7 +100,7 @@ test.each([
   ['GET secret/payments/prod', '400 PATH_NOT_FOUND'],
   ['GET kv/data/payments/prod', '400 PATH_NOT_FOUND'],
   ['GET sys/internal/ui/mounts/secrets/payments', '400 PATH_NOT_FOUND'],
-  ['POST auth/token/renew-self', '400 REQUEST_UNSUPPORTED'],
+  ['POST auth/token/renew', '400 REQUEST_UNSUPPORTED'],
   ['LIST secret/metadata/payments', '405 REQUEST_UNSUPPORTED'],
 ])('only an absent environment gives 404: %s gives %s', async (call, outcome) => {
   expect((await consumer.send(call)).outcome).toBe(outcome);
@@ -136,7 +137,7 @@ test.each([
 });
 
 test.each(['', 'trial', 'two words'])('with TLS, the token "%s" reads nothing despite a certificate', async (token) => {
-  for (const call of [read, 'GET auth/token/lookup-self', 'PUT auth/token/revoke-self'])
+  for (const call of [read, 'GET auth/token/lookup-self', 'PUT auth/token/revoke-self', 'PUT auth/token/renew-self'])
     expect((await new VaultUser(root, token).send(call)).status).toBe(403);
 });
 
@@ -157,11 +158,54 @@ test('the lease of a login ends with its token, and only the deletion of the tok
   const { auth } = (await user.send('POST auth/approle/login', { secret_id: user.token })).json;
   expect(auth.lease_duration).toBeLessThanOrEqual(leaseSMax);
   expect((await user.send('PUT auth/token/revoke-self')).json['warnings']).toHaveLength(1);
+  const renewed = (await user.send('PUT auth/token/renew-self', { increment: 86_400 })).json['auth'];
+  expect([auth.renewable, renewed.renewable]).toEqual([true, true]);
+  expect(renewed.lease_duration).toBeLessThanOrEqual(auth.lease_duration);
   const { data } = (await user.send('GET auth/token/lookup-self')).json;
   expect(data.expire_time).toBe(end.toISOString());
-  expect(Math.min(auth.lease_duration, data.ttl)).toBeGreaterThanOrEqual(remainingS());
+  expect(Math.min(renewed.lease_duration, data.ttl)).toBeGreaterThanOrEqual(remainingS());
   await root.call('Access/DeleteToken', { id: json['id'] });
   expect((await user.send(read)).outcome).toBe('403 TOKEN_REJECTED');
+});
+
+test('the renewal of a token without an end reports a lease that has not expired', async () => {
+  const trial = await ServedApi.start();
+  try {
+    const { auth } = (await new VaultUser(new HttpUser(trial.origin)).send('PUT auth/token/renew-self', { increment: 0 })).json;
+    expect(auth).toMatchObject({ client_token: 'trial', renewable: true, lease_duration: 3_600 });
+  } finally {
+    await trial.close();
+  }
+});
+
+test('a bearer token counts if the header of Vault is absent', async () => {
+  const outcomeOf = async (token: string, authorization: string): Promise<string> =>
+    (await new VaultUser(root, token).send(read, undefined, { authorization })).outcome;
+  expect(await outcomeOf('', `Bearer ${consumer.token}`)).toBe('200');
+  expect(await outcomeOf(consumer.token, 'Bearer of-a-proxy')).toBe('200');
+  expect(await outcomeOf('wrong', `Bearer ${consumer.token}`)).toBe('403 TOKEN_REJECTED');
+  expect(await outcomeOf('', 'Bearer two words')).toBe('403 TOKEN_REJECTED');
+  expect(await outcomeOf('', `Basic ${consumer.token}`)).toBe('403 UNIDENTIFIED');
+});
+
+test.each([
+  ['ready', 200],
+  ['not ready', 503],
+])('health checks without an identity report a member that is %s', async (text, status) => {
+  api.member.leaderless = status !== 200;
+  const json = { initialized: true, sealed: status !== 200, standby: false };
+  expect(await anonymous.send('/readyz')).toMatchObject({ status, text: `${text}\n` });
+  expect(await anonymous.send('/v1/sys/health?standbyok=true')).toMatchObject({ status, json });
+  expect(await anonymous.send('/v1/sys/health', { method: 'HEAD' })).toMatchObject({ status });
+  expect(await anonymous.send('/v1/sys/seal-status')).toMatchObject({ status: 200, json });
+});
+
+test('an import reads the variables from the response of a member to a client of Vault', async () => {
+  const { text, json } = await consumer.send(read);
+  for (const content of [text, JSON.stringify(json['data'])]) {
+    const parsed = await parseVariables('export.json', Buffer.from(content), { format: null, resolveReferences: false });
+    expect(parsed.values).toEqual(values);
+  }
 });
 
 test('each returned secret is audited once, and no record contains a secret or a token', async () => {

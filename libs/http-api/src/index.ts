@@ -1,10 +1,12 @@
 // `@env-cli/http-api/client-backend` is a separate entry, so that a member does not load the SDK.
+// So is `values-contract`, so that the agent does not load the listener.
 export type { ApiCall, Backend, Caller, Connection } from './backend.ts';
 export { Failure } from './failure.ts';
+export { healthRoute } from './health-route.ts';
 export { ApiListener } from './listener/api-listener.ts';
 export { CodeLogin } from './login/code-login.ts';
 export { CookieLogin } from './login/cookie-login.ts';
-export { type LoginIssuer, needsConsent } from './login/issuers.ts';
+export { type LoginIssuer, scopeParameters } from './login/issuers.ts';
 export { type Login, loginRoute, noLogin } from './login/login.ts';
 export { methodsRoute } from './methods/methods-route.ts';
 export { consoleRoute, documentRoute } from './pages.ts';

@@ -27,7 +27,9 @@ export const limits = {
   sendMsMax: 60_000,
   /** Longer than the 60 s for which most proxies keep an unused connection, so that they close it first. */
   idleMsMax: 75_000,
-  waitMsMax: 300_000,
+  /** The same for trusted proxies. The load balancers of Google Cloud keep a connection for 600 s, which cannot be changed. */
+  proxyIdleMsMax: 620_000,
+  waitMsMax: 600_000,
   /** For clients of Vault: entries and pages of one list, and the changes that are searched for a version. */
   vaultKeysMax: 10_000,
   vaultPagesMax: 1_000,

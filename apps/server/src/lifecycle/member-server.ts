@@ -140,7 +140,8 @@ export class MemberServer {
     const http = options['http.listen'];
     if (http !== null) {
       const { httpApiService } = await import('../transport/http/http-api-service.ts');
-      await services.start(httpApiService(http, (provider) => app.get(provider)));
+      const isReady = (): boolean => this.#readiness.verdict().ok;
+      await services.start(httpApiService(http, (provider) => app.get(provider), isReady));
     }
 
     const addresses = {

@@ -19,8 +19,11 @@ export const readVault: ExportReader = (root, found, { select }) => {
   return true;
 };
 
+/** The responses of env-cli have no `created_time`. */
 function isVersion(tree: Tree): boolean {
-  return hasFields(tree, 'data') && hasFields(fieldOf(tree, 'metadata'), 'version', 'created_time');
+  return (
+    hasFields(tree, 'data') && ['created_time', 'destroyed'].some((key) => hasFields(fieldOf(tree, 'metadata'), 'version', key))
+  );
 }
 
 /** `consul kv export`, and the response of `/v1/kv/?recurse`, whose fields start with capitals. */

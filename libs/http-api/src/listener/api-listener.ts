@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerOptions, type ServerResponse } from 'node:http';
 import { createSecureServer, Http2ServerRequest } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { SecureContextOptions, TlsOptions, TLSSocket } from 'node:tls';
@@ -32,11 +32,10 @@ const checkIntervalMs = 1_000;
 
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
-const http1Options = {
+const http1Limits = {
   maxHeaderSize: limits.headerBytesMax,
   headersTimeout: limits.receiveMsMax,
   requestTimeout: 2 * limits.receiveMsMax,
-  keepAliveTimeout: limits.idleMsMax,
   connectionsCheckingInterval: checkIntervalMs,
 } as const;
 
@@ -59,10 +58,12 @@ export class ApiListener {
     this.#options = options;
     this.#site = { hasTls: options.tls !== null, publicUrl: options.publicUrl };
     this.#callers = new Callers(options.trustedProxies);
+    // Node.js applies and announces one time for all clients. With proxies there are two, so only `closeIdle` applies them.
+    const http1Options = { ...http1Limits, keepAliveTimeout: options.trustedProxies.length === 0 ? limits.idleMsMax : 0 };
     this.#server =
       options.tls === null
         ? createServer({ ...socketOptions, ...http1Options }).on('connection', (socket) => this.#connections.add(socket))
-        : this.#secureServer(options.tls);
+        : this.#secureServer(options.tls, http1Options);
     this.#server.maxConnections = connectionsMax();
     this.#server.on('connection', (socket) => this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))));
     this.#server.on('drop', () => this.#count('http_connections_refused_total'));
@@ -108,7 +109,7 @@ export class ApiListener {
     };
   }
 
-  #secureServer(tls: ListenerTls): Server {
+  #secureServer(tls: ListenerTls, http1Options: ServerOptions): Server {
     const server = createSecureServer({
       ...tls.options,
       ...socketOptions,
@@ -118,6 +119,8 @@ export class ApiListener {
       maxSessionMemory: limits.bufferedBytesMax / 2 ** 20,
       settings: { maxConcurrentStreams: limits.streamsMax, maxHeaderListSize: limits.headerBytesMax },
     });
+    // Node.js 22 has no `http1Options`, and reads the same names from the server.
+    Object.assign(server, http1Options);
     tls.onReloaded((context) => server.setSecureContext(context));
     server.on('session', (session) => this.#connections.add(session));
     server.on('secureConnection', (socket: TLSSocket) => {
@@ -136,7 +139,7 @@ export class ApiListener {
     const route = this.#options.routes.find((each) => each.matches(exchange.path));
     const end = (): void => {
       if (!open.requests.delete(end)) return;
-      open.idleUntilMs = performance.now() + limits.idleMsMax;
+      open.idleUntilMs = performance.now() + (this.#callers.isProxy(open.host) ? limits.proxyIdleMsMax : limits.idleMsMax);
       exchange.close();
       this.#count(
         `http_requests_total{route="${route?.name ?? 'unknown'}",status="${response.headersSent ? response.statusCode : 499}"}`,

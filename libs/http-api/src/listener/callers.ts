@@ -35,7 +35,7 @@ export class Callers {
   }
 
   of(headers: IncomingHttpHeaders, { connection, host, port }: OpenConnection): Caller {
-    const isProxy = this.#isProxy(host);
+    const isProxy = this.isProxy(host);
     const client = isProxy ? this.#clientIn(String(headers['x-forwarded-for'] ?? '')) : null;
     return {
       authorization: headers.authorization,
@@ -45,7 +45,7 @@ export class Callers {
     };
   }
 
-  #isProxy(host: string): boolean {
+  isProxy(host: string): boolean {
     return this.#proxies?.check(host, familyOf(host)) === true;
   }
 
@@ -54,8 +54,13 @@ export class Callers {
     const hops = forwardedFor
       .split(',')
       .slice(-proxyHopsMax)
-      .map((hop) => hop.trim());
-    const client = hops.findLast((hop) => !this.#isProxy(hop)) ?? hops[0]!;
+      .map((hop) => withoutPort(hop.trim()));
+    const client = hops.findLast((hop) => !this.isProxy(hop)) ?? hops[0]!;
     return isIP(client) === 0 || client.includes('%') ? null : client;
   }
+}
+
+/** Azure Application Gateway writes `192.0.2.1:PORT`. An IPv6 address can have a port only after brackets. */
+function withoutPort(hop: string): string {
+  return (/^([\d.]+):\d{1,5}$/.exec(hop) ?? /^\[(.*)\](?::\d{1,5})?$/.exec(hop))?.[1] ?? hop;
 }

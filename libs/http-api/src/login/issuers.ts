@@ -35,12 +35,22 @@ const callLimits = { timeoutMs: 10_000, responseBytesMax: 256 * 1024 } as const;
 /** Time for which the addresses of issuers are kept. */
 const discoveryMs = 300_000;
 
-/**
- * An issuer may ignore `offline_access` without a prompt for consent (OpenID Connect Core, section 11). Microsoft Entra needs none, and
- * refuses the prompt if only administrators may consent. Its metadata names its cloud.
- */
-export function needsConsent(config: oidc.Configuration, scope: string): boolean {
-  return scope.split(' ').includes('offline_access') && config.serverMetadata()['cloud_instance_name'] === undefined;
+const googleIssuer = 'https://accounts.google.com';
+
+/** The parameters of a login page that request the scopes and a refresh token. */
+export function scopeParameters(
+  config: oidc.Configuration,
+  scopes: readonly string[],
+): { readonly scope: string; readonly prompt?: string; readonly access_type?: string } {
+  const metadata = config.serverMetadata();
+  const all = ['openid', ...scopes];
+  // Google refuses `offline_access`. It gives a web client a refresh token only with `access_type`, and only after a prompt.
+  if (metadata.issuer === googleIssuer)
+    return { scope: all.filter((each) => each !== 'offline_access').join(' '), access_type: 'offline', prompt: 'consent' };
+  // An issuer may ignore `offline_access` without a prompt for consent (OpenID Connect Core, section 11). Microsoft Entra needs none, and
+  // refuses the prompt if only administrators may consent. Its metadata names its cloud.
+  const needsConsent = all.includes('offline_access') && metadata['cloud_instance_name'] === undefined;
+  return { scope: all.join(' '), ...(needsConsent && { prompt: 'consent' }) };
 }
 
 /** The code flow of OpenID Connect with PKCE. All methods reject with a `Failure`. */
@@ -64,15 +74,13 @@ export class Issuers {
         expectedState: oidc.randomState(),
         expectedNonce: oidc.randomNonce(),
       };
-      const scope = ['openid', ...issuer.scopes].join(' ');
       const url = oidc.buildAuthorizationUrl(config, {
         redirect_uri: this.#redirectUri,
-        scope,
+        ...scopeParameters(config, issuer.scopes),
         state: checks.expectedState,
         nonce: checks.expectedNonce,
         code_challenge: await oidc.calculatePKCECodeChallenge(checks.pkceCodeVerifier),
         code_challenge_method: 'S256',
-        ...(needsConsent(config, scope) && { prompt: 'consent' }),
       });
       return { url: url.href, checks };
     });

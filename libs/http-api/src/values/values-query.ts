@@ -1,11 +1,8 @@
 import { type ExportFormat, exportFormats } from '@env-cli/formats';
-import { parseDurationMs } from '@env-cli/support';
 import { Consistency, View } from '@env-cli/wire';
 
 import { type Failure, refusal } from '../failure.ts';
-import { limits } from '../limits.ts';
-
-export const valuesPath = '/v1/environments/';
+import { valuesPath, waitForm, waitMsOf } from './values-contract.ts';
 
 export interface ValuesQuery {
   readonly namespace: string;
@@ -37,6 +34,8 @@ export function valuesQueryOf(path: string, query: string): ValuesQuery {
   if (parameters.has('revision') && parameters.has('wait')) throw invalid('wait', 'absent if revision is set');
   const revision = parameters.get('revision') ?? '0';
   if (!/^\d{1,15}$/.test(revision)) throw invalid('revision', 'a whole number');
+  const waitMs = waitMsOf(parameters.get('wait') ?? '0');
+  if (waitMs === null) throw invalid('wait', waitForm);
   return {
     namespace: parameters.get('namespace') ?? '',
     // Generated clients encode the slashes of a name.
@@ -48,15 +47,8 @@ export function valuesQueryOf(path: string, query: string): ValuesQuery {
       consistency: levels[oneOf('consistency', ['strong', 'eventual']) ?? 'default'],
       revision: BigInt(revision),
     },
-    waitMs: waitMsOf(parameters.get('wait') ?? '0'),
+    waitMs,
   };
-}
-
-/** A number without a unit means seconds, as at the agent. */
-function waitMsOf(text: string): number {
-  const waitMs = /^\d+$/.test(text) ? Number(text) * 1_000 : (parseDurationMs(text) ?? NaN);
-  if (!(waitMs <= limits.waitMsMax)) throw invalid('wait', `a duration such as 60s, at most ${limits.waitMsMax / 60_000}m`);
-  return waitMs;
 }
 
 function invalid(key: string, form: string): Failure {

@@ -6,7 +6,8 @@ import { refusal } from '../failure.ts';
 import type { Route } from '../listener/exchange.ts';
 import { EnvironmentReader } from './environment-reader.ts';
 import { Turns } from './turns.ts';
-import { valuesPath, type ValuesQuery, valuesQueryOf } from './values-query.ts';
+import { valuesPath } from './values-contract.ts';
+import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
 
 export interface ValuesOptions {
   readonly backend: Backend;

@@ -6,16 +6,20 @@ import { readBody } from '../listener/request-body.ts';
 import { parseObject } from '../methods/bounded-json.ts';
 import type { VaultRequest } from './vault-request.ts';
 
+/** The lease that a renewal reports for a token without an end. consul-template treats 0 as an expired lease, and exits. */
+const endlessTokenLeaseS = 3_600;
+
 /** The paths below `/v1/auth/`. They check tokens, and never create, extend or revoke one. */
 export function serveAuth(request: VaultRequest): Promise<void> {
   const { path, method } = request;
   const isPost = method === 'POST' || method === 'PUT';
   if (path === 'auth/token/lookup-self' && (method === 'GET' || isPost)) return lookUp(request);
   if (path === 'auth/token/revoke-self' && isPost) return revoke(request);
+  if (path === 'auth/token/renew-self' && isPost) return renew(request);
   if (path.endsWith('/login') && isPost) return logIn(request);
   const problem = path.startsWith('auth/token/create')
     ? 'env-cli creates no child tokens. Set skip_child_token = true in the provider, or use env-cli token create'
-    : 'env-cli has no such login, and renews no tokens. Use a token, or a login by JWT, Kubernetes or AppRole';
+    : 'env-cli has no such login. Use a token, or a login by JWT, Kubernetes or AppRole';
   throw refusal('REQUEST_UNSUPPORTED', problem, 400);
 }
 
@@ -26,6 +30,16 @@ async function logIn(request: VaultRequest): Promise<void> {
   request.token = typeof given === 'string' ? given.trim() : '';
   if (request.token === '') throw refusal('INVALID_FIELD', 'jwt or secret_id: must be a token of env-cli or of an issuer');
   const { principal, ttlS } = await identityOf(request);
+  return respondWithLease(request, principal, ttlS);
+}
+
+/** Reports the remaining time, as Vault does for a token at its maximum lifetime. Clients then log in again before the end. */
+async function renew(request: VaultRequest): Promise<void> {
+  const { principal, ttlS } = await identityOf(request);
+  return respondWithLease(request, principal, ttlS === 0 ? endlessTokenLeaseS : ttlS);
+}
+
+function respondWithLease(request: VaultRequest, principal: string, ttlS: number): Promise<void> {
   return request.respond({
     auth: {
       client_token: request.token,
@@ -33,7 +47,8 @@ async function logIn(request: VaultRequest): Promise<void> {
       policies: [],
       metadata: { principal },
       lease_duration: ttlS,
-      renewable: false,
+      // Spring repeats a login only after a renewal.
+      renewable: ttlS > 0,
     },
   });
 }
@@ -49,7 +64,7 @@ async function lookUp(request: VaultRequest): Promise<void> {
       policies: [],
       ttl: ttlS,
       expire_time: end,
-      renewable: false,
+      renewable: ttlS > 0,
     },
   });
 }

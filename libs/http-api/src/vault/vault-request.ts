@@ -39,7 +39,7 @@ export class VaultRequest {
     this.method = exchange.request.method;
     this.path = exchange.path.slice('/v1/'.length).replaceAll(/%2F/gi, '/').replace(/\/$/, '');
     this.namespace = exchange.header('x-vault-namespace')?.replaceAll(/^\/|\/$/g, '') ?? '';
-    this.token = exchange.header('x-vault-token') ?? '';
+    this.token = tokenOf(exchange);
     this.#backend = backend;
     this.#hasTls = hasTls;
   }
@@ -100,4 +100,10 @@ export class VaultRequest {
     if (/[^!-~]/.test(token)) throw refusal('TOKEN_REJECTED', 'the token contains spaces or special characters. Copy it again');
     return { ...exchange.caller, authorization: `Bearer ${token}` };
   }
+}
+
+/** As in Vault, its own header has precedence. */
+function tokenOf(exchange: Exchange): string {
+  const own = exchange.header('x-vault-token') ?? '';
+  return own === '' ? (/^Bearer +(.*)$/i.exec(exchange.caller.authorization ?? '')?.[1] ?? '') : own;
 }

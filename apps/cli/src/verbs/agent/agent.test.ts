@@ -57,7 +57,7 @@ test.each([
   ['GET', '/v1/environments/%', 404, 'not-served'],
   ['GET', '/v1/environments/late', 503, 'waiting'],
   ['GET', `${web}?wait=601`, 400, 'up to 600'],
-  ['GET', `${web}?wait=1m`, 400, 'seconds'],
+  ['GET', `${web}?wait=11m`, 400, 'seconds'],
   ['GET', `${web}?wait=600&variable=A`, 200, 'x\ny'],
   ['GET', '/readyz', 503, 'not ready'],
   ['GET', '/livez', 200, 'alive'],

@@ -2,6 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 import { exportFormats, FormatError, formatExport } from '@env-cli/formats';
+import { valuesPath, waitForm, waitMsOf } from '@env-cli/http-api/values-contract';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
@@ -28,15 +29,32 @@ export interface Reply {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-const prefix = '/v1/environments/';
 /** Keeps a stored tag from confirming a guess at a secret. */
 const tagKey = randomBytes(32);
-const waitSecondsMax = 600;
 const json = { 'content-type': 'application/json' } as const;
 const statusByKind: Readonly<Record<NoValues['kind'], number>> = { waiting: 503, expired: 503, denied: 403, missing: 404 };
 
-export function errorReply(status: number, code: string, message: string): Reply {
-  return { status, body: `${JSON.stringify({ code, message })}\n`, headers: json };
+/** An error also has the `reason` that a member or an SDK reports for the same cause. */
+const reasonByCode = {
+  'bad-request': 'INVALID_FIELD',
+  'request-refused': 'REQUEST_REFUSED',
+  denied: 'ACCESS_DENIED',
+  'not-served': 'PATH_NOT_FOUND',
+  missing: 'ENVIRONMENT_NOT_FOUND',
+  'missing-variable': 'VARIABLE_NOT_FOUND',
+  'unfit-format': 'FORMAT_UNFIT',
+  'code-variables': 'VARIABLES_INVALID',
+  'too-many-waits': 'TOO_BUSY',
+  waiting: 'UNREACHABLE',
+  expired: 'UNREACHABLE',
+  internal: 'INTERNAL',
+} as const;
+
+type ErrorCode = keyof typeof reasonByCode;
+
+export function errorReply(status: number, code: ErrorCode, message: string): Reply {
+  const reason = status === 405 ? 'REQUEST_UNSUPPORTED' : reasonByCode[code];
+  return { status, body: `${JSON.stringify({ code, message, reason })}\n`, headers: json };
 }
 
 /** `left` aborts when the client closes its connection. */
@@ -52,14 +70,13 @@ export async function replyTo(
   if (path === '/readyz') return site.isReady() ? { status: 200, body: 'ready\n' } : { status: 503, body: 'not ready\n' };
   if (site.environments === null) return errorReply(404, 'not-served', 'this address serves only /readyz and /livez');
   const query = new URLSearchParams(url.slice(path.length));
-  const wait = query.get('wait') ?? '0';
+  const waitMs = waitMsOf(query.get('wait') ?? '0');
   query.delete('wait');
-  if (!/^\d+$/.test(wait) || Number(wait) > waitSecondsMax)
-    return errorReply(400, 'bad-request', `?wait= must be a number of seconds up to ${waitSecondsMax}`);
-  const name = path.startsWith(prefix) ? path.slice(prefix.length).replaceAll(/%2F/gi, '/') : '';
+  if (waitMs === null) return errorReply(400, 'bad-request', `?wait= must be ${waitForm}`);
+  const name = path.startsWith(valuesPath) ? path.slice(valuesPath.length).replaceAll(/%2F/gi, '/') : '';
   const known = (headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
   const { polls } = site;
-  for (const untilMs = performance.now() + Number(wait) * 1000; ;) {
+  for (const untilMs = performance.now() + waitMs; ;) {
     // The password can change during a wait.
     const problem = requestProblem(headers, site.password);
     if (problem !== null) return errorReply(403, 'request-refused', problem);
@@ -85,7 +102,7 @@ async function environmentReply(name: string, query: URLSearchParams, site: Site
     prefixes.find((each) => name.startsWith(each.prefix))?.servedOf(name);
   if (served === undefined) {
     const names = [...environments.map((each) => each.name), ...prefixes.map((each) => `${each.prefix}NAME`)];
-    return errorReply(404, 'not-served', `the agent serves ${names.map((each) => prefix + each).join(', ')}`);
+    return errorReply(404, 'not-served', `the agent serves ${names.map((each) => valuesPath + each).join(', ')}`);
   }
   if (served.kind !== 'values') return errorReply(statusByKind[served.kind], served.kind, `${name}: ${served.why}`);
   return await valuesReply(name, served, query, site.codeVariables ?? {});
@@ -114,7 +131,7 @@ async function valuesReply(
       ? errorReply(404, 'missing-variable', `there is no variable ${wanted}`)
       : { status: 200, body: found.value, headers };
   }
-  let code = 'code-variables';
+  let code: ErrorCode = 'code-variables';
   try {
     if (rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule, format);
     code = 'unfit-format';

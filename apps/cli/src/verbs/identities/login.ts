@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 import { EnvCliError, type Identity, type LoginOption } from '@env-cli/client';
-import { needsConsent } from '@env-cli/http-api';
+import { scopeParameters } from '@env-cli/http-api';
 import { groupsProblem, isUnverified } from '@env-cli/identity';
 import * as oidc from 'openid-client';
 
@@ -45,9 +45,8 @@ export async function loginWith(invocation: Invocation, option: LoginOption, fla
   const { io, settings } = invocation;
   const { scopes, groupsClaim, ...issuer } = option;
   const config = await discover(io, issuer);
-  const scope = ['openid', ...scopes].join(' ');
   const tokens = await (
-    flags.device === true ? withDevice(io, config, scope) : withBrowser(io, config, scope, flags.port ?? 0)
+    flags.device === true ? withDevice(io, config, scopes) : withBrowser(io, config, scopes, flags.port ?? 0)
   ).catch((error: unknown) => {
     throw error instanceof CliError ? error : refusedError(`the login failed: ${issuerErrorText(error)}`);
   });
@@ -105,7 +104,7 @@ export function selectedIssuer(options: readonly LoginOption[], name: string | u
 }
 
 /** Opens the login page. The response goes to a port of this machine, and only this process can use it (RFC 7636). */
-async function withBrowser(io: Io, config: oidc.Configuration, scope: string, port: number): Promise<IssuerTokens> {
+async function withBrowser(io: Io, config: oidc.Configuration, scopes: readonly string[], port: number): Promise<IssuerTokens> {
   const server = createServer();
   server.listen(port, '127.0.0.1');
   await once(server, 'listening');
@@ -115,11 +114,10 @@ async function withBrowser(io: Io, config: oidc.Configuration, scope: string, po
     const [expectedState, expectedNonce] = [oidc.randomState(), oidc.randomNonce()];
     const page = oidc.buildAuthorizationUrl(config, {
       redirect_uri: `${own}${callbackPath}`,
-      scope,
+      ...scopeParameters(config, scopes),
       state: expectedState,
       nonce: expectedNonce,
       ...(await challengeOf(pkceCodeVerifier)),
-      ...(needsConsent(config, scope) && { prompt: 'consent' }),
     });
     const response = responseOf(server, own, expectedState, io.interrupted);
     await printMessage(io, `Log in with your browser: ${page.href}`);
@@ -137,8 +135,9 @@ async function challengeOf(verifier: string): Promise<Readonly<Record<string, st
 }
 
 /** Shows a code for a browser on another machine (RFC 8628). Keycloak can require PKCE here too, and other issuers ignore it. */
-async function withDevice(io: Io, config: oidc.Configuration, scope: string): Promise<IssuerTokens> {
+async function withDevice(io: Io, config: oidc.Configuration, scopes: readonly string[]): Promise<IssuerTokens> {
   const verifier = oidc.randomPKCECodeVerifier();
+  const { scope } = scopeParameters(config, scopes);
   const started = await oidc.initiateDeviceAuthorization(config, { scope, ...(await challengeOf(verifier)) });
   await printMessage(io, oneLine(`Open ${started.verification_uri} and enter the code ${started.user_code}`));
   const signal = AbortSignal.any([io.interrupted, AbortSignal.timeout(loginTimeoutMs)]);

@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type { ServerHttp2Session } from 'node:http2';
 
+import { assert } from '@env-cli/support';
 import type { Status } from '@env-cli/wire';
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
 
@@ -23,10 +24,11 @@ class GrpcJsCall<Call extends Omit<ServerUnaryCall<unknown, unknown>, 'request' 
     this.call = call;
   }
 
-  /** This is not ideal because grpc-js keeps it in private fields. If a later version moves them, no certificate proves an identity. */
+  /** This is not ideal because grpc-js keeps it in private fields. */
   protected connection(): ServerHttp2Session | undefined {
     const { call } = this.call as { readonly call?: { readonly stream?: { readonly session?: ServerHttp2Session } } };
-    return call?.stream?.session;
+    assert(call?.stream !== undefined && 'session' in call.stream, 'grpc-js keeps the HTTP/2 stream of a call in call.stream');
+    return call.stream.session;
   }
 
   get metadata(): CallMetadata {

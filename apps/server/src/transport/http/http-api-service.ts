@@ -5,6 +5,7 @@ import {
   CookieLogin,
   documentRoute,
   Failure,
+  healthRoute,
   type Login,
   type LoginIssuer,
   loginRoute,
@@ -39,12 +40,12 @@ type Providers = <T>(token: Token<T>) => T;
 const cookieKeyPurpose = 'env-cli cookies of the console, 1';
 
 /** Serves the HTTP API and the console. It starts after the gRPC server, whose handlers it uses. */
-export function httpApiService(address: Address, get: Providers): Service<ApiListener> {
+export function httpApiService(address: Address, get: Providers, isReady: () => boolean): Service<ApiListener> {
   return {
     start: async () => {
       // Loaded now, so that no request causes a file call.
       await import('@env-cli/formats/yaml');
-      const listener = listenerOf(get);
+      const listener = listenerOf(get, isReady);
       await listener.listen(address).catch((error: unknown) => {
         throw bindRefused('http.listen', 'http-listen', address, error);
       });
@@ -56,7 +57,7 @@ export function httpApiService(address: Address, get: Providers): Service<ApiLis
   };
 }
 
-function listenerOf(get: Providers): ApiListener {
+function listenerOf(get: Providers, isReady: () => boolean): ApiListener {
   const [options, tls, member] = [get(OPTIONS), get(TLS), get(MEMBER)];
   const http = httpOptionsOf(options);
   const hasTls = tls !== null;
@@ -67,6 +68,7 @@ function listenerOf(get: Providers): ApiListener {
     routes: [
       methodsRoute(backend, login),
       valuesRoute({ backend, hasTls, historyId, stopping: get(STOPPING) }),
+      healthRoute(isReady),
       vaultRoute(backend, hasTls),
       loginRoute(login, { tls: hasTls, endpoint: showAddress(options['server.advertise'] ?? options['server.listen']) }),
       consoleRoute(),
