@@ -82,6 +82,7 @@ const linksShape = object({
     linkLimits.linkGrantsMax,
   ),
   causes: list(object({ environment: boundShape, revision: natural }), defaultLimits.operationsMax),
+  frozen: optional(flag),
 });
 
 const policyText = text(linkLimits.policyBytesMax);
@@ -185,7 +186,12 @@ const delay = { delayMs: natural, releasedMs: natural };
 export const methods = {
   /** Asks which of these names the region has already. A region outside of any federation responds too. */
   check: {
-    request: object({ federation: idShape, scopes: list(object(scopeFields), knownPlacementsMax) }),
+    request: object({
+      federation: idShape,
+      scopes: list(object(scopeFields), knownPlacementsMax),
+      /** The id of the placement that the caller creates for the only scope. From feature level 5 on, the receiver keeps it free. */
+      reservation: optional(natural),
+    }),
     response: object({ taken: list(object({ ...scopeFields, by: oneOf('environments', 'placement') }), knownPlacementsMax) }),
   },
   join: { request: object({ federation: idShape, directory: directoryShape }), response: object({ region: regionShape }) },

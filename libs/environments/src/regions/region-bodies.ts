@@ -13,6 +13,8 @@ export interface TakenLinks {
   readonly parents: readonly string[] | null;
   readonly grants: readonly LinkGrant[];
   readonly causes: readonly Cause[];
+  /** Needs feature level 5, and counts only with `parents`. */
+  readonly frozen?: boolean;
 }
 
 /** Replaces all policies of a copy. */

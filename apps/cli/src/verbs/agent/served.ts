@@ -9,6 +9,8 @@ export interface Values {
   readonly source: 'cluster' | 'cache' | 'mirror';
   /** Time since the source confirmed the values. */
   readonly ageMs: number;
+  /** The environment does not follow its sources. */
+  readonly frozen?: boolean;
 }
 
 export interface NoValues {
@@ -53,15 +55,16 @@ export function withdrawalOf(error: EnvCliError | null): NoValues | null {
 }
 
 /** An environment with masked secrets is not served, because it would look complete. */
-export function valuesOf({ variables, modifyRevision }: Environment, source: Values['source'], ageMs: number): Served {
+export function valuesOf({ variables, modifyRevision, links }: Environment, source: Values['source'], ageMs: number): Served {
   const revealed = variables.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }]));
   if (revealed.length < variables.length)
     return { kind: 'denied', why: 'the agent may not read the secrets. Give it the role consumer' };
-  return { kind: 'values', variables: revealed, revision: modifyRevision, source, ageMs };
+  return { kind: 'values', variables: revealed, revision: modifyRevision, source, ageMs, ...(links?.frozen && { frozen: true }) };
 }
 
 /** A line for the log. It contains no value. */
 export function describeServed(served: Served): string {
   if (served.kind !== 'values') return `not served: ${served.why}`;
-  return `serving ${served.revision === null ? 'values' : `revision ${served.revision}`} from the ${served.source}`;
+  const frozen = served.frozen ? "; it is frozen, so its values can be outdated: see 'env-cli check'" : '';
+  return `serving ${served.revision === null ? 'values' : `revision ${served.revision}`} from the ${served.source}${frozen}`;
 }

@@ -1,8 +1,8 @@
-import { type DependentCounts, hasLinkGrants, hasLinks, linkGrantsOf, parentsOf } from '@env-cli/environments';
+import { type DependentCounts, hasLinkGrants, hasLinks, isMarkedFrozen, linkGrantsOf, parentsOf } from '@env-cli/environments';
 import type { PropertySection } from '@env-cli/keyspace';
 import type { ProtoWriter } from '@env-cli/wire';
 
-const linksField = { parents: 1, grants: 2 } as const;
+const linksField = { parents: 1, grants: 2, frozen: 3 } as const;
 const grantField = { scope: 1, variables: 2 } as const;
 const dependentsField = { changed: 1, frozen: 2, pending: 3 } as const;
 
@@ -17,6 +17,7 @@ export function writeLinks(writer: ProtoWriter, field: number, properties: Prope
     for (const name of variables) writer.string(grantField.variables, name);
     writer.end(grant);
   }
+  writer.bool(linksField.frozen, isMarkedFrozen(properties));
   writer.end(start);
 }
 

@@ -16,7 +16,10 @@ export function shownRefusal(
   if ('isDependent' in refusal) {
     const place = { namespace, name: refusal.environment };
     if (!refusal.isDependent || rights.allows('read', place)) return refusal;
-    return { ...refusal, environment: rights.allows('list', place) ? place.name : '', variable: '', source: '', detail: '' };
+    // The refusal does not show which of the written environments is its source.
+    const grantsSource =
+      body.kind === 'write' && body.operations.every(({ environment }) => seesDependents(rights, { namespace, name: environment }));
+    return { ...refusal, environment: grantsSource || rights.allows('list', place) ? place.name : '', variable: '', source: '', detail: '' };
   }
   if (refusal.code === 'too-large' && body.kind === 'write') {
     // The size of an environment includes its secrets.
@@ -30,6 +33,11 @@ export function shownRefusal(
   const other = mirrors.named(refusal.namespace, refusal.mirror);
   const isVisible = other !== null && rights.rangesOf('read', selectionOf(other)).length > 0;
   return isVisible ? refusal : { code: refusal.code };
+}
+
+/** Whether a caller gets the names of all dependents of a source. A call that another region has limited does not carry the right `grant`. */
+export function seesDependents(rights: CallerRights, source: Parameters<CallerRights['allows']>[1]): boolean {
+  return rights.identity.withheld === undefined && rights.allows('grant', source);
 }
 
 export function shownEnvironment(
