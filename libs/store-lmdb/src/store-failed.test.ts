@@ -14,6 +14,7 @@ describe('a failed write reports its cause, and distinguishes a full disk from a
     ['LMDB on a full disk', { code: 28, message: 'No space left on device' }, 'disk-full', 'ENOSPC: No space left'],
     ['LMDB over a quota', { code: constants.errno.EDQUOT, message: 'Disk quota exceeded' }, 'disk-full', 'EDQUOT: Disk quota'],
     ['LMDB with a map that is too small', { code: -30_792, message: 'MDB_MAP_FULL' }, 'map-full', 'MDB_MAP_FULL'],
+    ['LMDB with too little address space', { code: 12, message: 'Cannot allocate memory' }, 'no-memory', 'ENOMEM: Cannot'],
     ['a failed fsync', { code: 'EIO', errno: -5, message: 'EIO: i/o error, fdatasync' }, 'io-error', 'EIO: i/o error'],
     ['LMDB on a broken disk', { code: 5, message: 'Input/output error' }, 'io-error', 'Input/output error'],
   ];

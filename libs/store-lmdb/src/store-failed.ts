@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { dirname } from 'node:path';
 
 /** The kind of a disk error. `disk-full` can be fixed by freeing space. */
-export type StoreFailureCode = 'disk-full' | 'map-full' | 'io-error';
+export type StoreFailureCode = 'disk-full' | 'map-full' | 'no-memory' | 'io-error';
 
 /**
  * The state can no longer be written, and the member must stop.
@@ -30,6 +30,8 @@ export class StoreFailed extends Error {
 const advice: Record<StoreFailureCode, string> = {
   'disk-full': 'Free space on this disk, then start the member again.',
   'map-full': 'Raise the map size of the store, then start the member again.',
+  'no-memory':
+    'Raise the limit on address space (ulimit -v, LimitAS), lower storage.map_size or free memory, then start the member again.',
   'io-error': 'Check the disk and its file system, then start the member again.',
 };
 
@@ -55,7 +57,8 @@ function describe(path: string, cause: unknown): { readonly code: StoreFailureCo
   if (code === mapFull) return { code: 'map-full', reason: text };
   // Node negates the errno; LMDB does not.
   const number = typeof code === 'number' ? code : -Number(errno);
-  const { ENOSPC, EDQUOT, EIO } = constants.errno;
+  const { ENOSPC, EDQUOT, EIO, ENOMEM } = constants.errno;
+  if (number === ENOMEM) return { code: 'no-memory', reason: named('ENOMEM', text) };
   if (number === ENOSPC) return { code: 'disk-full', reason: named('ENOSPC', text) };
   if (number === EDQUOT) return { code: 'disk-full', reason: named('EDQUOT', text) };
   // On a full disk the first pages of a commit may still be written. LMDB reports this short write as EIO (mdb_page_flush).

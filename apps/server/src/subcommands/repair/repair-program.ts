@@ -97,5 +97,6 @@ function outcomeOf(memberId: number, dataDir: string, { from, state, problem, lo
 const reasons: Readonly<Record<StoreFailed['code'], string>> = {
   'disk-full': 'the disk is full. A repair needs space for two more copies of the state. Free some space, and repair again',
   'map-full': 'the state is larger than storage.map_size. Raise storage.map_size, and repair again',
+  'no-memory': 'memory or address space is exhausted. Raise ulimit -v or lower storage.map_size, and repair again',
   'io-error': 'the disk failed. Check the disk and its file system, and repair again',
 };

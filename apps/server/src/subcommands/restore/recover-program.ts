@@ -41,5 +41,6 @@ export async function runRecover(dataDir: string, to: string, options: OptionVal
 const reasons: Readonly<Record<StoreFailed['code'], string>> = {
   'disk-full': 'the disk is full. Free some space, or name a file on another disk, and recover again',
   'map-full': 'the state is larger than storage.map_size. Raise storage.map_size, and recover again',
+  'no-memory': 'memory or address space is exhausted. Raise ulimit -v or lower storage.map_size, and recover again',
   'io-error': 'a read or write failed. Check the disk and its file system, or name a file on another disk',
 };

@@ -87,6 +87,7 @@ function membersOf(options: OptionValues): { readonly memberId: number; readonly
 const reasons: Readonly<Record<StoreFailed['code'], string>> = {
   'disk-full': 'the disk is full. Free at least as much space as the backup needs, and restore again',
   'map-full': 'the state is larger than storage.map_size. Raise storage.map_size, and restore again',
+  'no-memory': 'memory or address space is exhausted. Raise ulimit -v or lower storage.map_size, and restore again',
   'io-error': 'the disk failed. Check the disk and its file system',
 };
 
