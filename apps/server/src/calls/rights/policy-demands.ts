@@ -1,4 +1,4 @@
-import { invalid } from '../errors/refusal.ts';
+import { invalid, Refused } from '../errors/refusal.ts';
 import { namespaceOf, scopeNames } from '../requests/requested-names.ts';
 import type { CallerRights } from './caller-rights.ts';
 import { type Demand, forAll, forScope, isFolder } from './demand.ts';
@@ -26,4 +26,14 @@ export function requirePolicyControl(rights: CallerRights, namespace: string, sc
   rights.require(() => [
     seesScope(rights, namespace, scope) ? forScope('grant', namespace, scope) : forAll('grant', namespace, ''),
   ]);
+}
+
+/** Throws `Refused` if a new policy has the name of one with this scope, which the caller may not replace. */
+export function requireFreePolicyName(rights: CallerRights, namespace: string, scope: string | null): void {
+  try {
+    requirePolicyControl(rights, namespace, scope);
+  } catch (error) {
+    if (!(error instanceof Refused) || error.refusal.code !== 'access-denied') throw error;
+    throw invalid('policy.name', 'is taken by a schema that you may not replace. Choose another name');
+  }
 }

@@ -1,0 +1,73 @@
+import { hasLinks, isMarkedFrozen, linkLists, readDue, readFrozen, readLinkList, readSources } from '@env-cli/environments';
+import type { EnvironmentReader, ReadTables } from '@env-cli/keyspace';
+import { type Finding, FindingKind } from '@env-cli/wire';
+
+import { problemOfFailure } from '../../calls/errors/link-problems.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { seesDependents } from '../../calls/rights/shown-refusal.ts';
+
+type LinkFinding = Pick<Finding, 'variable' | 'kind' | 'problem'>;
+
+/** Frozen environments that one check searches for hidden dependents. */
+const searchedMax = 2_000;
+const sourcesShownMax = 100;
+const dependentsShownMax = 5;
+
+/** Why an environment is frozen, or null. */
+export function frozenFinding(tables: ReadTables, namespace: string, name: string): LinkFinding | null {
+  const failure = readFrozen(tables, namespace, name);
+  if (failure === null) return null;
+  // A deleted source can exist again, without its link grants.
+  const code = failure.code === 'source-in-use' ? 'link-not-granted' : failure.code;
+  return { variable: failure.variable, kind: FindingKind.FROZEN, problem: problemOfFailure({ ...failure, code }) };
+}
+
+/** Why an environment can lack the present values of its sources, or null. */
+export function linkFinding(tables: ReadTables, { namespace, name, properties }: EnvironmentReader): LinkFinding | null {
+  if (!hasLinks(properties)) return null;
+  const frozen = frozenFinding(tables, namespace, name);
+  if (frozen !== null) return frozen;
+  if (isMarkedFrozen(properties))
+    return {
+      variable: '',
+      kind: FindingKind.FROZEN,
+      problem: 'does not follow its sources; a check at its home shows the cause',
+    };
+  const isPending = readSources(tables, namespace, name).some((source) => {
+    const due = readDue(tables, linkLists.dependents(namespace, source));
+    return due !== null && (due.againRevision !== 0 || name > due.after);
+  });
+  return isPending
+    ? { variable: '', kind: FindingKind.PENDING, problem: 'has not received the last change of a source yet' }
+    : null;
+}
+
+/** One finding for each source that the caller can read, if it has frozen dependents that the caller cannot read. */
+export function hiddenDependentFindings(
+  { tables, rights }: Snapshot,
+  namespace: string,
+): Pick<Finding, 'environment' | 'kind' | 'problem'>[] {
+  if (rights.rangesOf('read', { namespace, name: '' }).some(({ names }) => names === '')) return [];
+  const frozen = readLinkList(tables, linkLists.frozen(namespace), '', searchedMax + 1);
+  const reads = (name: string): boolean => rights.allows('read', { namespace, name });
+  const links = frozen
+    .filter((name) => !reads(name))
+    .flatMap((name) => readSources(tables, namespace, name).map((source) => ({ source, name })));
+  const kind = FindingKind.FROZEN_DEPENDENT;
+  const findings = [...Map.groupBy(links, ({ source }) => source)]
+    .filter(([source]) => reads(source))
+    .slice(0, sourcesShownMax)
+    .map(([environment, dependents]) => {
+      const count = `has ${dependents.length} frozen dependent${dependents.length === 1 ? '' : 's'} that you cannot read`;
+      const names = dependents.slice(0, dependentsShownMax).map(({ name }) => name);
+      const list = `: ${names.join(', ')}${dependents.length > names.length ? ', …' : ''}`;
+      return { environment, kind, problem: count + (seesDependents(rights, { namespace, name: environment }) ? list : '') };
+    });
+  if (frozen.length > searchedMax)
+    findings.push({
+      environment: '',
+      kind,
+      problem: `more than ${searchedMax} environments are frozen, so this list is incomplete`,
+    });
+  return findings;
+}
