@@ -1,3 +1,4 @@
+import { refillReason } from '@env-cli/environments';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import type { NameRange, Origin, Placement } from '@env-cli/regions';
 
@@ -24,7 +25,11 @@ export async function replaceRange(local: LocalRegion, proposer: BatchProposer, 
   let { after } = range;
   let rest = replacement.states;
   for await (const { environments, next } of pagesOf(local, placement, range)) {
-    const states = rest.filter(({ name }) => next === null || name <= next);
+    const present = new Set(environments.map(({ name }) => name));
+    // Reads of the past find the gap in the history by this reason.
+    const states = rest
+      .filter(({ name }) => next === null || name <= next)
+      .map((state) => (present.has(state.name) ? { ...state, reason: refillReason } : state));
     rest = rest.slice(states.length);
     const names = new Set(states.map(({ name }) => name));
     const page = { after, upTo: next ?? range.upTo };
