@@ -66,7 +66,7 @@ const patterns = {
     // These suites start processes or threads, use disks and sockets, or try many cases.
     'apps/cli/src/{main,verbs/{backup,edit}/*}',
     'apps/server/src/{main,{lifecycle,member,subcommands,transport/regions}/**}',
-    'apps/server/src/calls/{regions/*,requests/decode-request,rights/{canary,sequences}}',
+    'apps/server/src/calls/{regions/*,requests/decode-request,rights/{canary,sequences*}}',
     'apps/server/src/calls/{secrets/{key-holders,later-secrets},writes/{interleavings,retries}}',
     'apps/server/src/features/{audit/**,cluster/backup/*,environments/{history,pipeline}/*,mirrors/{clouds/*,import-sink}}',
     'libs/client/src/{arguments/checks,client,pipeline/pipeline}',

@@ -16,6 +16,7 @@ export interface BatchGetResult {
   readonly environments: readonly Environment[];
   readonly missing: readonly string[];
   readonly remaining: readonly string[];
+  readonly mixed?: true;
 }
 
 /** Decodes `envcli.v1.GetResponse`. Throws MALFORMED_ANSWER. */
@@ -36,7 +37,13 @@ export function decodeGet(bytes: Buffer): Environment {
 /** Decodes `envcli.v1.BatchGetResponse`. Throws MALFORMED_ANSWER. */
 export function decodeBatchGet(bytes: Buffer): BatchGetResult {
   return decode(bytes, (reader) => {
-    const response: BatchGetResponse = { $typeName: 'envcli.v1.BatchGetResponse', environments: [], missing: [], remaining: [] };
+    const response: BatchGetResponse = {
+      $typeName: 'envcli.v1.BatchGetResponse',
+      environments: [],
+      missing: [],
+      remaining: [],
+      mixed: false,
+    };
     const environments: Environment[] = [];
     while (reader.hasField(reader.len)) {
       const field = reader.field();
@@ -44,7 +51,7 @@ export function decodeBatchGet(bytes: Buffer): BatchGetResult {
       else if (field === 3) response.missing.push(reader.string());
       else reader.mergeField(BatchGetResponseSchema, response);
     }
-    return { environments, missing: response.missing, remaining: response.remaining };
+    return { environments, missing: response.missing, remaining: response.remaining, ...(response.mixed && { mixed: true }) };
   });
 }
 

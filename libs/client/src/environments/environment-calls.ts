@@ -20,6 +20,8 @@ export interface BatchGetAnswer {
   readonly environments: readonly Environment[];
   /** Names without an environment. */
   readonly missing: readonly string[];
+  /** Present if an eventual read can show only a part of a write, because the copy of this region is being filled. */
+  readonly mixed?: true;
 }
 
 export interface ListOptions extends ReadOptions {
@@ -43,6 +45,8 @@ export interface ListPage extends Page<Environment> {
   readonly revision: number;
   /** The placements that the list omits, because this region has no copy of them. Absent if there are none. */
   readonly absentPrefixes?: readonly string[];
+  /** Present if an eventual read can show only a part of a write, because the copy of this region is being filled. */
+  readonly mixed?: true;
   /** With `delimiter`: the full prefixes, such as `payments/`. */
   readonly folders?: readonly string[];
 }

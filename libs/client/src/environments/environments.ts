@@ -89,8 +89,8 @@ export class Environments {
       if (read.options.home === anyHome) return await this.#readParts(names, { ...options, home: anyHome });
       const request = encodeBatchGet(this.#calls.namespace(options), names, read.options);
       const { header, response } = await this.#calls.pipelined('batchGet', request, bounds, read.began);
-      const { environments, missing, remaining } = decodeBatchGet(response);
-      return remaining.length > 0 ? null : { header: headerOf(header, read.options.home), environments, missing };
+      const { remaining, ...found } = decodeBatchGet(response);
+      return remaining.length > 0 ? null : { header: headerOf(header, read.options.home), ...found };
     });
     return whole ?? (await this.#batchGetInParts(names, options));
   }
@@ -117,6 +117,7 @@ export class Environments {
     const environments: Environment[] = [];
     const missing: string[] = [];
     let first: Header | null = null;
+    let mixed = false;
     let rest = [...names];
     while (rest.length > 0) {
       const part = rest.slice(0, batchNamesMax);
@@ -134,6 +135,7 @@ export class Environments {
       });
       if (first === null || home !== undefined) first = headerOf(response.header, home);
       environments.push(...response.environments.map(environmentOf));
+      mixed ||= response.mixed;
       missing.push(...response.missing);
       if (response.remaining.length >= part.length) {
         const message = 'the response to a batch of names contains none of them';
@@ -141,7 +143,7 @@ export class Environments {
       }
       rest = [...response.remaining, ...rest.slice(batchNamesMax)];
     }
-    return { header: first ?? headerOf(undefined), environments, missing };
+    return { header: first ?? headerOf(undefined), environments, missing, ...(mixed && { mixed }) };
   }
 
   /** Lists environments by name. All pages have the same revision, unless the list spans regions. */
@@ -172,6 +174,7 @@ export class Environments {
             nextPageToken: response.nextPageToken,
             revision: numberOf(response.listRevision),
             ...(response.absentPrefixes.length > 0 && { absentPrefixes: response.absentPrefixes }),
+            ...(response.mixed && { mixed: true as const }),
             ...(delimiter !== '' && { folders: response.folders }),
           };
         },

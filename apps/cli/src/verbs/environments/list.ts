@@ -44,9 +44,11 @@ export async function list(
     const table = new TableWriter(columns, invocation);
     const data = PagedData.of(invocation.output, 'environments', 'line-per-item');
     let found = 0;
+    let isMixed = false;
     let absent: readonly string[] = [];
     for await (const page of listing.pages()) {
       found += page.items.length;
+      isMixed ||= page.mixed === true;
       absent = page.absentPrefixes ?? [];
       const text =
         invocation.output === 'jsonl'
@@ -64,6 +66,11 @@ export async function list(
     }
     if (data !== null) await printData(invocation.io, await data.formatEnd());
     await revealed?.end();
+    if (isMixed)
+      await printMessage(
+        invocation.io,
+        "A copy in this region is being filled, so some environments can be older than others. See 'env-cli region status'.",
+      );
     if (absent.length > 0)
       await printMessage(
         invocation.io,

@@ -24,6 +24,8 @@ export interface Omissions {
   readonly absentPrefixes?: readonly string[];
   /** Whether a list over several regions has some of them. */
   readonly canSpan?: boolean;
+  /** See {@link PlacedReads.isMixed}. */
+  readonly mixed?: boolean;
   /** False for the names of a slot that is being filled or deleted. */
   readonly isHeld?: (name: string, revision: number) => boolean;
 }
@@ -35,6 +37,8 @@ export interface PlacedReads {
   readonly seen: { of(context: CallContext): readonly Mark[]; note(context: CallContext, mark: Mark): unknown };
   isServedBy(snapshot: Snapshot, selection: ReadSelection, requirements: ReadRequirements): boolean;
   omissionsOf(snapshot: Snapshot, selection: Selection, spans: boolean, pastRevision?: number): Omissions;
+  /** Whether the selected environments of a copy can be from different states of their home. */
+  isMixed(snapshot: Snapshot, selection: Selection): boolean;
   serveHere(
     reads: LocalReads,
     context: CallContext,

@@ -63,6 +63,12 @@ export function isUnfilled(placement: KnownPlacement, { fill }: Copy, selection:
   return `${selection.prefix}~` > range.after && (range.upTo === null || selection.prefix <= range.upTo);
 }
 
+/** Whether a copy serves selected environments that can be from different states of the home. */
+export function isMixed({ placement, holding }: Placed, selection: Selection): boolean {
+  if (holding.kind !== 'copy' || containedIn(holding) === null) return false;
+  return holding.changed > holding.position || isUnfilled(placement, holding, selection);
+}
+
 export function lackOf({ name }: Federation, { placement, holding }: Placed): CopyLack | null {
   if (holding.kind === 'remote' || holding.kind === 'dropping') return 'none';
   if (holding.kind === 'shared' && holding.phase === 'leaving') return 'none';

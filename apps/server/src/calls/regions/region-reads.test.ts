@@ -97,6 +97,24 @@ test('during a first fill, no environment of the home counts as missing', async 
   expect(await read).toBe('1');
 });
 
+test('an eventual read says whether it can mix two states of the home', async () => {
+  await regions.place('mixed/');
+  for (const name of ['a', 'b', 'z']) await regions.set('us', `mixed/${name}`, '1');
+  const flags = async () => [
+    (await regions.call('us', 'batchGet', { names: ['mixed/a', 'mixed/b'], options: eventual })).mixed,
+    (await regions.call('us', 'batchGet', { names: ['mixed/a', 'mixed/z'], options: eventual })).mixed,
+    (await regions.call('us', 'list', { prefix: 'mixed/', options: eventual })).mixed,
+  ];
+  regions.holdFeeds();
+  const { local } = regions.all.get('us').region;
+  const { id } = (await local.federation('any'))!.placements.find(({ prefix }) => prefix === 'mixed/')!;
+  await local.change({ kind: 'repair', id, range: { after: 'mixed/m', upTo: null } });
+  expect(await flags()).toEqual([false, true, true]);
+  regions.heal();
+  await regions.value('us', 'mixed/z');
+  expect(await flags()).toEqual([false, false, false]);
+});
+
 test('a dropped copy ends its watches without deletions, and its names are refused', async () => {
   await regions.place('dropped/');
   const { revision } = await regions.set('us', 'dropped/a', '1');

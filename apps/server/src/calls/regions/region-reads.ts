@@ -18,8 +18,10 @@ import { type KnownFederation, regionWaitMsMax, waitEndOf } from '../reads/known
 import {
   homeOf,
   homeUnreached,
+  isMixed,
   isServedElsewhere,
   lackOf,
+  placementsOf,
   requireForwardable,
   requireHomeFor,
   requireNamedHome,
@@ -89,9 +91,15 @@ export class RegionReads implements PlacedReads {
     };
     return {
       absentPrefixes: [...new Set([...absent, ...arrivedLater].map(({ placement }) => placement.prefix))],
+      mixed: all.some((placed) => isMixed(placed, selection)),
       canSpan: absent.some((placed) => isServedElsewhere(federation, placed)),
       ...(absent.some(({ placement }) => isSlot(placement)) && { isHeld }),
     };
+  }
+
+  isMixed({ tables }: Snapshot, selection: Selection): boolean {
+    const federation = this.known.in(tables);
+    return federation !== null && placementsOf(federation, selection).some((placed) => isMixed(placed, selection));
   }
 
   /** Rejects unless this region serves a read of these names for another one. */

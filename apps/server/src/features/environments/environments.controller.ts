@@ -88,7 +88,7 @@ export class EnvironmentsController {
       ...forwardedRead(`/${service}/BatchGet`, BatchGetRequestSchema, request),
       options: request.options,
       select: () => selectionOfBatch(request),
-      respond: (snapshot, requirements) => respondToBatchGet(snapshot, requirements, request, true),
+      respond: (snapshot, requirements) => respondToBatchGet(snapshot, requirements, request, true, this.reads.regions),
     });
   }
 

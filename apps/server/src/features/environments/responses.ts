@@ -14,7 +14,7 @@ import {
 import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cursors/page-token.ts';
 import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
-import type { Omissions } from '../../calls/reads/placed-reads.ts';
+import type { Omissions, PlacedReads } from '../../calls/reads/placed-reads.ts';
 import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural, pageSize } from '../../calls/requests/integers.ts';
@@ -58,8 +58,16 @@ const writer = new ProtoWriter(64 * 1024);
 
 /** Field numbers of the responses, without the header. */
 const getField = { environment: 2, notModified: 3 } as const;
-const batchField = { environments: 2, missing: 3, remaining: 4 } as const;
-const listField = { environments: 2, nextPageToken: 3, listRevision: 4, absentPrefixes: 5, canSpan: 6, folders: 7 } as const;
+const batchField = { environments: 2, missing: 3, remaining: 4, mixed: 5 } as const;
+const listField = {
+  environments: 2,
+  nextPageToken: 3,
+  listRevision: 4,
+  absentPrefixes: 5,
+  canSpan: 6,
+  folders: 7,
+  mixed: 8,
+} as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
 const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
@@ -102,6 +110,7 @@ export function respondToBatchGet(
   requirements: ReadRequirements,
   request: BatchGetRequest,
   withHeader: boolean,
+  regions: PlacedReads | null,
 ): Encoded {
   const { names } = request;
   requireBatchNames(names);
@@ -132,6 +141,7 @@ export function respondToBatchGet(
     if (!fits) break;
   }
   for (; at < names.length; at++) writer.string(batchField.remaining, names[at]!);
+  if (regions?.isMixed(snapshot, { namespace: namespaceOf(request), names })) writer.bool(batchField.mixed, true);
   return writer.take();
 }
 
@@ -165,7 +175,7 @@ export function respondToList(
   requirements: ReadRequirements,
   request: ListRequest,
   issuer: TokenIssuer,
-  { absentPrefixes = [], canSpan = false, isHeld, part }: Omissions & { readonly part?: ListPart } = {},
+  { absentPrefixes = [], canSpan = false, mixed = false, isHeld, part }: Omissions & { readonly part?: ListPart } = {},
 ): Encoded {
   const namespace = namespaceOf(request);
   const prefix = namePrefix(request.prefix, 'prefix');
@@ -227,6 +237,7 @@ export function respondToList(
       part === undefined ? encodePageToken(issuer, scope, { revision: result.revision, after: next }) : next,
     );
   writer.uint(listField.listRevision, result.revision);
+  if (mixed) writer.bool(listField.mixed, true);
   for (const absent of absentPrefixes) writer.string(listField.absentPrefixes, absent);
   writer.bool(listField.canSpan, canSpan);
   for (const folder of result.folders) if (next === null || folder < next) writer.string(listField.folders, folder);

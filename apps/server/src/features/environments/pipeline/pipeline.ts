@@ -219,7 +219,7 @@ export class Pipeline {
       request,
       respond: (snapshot) => {
         snapshot.rights.require(() => readsMany(request));
-        return respondToBatchGet(snapshot, requirements, request, false);
+        return respondToBatchGet(snapshot, requirements, request, false, this.#services.reads.regions);
       },
       forwarded: forwardedRead('/envcli.v1.Environments/BatchGet', BatchGetRequestSchema, request),
     };

@@ -32,7 +32,7 @@ export function mergedPage(
 export function mergedBatch(
   names: readonly string[],
   parts: readonly BatchGetResponse[],
-): Pick<BatchGetResponse, 'environments' | 'missing' | 'remaining'> {
+): Pick<BatchGetResponse, 'environments' | 'missing' | 'remaining' | 'mixed'> {
   const found = new Map(parts.flatMap((part) => part.environments).map((environment) => [environment.name, environment]));
   const absent = new Set(parts.flatMap((part) => part.missing));
   const fits = sizeLimit();
@@ -42,6 +42,7 @@ export function mergedBatch(
     environments: read.flatMap((name) => found.get(name) ?? []),
     missing: read.filter((name) => absent.has(name)),
     remaining: names.slice(read.length),
+    mixed: parts.some(({ mixed }) => mixed),
   };
 }
 

@@ -96,12 +96,14 @@ export class SpanningReads {
         await this.#readOther(Environments.method.list, sent, own.context, group, { after, ranges, prefixLength: prefix.length }),
       ];
     });
-    const { environments, folders, next } = mergedPage([first, ...(await Promise.all(others)).flat()], rowsMax);
+    const pages = [first, ...(await Promise.all(others)).flat()];
+    const { environments, folders, next } = mergedPage(pages, rowsMax);
     return responseOf(ListResponseSchema, this.#parts.reads.headerOf(context, own.progress), {
       environments,
       folders,
       nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: 0, after: next }),
       absentPrefixes: first.absentPrefixes,
+      mixed: pages.some(({ mixed }) => mixed),
     });
   }
 
@@ -113,7 +115,7 @@ export class SpanningReads {
       context,
       { namespace: namespaceOf(request), names },
       (snapshot, requirements, accepts) =>
-        respondToBatchGet(snapshot, requirements, { ...request, names: names.filter(accepts) }, false),
+        respondToBatchGet(snapshot, requirements, { ...request, names: names.filter(accepts) }, false, this.#parts.reads.regions),
     );
     const others = own.groups.map((group) => {
       const sent = { ...request, names: names.filter((name) => group.slots.some(({ placement }) => selects(placement, name))) };
@@ -133,6 +135,7 @@ export class SpanningReads {
     const selection = { namespace: namespaceOf(request), prefix: request.prefix };
     return this.#servePart(request, context, hop, selection, (snapshot, requirements, accepts) =>
       respondToList(snapshot, requirements, request, issuerOf(this.#parts.member), {
+        mixed: this.#parts.reads.regions?.isMixed(snapshot, selection) ?? false,
         part: { after, accepts, prefixLength, narrow: (own) => commonRanges(own, ranges) },
       }),
     );
@@ -146,7 +149,13 @@ export class SpanningReads {
       hop,
       { namespace: namespaceOf(request), names: request.names },
       (snapshot, requirements, accepts) =>
-        respondToBatchGet(snapshot, requirements, { ...request, names: request.names.filter(accepts) }, true),
+        respondToBatchGet(
+          snapshot,
+          requirements,
+          { ...request, names: request.names.filter(accepts) },
+          true,
+          this.#parts.reads.regions,
+        ),
     );
   }
 
