@@ -18,6 +18,7 @@ import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { topics } from './help/topics.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
+import { handleRepeatedOptions } from './arguments/repeated-options.ts';
 import type { ProgramState } from './verb-action.ts';
 
 const topicLines = Object.entries(topics).map(([name, { title }]) => `  env-cli help ${name.padEnd(12)}${title}`);
@@ -96,6 +97,7 @@ export function createProgram(state: ProgramState): Command {
   addIdentityVerbs(program, state);
   addProgramVerbs(program, state);
   addHelpHints(program, program.name());
+  handleRepeatedOptions(program, (message) => void io.stderr.write(`env-cli: ${message}\n`, ignoreResult));
   return program;
 }
 

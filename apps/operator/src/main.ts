@@ -3,6 +3,7 @@ import { once, setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 
 import { kubeconfigAccess, podAccess } from '@env-cli/provider-kubernetes/access';
+import { repeatedFlagWarnings } from '@env-cli/support';
 import { destination, pino, stdTimeFunctions } from 'pino';
 
 import { runEnvironments } from './environments/environment-controller.ts';
@@ -29,6 +30,7 @@ async function start(options: OperatorOptions): Promise<OperatorContext> {
     { level: options.logLevel, base: null, timestamp: stdTimeFunctions.isoTime, formatters: { level: (level) => ({ level }) } },
     destination({ dest: process.stderr.fd, sync: true }),
   );
+  for (const warning of repeatedFlagWarnings(process.argv, ['namespace', 'namespaces'])) log.warn(warning);
   const stop = new AbortController();
   // Each watch listens to this signal.
   setMaxListeners(0, stop.signal);

@@ -6,6 +6,7 @@ import { type Log, makeLog } from './base/observability/log.ts';
 import { exitCodes, type ExitReason, StartRefused } from './base/options/exit-codes.ts';
 import { helpText, printedConfig } from './base/options/manual.ts';
 import { derivedOrigin, type Options, readOptions } from './base/options/read.ts';
+import { repeatedListWarnings } from './base/options/repeated-lists.ts';
 import { softwareVersion } from './base/version.ts';
 import { framesOf } from './calls/errors/faults.ts';
 import { checkOptions } from './lifecycle/check-options.ts';
@@ -213,6 +214,7 @@ async function runAction(options: Options | null): Promise<void> {
   }
 }
 
+for (const warning of repeatedListWarnings(process.argv)) process.stderr.write(`env-cli-server: ${warning}\n`);
 const [subcommand, ...subcommandArgs] = process.argv.slice(2);
 if (subcommand === restoreCommand) await restore(subcommandArgs);
 else if (subcommand === recoverCommand) await recover(subcommandArgs);

@@ -36,6 +36,9 @@ function optionsHelp(): string {
 
 ${lines.join('\n')}
 
+If you repeat an option of a verb, lists such as --secret-names and --selector add up. Of other options, and of
+--endpoint and --region-contexts, the last value counts, with a warning. --output, --timeout and --color have no warning.
+
 A non-empty NO_COLOR turns colours off, unless --color or ENV_CLI_COLOR is set.
 Output that is longer than the terminal is shown in a pager.
 The pager is the first of these that is set: ENV_CLI_PAGER, the pager of the context, PAGER, less.

@@ -3,6 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { showDuration, showSize } from './kinds.ts';
 import { printedConfig } from './manual.ts';
 import { type OptionSources, readOptions } from './read.ts';
+import { repeatedListWarnings } from './repeated-lists.ts';
 import { optionKeys, optionOf } from './table.ts';
 
 function sources(args: readonly string[], env: Record<string, string> = {}, file?: string): OptionSources {
@@ -178,3 +179,12 @@ test.each([
   [64 * 2 ** 20, '64MiB'],
   [1025, '1025B'],
 ] as const)('%d bytes are %s', (valueBytes, text) => expect(showSize(valueBytes)).toBe(text));
+
+test('a member names each flag whose earlier list is lost', () => {
+  const lists = optionKeys.map((key) => optionOf(key)).filter(({ kind }) => kind.allowed.startsWith('a list'));
+  expect(lists.length).toBeGreaterThan(5);
+  for (const flag of [...lists.map((each) => `--${each.flag}`), '--config', '--master-key-file', '--access-admin']) {
+    expect(repeatedListWarnings([flag, 'a', `${flag}=b`])).toEqual([expect.stringContaining(`${flag} is repeated`)]);
+    expect(repeatedListWarnings([flag, 'a', `${flag}=a`])).toEqual([]);
+  }
+});

@@ -1,0 +1,42 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import { repeatedFlagWarning } from '@env-cli/support';
+import type { Command, Option } from 'commander';
+
+/** Lists that their verbs get as one string. `--endpoint` does not add up, because its values can name different clusters. */
+const commaLists: ReadonlySet<string> = new Set(['selector', 'replica-locations', 'regions']);
+
+/** Settings that a script or an alias overrides on purpose. */
+const overridable: ReadonlySet<string> = new Set(['output', 'timeout', 'color']);
+
+/** With `--replace`, an import would remove the variables of the lost part. */
+const unrepeatable: ReadonlySet<string> = new Set(['select']);
+
+/** Defines the result of a repeated option for all verbs: lists add up, and another value replaces the earlier one with a warning. */
+export function handleRepeatedOptions(command: Command, warn: (message: string) => void): void {
+  for (const option of command.options) {
+    if ((option.required || option.optional) && !option.variadic) option.argParser(repeatableParser(command, option, warn));
+  }
+  for (const each of command.commands) handleRepeatedOptions(each, warn);
+}
+
+type Parser = (text: string, before: unknown) => unknown;
+
+function repeatableParser(command: Command, option: Option, warn: (message: string) => void): Parser {
+  const parse: Parser = option.parseArg ?? ((text) => text);
+  let lastText: string | null = null;
+  return (text, before) => {
+    const [name, value, earlierText] = [option.name(), parse(text, before), lastText];
+    lastText = text;
+    // False is the result of `--no-NAME`.
+    if (earlierText === null || before === false) return value;
+    const isCollected = typeof value === 'object' && !isDeepStrictEqual(value, parse(text, undefined));
+    if (isCollected || overridable.has(name)) return value;
+    if (earlierText === text) return before;
+    if (Array.isArray(value)) return [...new Set([before, value].flat())];
+    if (commaLists.has(name)) return [before, value].filter((list) => list !== '').join(',');
+    if (unrepeatable.has(name)) command.error(`error: --${name} takes one value. Run the command once for each value`);
+    warn(repeatedFlagWarning(name));
+    return value;
+  };
+}
