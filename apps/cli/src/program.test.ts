@@ -741,7 +741,7 @@ describe('arguments and requests', () => {
     await rm(join(root, 'b.env'));
     expect(await run(['import', root, '', '--create'])).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining("b.json: invalid variable name 'A B'"),
+      stderr: expect.stringContaining("b.json, line 1: 'A B' is not a valid variable name"),
     });
     expect(fakeMember.calls.map(({ method }) => method)).toEqual(['Environments.List']);
   });
@@ -1309,7 +1309,7 @@ describe('errors', () => {
   test.each<[string, string, string]>([
     ['bad.env', 'A=1\nB="two\nthree\n', 'bad.env, line 2: the quote " is not closed. Nothing was written.'],
     ['bad.json', '{"A": {}}', 'bad.json, line 1: A is an object, not a string. For names such as A__B, add --nested flatten.'],
-    ['worse.json', '{"A": 1,}', 'worse.json, line 1: invalid JSON: expected a name in double quotes;'],
+    ['worse.json', '{"A": 1,,}', 'worse.json, line 1: invalid JSON: expected a name in double quotes;'],
     ['cut.json', '{"A": 1,\n"B": [', 'cut.json, line 2: invalid JSON'],
     ['word.json', '{\n"A": "x",\n"B": yes\n}\n', 'word.json, line 3: invalid JSON'],
     ['list.json', '[]', 'expected one object with names and values'],

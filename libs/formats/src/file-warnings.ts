@@ -37,10 +37,10 @@ export function dotenvWarnings(variables: readonly DotenvVariable[]): readonly F
 export function formatAdvice(
   file: string,
   format: string,
-  { line, isAssumed }: { readonly line: number; readonly isAssumed: boolean },
+  { line, isAssumed, isImport }: { readonly line: number; readonly isImport: boolean; readonly isAssumed: boolean },
 ): string | null {
   if (format === 'json' && /^\s*\{[^\n]*"variables" *: *[[{]/.test(file))
-    return 'For one environment per line, add --format jsonl.';
+    return isImport ? 'For one environment per line, add --format jsonl.' : "Only 'env-cli import' reads JSON Lines.";
   const conversion = conversionAdvice(file);
   if (conversion !== null || format !== 'dotenv') return conversion;
   for (const before of textLinesOf(file)) {

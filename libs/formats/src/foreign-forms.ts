@@ -4,7 +4,6 @@ const searchedCharactersMax = 2048;
 /** Forms that are not read, with the way to convert them. Tables for people do not show where a value ends. */
 const conversions: readonly (readonly [RegExp, string])[] = [
   [/^\s*```/, 'Remove the lines with ``` around the content.'],
-  [/^\s*\{(?:.*[\r\n])+?[ \t]*\/[/*]/, 'Remove the comments, and each comma before a closing bracket.'],
   [/^=== .* Config Vars/m, "This is a table of Heroku. Export it with 'heroku config --json'."],
   [/^Key +Value\s+--- +-----/m, "This is a table of Vault. Export it with 'vault kv get -format=json'."],
   [/^┌─/m, "This is a table. Export it with 'doppler secrets --json' or 'infisical export --format=json'."],

@@ -10,6 +10,8 @@ export { FormatError } from './format-error.ts';
 export { parseJson } from './json-file.ts';
 export { checkJsonLimits, duplicateName } from './json-text.ts';
 export { LineError } from './line-error.ts';
+export { type ResolvedVariable, withContainers } from './references.ts';
+export { isShellName } from './shell-assignment.ts';
 export type { StructureOptions } from './structured/found-variables.ts';
 export { decodeText, detectUtf16 } from './text-file.ts';
 export {

@@ -15,11 +15,10 @@ export function parseJson(text: string): unknown {
 /** Causes by the start of the parser message. The rest of that message can contain a part of the file. */
 const causes = [
   ['Expected double-quoted property name', 'expected a name in double quotes; there may be an extra comma before it'],
-  ["Expected property name or '}'", 'expected a name in double quotes; JSON has no comments'],
+  ["Expected property name or '}'", 'expected a name in double quotes'],
   ["Expected ',' or '}'", 'expected a comma or }'],
   ["Expected ':'", 'expected a : after the name'],
   ['Bad control character', 'quotes contain a line break or a tab'],
-  ["Unexpected token '/'", 'JSON has no comments'],
   ['Unexpected non-whitespace', 'more text follows the end of the document'],
   ['Unexpected end', 'unexpected end of the file'],
 ] as const;

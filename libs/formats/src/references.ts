@@ -30,27 +30,67 @@ export function findUnresolved(variables: readonly DotenvVariable[]): readonly D
   });
 }
 
+/** A value in which `$WORD` remains text. The words can be parts of a password, so no message contains them. */
+export interface DollarWords extends Pick<DotenvVariable, 'name' | 'line'> {
+  readonly words: readonly string[];
+}
+
+/** Number of `$` in one value that {@link findDollarWords} examines. */
+const dollarsMax = 64;
+
+/** Finds `$WORD` for which the file has no variable. `onlyEarlier`: later lines do not count. */
+export function findDollarWords(variables: readonly DotenvVariable[], onlyEarlier: boolean): readonly DollarWords[] {
+  const known = new Set(onlyEarlier ? [] : variables.map(({ name }) => name));
+  return variables.flatMap(({ name, line, value, dollars }) => {
+    const words = dollars
+      .slice(0, dollarsMax)
+      .flatMap((at) => (value[at - 1] === '$' ? [] : (bareNameAt(value, at) ?? [])))
+      .filter((word) => !known.has(word));
+    known.add(name);
+    return words.length === 0 ? [] : [{ name, line, words }];
+  });
+}
+
+function bareNameAt(text: string, dollar: number): string | undefined {
+  return /^[A-Za-z_]\w*/.exec(text.slice(dollar + 1))?.[0];
+}
+
+export interface ResolvedVariable extends DotenvVariable {
+  /** The variables whose values were copied into this one. */
+  readonly sources: readonly string[];
+}
+
+/** Returns `names` and all variables that contain one of their values, also through other variables. */
+export function withContainers(names: Iterable<string>, resolved: readonly ResolvedVariable[]): ReadonlySet<string> {
+  const all = new Set(names);
+  // One pass suffices, because a source is in an earlier line.
+  for (const { name, sources } of resolved) if (sources.some((source) => all.has(source))) all.add(name);
+  return all;
+}
+
 /**
  * Replaces references by the values of earlier lines. `$NAME` without braces remains unchanged if no earlier line sets the variable. Throws a
  * {@link LineError} for a `${NAME}` that has neither a value nor a default, and if the result exceeds the limit of a request. The variables of
  * this process are not used.
  */
-export function resolveReferences(variables: readonly DotenvVariable[]): readonly DotenvVariable[] {
+export function resolveReferences(variables: readonly DotenvVariable[]): readonly ResolvedVariable[] {
   const values = new Map<string, string>();
   const assignments = new Assignments();
   return variables.map((variable) => {
     const { name, value, line, dollars } = variable;
     const result = new ValueBuilder(line);
-    expandReferences(value, dollars, { values, name, line, result, depth: 0 });
+    const sources = new Set<string>();
+    expandReferences(value, dollars, { values, sources, name, line, result, depth: 0 });
     const { text } = result;
     assignments.add(name, text, line);
     values.set(name, text);
-    return { ...variable, value: text, dollars: [] };
+    return { ...variable, value: text, dollars: [], sources: [...sources] };
   });
 }
 
 interface Scope {
   readonly values: ReadonlyMap<string, string>;
+  readonly sources: Set<string>;
   readonly name: string;
   readonly line: number;
   readonly result: ValueBuilder;
@@ -74,6 +114,7 @@ function expandReferences(text: string, dollars: Iterable<number>, scope: Scope)
     }
     const { name, end, fallback } = reference;
     const value = scope.values.get(name);
+    if (value !== undefined && value !== '') scope.sources.add(name);
     result.add(text.slice(copiedUpTo, at));
     if (value !== undefined && !(value === '' && fallback?.alsoIfEmpty === true)) result.add(value);
     else if (fallback !== null) expandReferences(fallback.text, allDollars(fallback.text), { ...scope, depth: depth + 1 });
@@ -93,7 +134,7 @@ function referencesIn(text: string): (at: number) => Reference | Unknown | null 
   let closings: Int32Array | null = null;
   return (at) => {
     if (text[at + 1] !== '{') {
-      const name = /^[A-Za-z_][A-Za-z0-9_]*/.exec(text.slice(at + 1))?.[0];
+      const name = bareNameAt(text, at);
       return name === undefined ? null : { name, end: at + 1 + name.length, fallback: null };
     }
     const close = (closings ??= closingBraces(text))[at + 1]!;

@@ -10,7 +10,7 @@ import { formatByEnding } from './file-endings.ts';
 import { dotenvWarnings, formatAdvice, warning, type FileWarning } from './file-warnings.ts';
 import { LineError } from './line-error.ts';
 import { parseProperties } from './properties.ts';
-import { resolveReferences } from './references.ts';
+import { type DollarWords, findDollarWords, type ResolvedVariable, resolveReferences } from './references.ts';
 import type { StructureOptions } from './structured/found-variables.ts';
 import { parseSystemd } from './systemd.ts';
 import { templatesOf } from './templates.ts';
@@ -34,6 +34,10 @@ export interface FileVariables {
   readonly secretNames?: ReadonlySet<string>;
   /** The variables that contain a nested value as JSON. */
   readonly jsonNames?: ReadonlySet<string>;
+  /** With the option `resolveReferences`: the variables of a dotenv file, with their sources. */
+  readonly resolved?: readonly ResolvedVariable[];
+  /** Possible references to variables outside of a dotenv file. */
+  readonly dollarWords?: readonly DollarWords[];
   /** Values that the author of the file probably meant in another way. */
   readonly warnings: readonly FileWarning[];
 }
@@ -44,6 +48,8 @@ export interface FileOptions extends StructureOptions {
   /** Whether references in a dotenv file are replaced by the values of earlier lines. */
   readonly resolveReferences: boolean;
   readonly templates?: boolean;
+  /** For a verb other than `import`: its command that reads standard input, for advice. */
+  readonly command?: string;
 }
 
 /** Returns the format for the ending of a file name, or null. */
@@ -55,12 +61,20 @@ export function importFormatOf(path: string): ImportFormat | 'jsonl' | null {
 /** Parses all variables of a file. An error names the line. */
 export async function parseVariables(from: string, bytes: Uint8Array, options: FileOptions): Promise<FileVariables> {
   const named = options.format ?? importFormatOf(from.replace(/\.(?:age|gpg|asc|enc|sops|gz|zst|xz|bz2)$/i, ''));
-  const command = `env-cli import - ENVIRONMENT${named === null ? '' : ` --format ${named}`}`;
+  const command = `${options.command ?? 'env-cli import - ENVIRONMENT'}${named === null ? '' : ` --format ${named}`}`;
   assertNotEncoded(from, bytes, command);
   const text = named === 'properties' && isLatin1(bytes) ? decodeLatin1(bytes) : decodeText(from, bytes);
   const format = named === null || named === 'jsonl' ? assumedFormat(text) : named;
   try {
-    const { variables, warnings = [], templates, secretNames, jsonNames } = await parse(text, format, options);
+    const {
+      variables,
+      warnings = [],
+      templates,
+      secretNames,
+      jsonNames,
+      resolved,
+      dollarWords = [],
+    } = await parse(text, format, options);
     if (options.select !== undefined && format !== 'json' && format !== 'yaml')
       throw new LineError(1, '--select requires JSON or YAML');
     if (variables.some(({ name, value }) => name === 'sops_mac' && encrypterOf(value) === 'SOPS')) throw sopsError(from, command);
@@ -69,12 +83,18 @@ export async function parseVariables(from: string, bytes: Uint8Array, options: F
       ...(templates && { templates }),
       ...(secretNames && { secretNames }),
       ...(jsonNames && { jsonNames }),
+      ...(resolved && { resolved }),
+      ...(dollarWords.length > 0 && { dollarWords }),
       warnings: [...warnings, ...variables.flatMap(warningIfEncrypted)],
     };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     if (hasSopsChecksum(text)) throw sopsError(from, command);
-    const advice = formatAdvice(text, format, { line: error.line, isAssumed: named === null });
+    const advice = formatAdvice(text, format, {
+      line: error.line,
+      isAssumed: named === null,
+      isImport: options.command === undefined,
+    });
     throw new FormatError(
       `${from}, line ${error.line}: ${error.message}. ${advice === null ? '' : `${advice} `}Nothing was written.`,
     );
@@ -94,7 +114,7 @@ function warningIfEncrypted(variable: FileVariable): readonly FileWarning[] {
   ];
 }
 
-interface Parsed extends Pick<FileVariables, 'templates' | 'secretNames' | 'jsonNames'> {
+interface Parsed extends Pick<FileVariables, 'templates' | 'secretNames' | 'jsonNames' | 'resolved' | 'dollarWords'> {
   readonly variables: readonly FileVariable[];
   readonly warnings?: readonly FileWarning[];
 }
@@ -102,10 +122,13 @@ interface Parsed extends Pick<FileVariables, 'templates' | 'secretNames' | 'json
 async function parse(text: string, format: ImportFormat, options: FileOptions): Promise<Parsed> {
   switch (format) {
     case 'dotenv': {
-      const variables = options.resolveReferences ? resolveReferences(parseDotenv(text)) : parseDotenv(text);
-      if (options.templates !== true) return { variables, warnings: dotenvWarnings(variables) };
+      const written = parseDotenv(text);
+      const resolved = options.resolveReferences ? resolveReferences(written) : null;
+      const variables = resolved ?? written;
+      const read = { variables, dollarWords: findDollarWords(written, resolved !== null), ...(resolved && { resolved }) };
+      if (options.templates !== true) return { ...read, warnings: dotenvWarnings(variables) };
       return {
-        variables,
+        ...read,
         templates: templatesOf(variables),
         warnings: dotenvWarnings(variables.map((each) => ({ ...each, dollars: [] }))),
       };

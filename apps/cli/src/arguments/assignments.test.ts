@@ -60,7 +60,7 @@ describe('assignments', () => {
     const path = join(folder, 'binary');
     writeFileSync(path, Uint8Array.of(0x30, 0x82, 0xff, 0x01));
     await expect(readAssignments([`A=@${path}`], {} as Io, { literal: false })).rejects.toThrow(
-      `${path} is not UTF-8 text. Encode binary data as base64, and use --type bytes`,
+      `${path} is not UTF-8 text. Encode binary data as base64 in one line, and use --type bytes. With --decode, run and the agent write it as a binary file`,
     );
   });
 });

@@ -73,7 +73,9 @@ export async function readValueFrom(io: Io, file: string): Promise<string> {
   try {
     return withoutFinalLineBreak(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes));
   } catch {
-    throw refusedError(`${inputName(file)} is not UTF-8 text. Encode binary data as base64, and use --type bytes`);
+    throw refusedError(
+      `${inputName(file)} is not UTF-8 text. Encode binary data as base64 in one line, and use --type bytes. With --decode, run and the agent write it as a binary file`,
+    );
   }
 }
 

@@ -18,6 +18,14 @@ export type ExportReader = (root: Tree, found: FoundVariables, options: Structur
 
 const nestedAdvice = '. For names such as A__B, add --nested flatten. To keep it as JSON, add --nested json';
 
+/** In the settings of .NET, a colon separates levels. Throws a {@link LineError} for an invalid name. */
+export function variableNameOf(key: string, line: number, nested: StructureOptions['nested']): string {
+  const name = key.replaceAll(':', '__');
+  assertVariableName(name, line, `'${key}'`);
+  if (name === key || nested === 'flatten') return name;
+  throw new LineError(line, `'${key}' is not a valid variable name. For the name ${name}, add --nested flatten`);
+}
+
 /** The variables of a structured file, with their marks. Each method throws a {@link LineError} for an invalid variable. */
 export class FoundVariables {
   readonly secretNames = new Set<string>();
@@ -35,8 +43,8 @@ export class FoundVariables {
     return this.#assignments.variables;
   }
 
-  add({ name, value, line }: FileVariable, isSecret: boolean): void {
-    assertVariableName(name, line, `'${name}'`);
+  add({ name: key, value, line }: FileVariable, isSecret: boolean): void {
+    const name = variableNameOf(key, line, this.#nested);
     if (value.includes('\0'))
       throw new LineError(line, `${name} contains a zero byte, which environment variables do not support`);
     this.#assignments.add(name, value, line);
@@ -59,6 +67,7 @@ export class FoundVariables {
   /** Adds a value that can be a list or an object. */
   addNested(name: string, tree: Tree, isSecret: boolean): void {
     const { line } = tree;
+    if (name === '$schema') return this.skip(name, line, 'it describes the file for editors.');
     if (this.#nested === undefined || tree.kind === 'scalar' || tree.kind === 'invalid')
       return this.add({ name, value: textOf(name, tree, nestedAdvice), line }, isSecret);
     if (this.#nested === 'json') {

@@ -1,9 +1,10 @@
 import { warning } from '../file-warnings.ts';
+import { withoutComments } from '../json-comments.ts';
 import { LineError } from '../line-error.ts';
 import { Assignments } from '../variable-limits.ts';
 import { readParameterStore, readSecretsManager, secretFieldOf } from './aws.ts';
 import { readCompose } from './compose.ts';
-import { FoundVariables, type StructureOptions } from './found-variables.ts';
+import { FoundVariables, type StructureOptions, variableNameOf } from './found-variables.ts';
 import { readConsul, readVault } from './hashicorp.ts';
 import { readDoppler, readInfisical } from './hosted-stores.ts';
 import { jsonTreeOf } from './json-tree.ts';
@@ -21,14 +22,14 @@ export async function parseStructured(
   format: 'json' | 'yaml',
   options: StructureOptions,
 ): Promise<FoundVariables | FlatVariables> {
-  const documents = format === 'json' ? [jsonTreeOf(text)] : (await import('./yaml-tree.ts')).yamlTreesOf(text);
+  const documents = format === 'json' ? [jsonTreeOf(withoutComments(text))] : (await import('./yaml-tree.ts')).yamlTreesOf(text);
   const [root, second] = documents;
   const found = new FoundVariables(options);
   if (root === undefined) return found;
   // An object of scalars is never an export, whatever its names are. Earlier versions read only these files.
   if (second === undefined && root.kind === 'object' && [...root.fields.values()].every(({ kind }) => kind === 'scalar')) {
     assertNoSelection(options.select, root.line);
-    return flatVariables(root.fields);
+    return flatVariables(root.fields, options);
   }
   const encrypted = documents.find((document) => hasFields(fieldOf(document, 'sops'), 'mac'));
   if (encrypted !== undefined) throw new LineError(encrypted.line, "the file is encrypted by SOPS. Decrypt it with 'sops -d'");
@@ -44,9 +45,9 @@ export async function parseStructured(
   return found;
 }
 
-function flatVariables(fields: ReadonlyMap<string, Tree>): FlatVariables {
+function flatVariables(fields: ReadonlyMap<string, Tree>, { nested }: StructureOptions): FlatVariables {
   const assignments = new Assignments();
-  for (const [name, tree] of fields) assignments.add(name, textOf(name, tree), tree.line);
+  for (const [name, tree] of fields) assignments.add(variableNameOf(name, tree.line, nested), textOf(name, tree), tree.line);
   const { variables } = assignments;
   const name = secretFieldOf(fields);
   if (name === null) return { variables, warnings: [] };

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 
-import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
+import { durationArgument, filledNamesArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addCodeVariableOptions } from '../run/code-variable-options.ts';
@@ -24,6 +24,7 @@ export function addAgentVerb(program: Command, state: ProgramState): void {
     .option('--probe-listen <address>', 'second address, which serves only /readyz and /livez')
     .option('--file <file>', 'keep a file up to date: [ENVIRONMENT=][FORMAT:]PATH; can be repeated', repeatedArgument)
     .option('--variable-file <file>', 'keep one value in a file: [ENVIRONMENT=]NAME:PATH; can be repeated', repeatedArgument)
+    .option('--decode <names>', 'with --variable-file: decode these base64 values, for binary files: A,B', filledNamesArgument)
     .option(
       '--template <files>',
       'keep a copy of a file with ${NAME} replaced: [ENVIRONMENT=]TEMPLATE:PATH; can be repeated',

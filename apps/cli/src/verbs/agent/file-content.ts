@@ -3,11 +3,13 @@ import { percentEncoded } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
+import { decodedValue } from '../run/decoded-value.ts';
 import type { FileOptions } from './file-options.ts';
 import type { FileReference, FileTemplate } from './file-template.ts';
 
 export interface FileContent {
-  readonly text: string;
+  /** Bytes for a variable of `--decode`. */
+  readonly text: string | Uint8Array;
   readonly warnings: readonly string[];
 }
 
@@ -36,7 +38,7 @@ export function isVariableGone({ format }: FileOptions, error: unknown): error i
   );
 }
 
-function filled({ parts, source }: FileTemplate, path: string, values: FileValues, rule: CodeVariableRule): FileContent {
+function filled({ parts, source, decoded }: FileTemplate, path: string, values: FileValues, rule: CodeVariableRule): FileContent {
   const used = new Set<RevealedVariable>();
   let bytes = 0;
   const valueOf = ({ environment, variable, isUrl }: FileReference): string => {
@@ -55,5 +57,8 @@ function filled({ parts, source }: FileTemplate, path: string, values: FileValue
   };
   const text = parts.map((part) => (typeof part === 'string' ? part : valueOf(part))).join('');
   const isUsed = (variable: RevealedVariable): boolean => used.has(variable);
-  return { text, warnings: [...values].flatMap(([name, all]) => checkCodeVariables(name, all.filter(isUsed), rule) ?? []) };
+  return {
+    text: decoded === undefined ? text : decodedValue(decoded, text),
+    warnings: [...values].flatMap(([name, all]) => checkCodeVariables(name, all.filter(isUsed), rule) ?? []),
+  };
 }

@@ -2,6 +2,7 @@ import { type ExportFormat, exportFormats, foreignFormatOf, formatByEnding } fro
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
+import { assertDecodable } from '../run/decoded-value.ts';
 import { type Owner, ownerOf } from './file-owner.ts';
 import { type FileTemplate, readTemplate, referencesOf } from './file-template.ts';
 import { formatNamed } from './served.ts';
@@ -9,6 +10,7 @@ import { formatNamed } from './served.ts';
 export interface FileFlags {
   readonly file?: readonly string[];
   readonly variableFile?: readonly string[];
+  readonly decode?: readonly string[];
   readonly template?: readonly string[];
   readonly fileMode?: string;
   readonly fileOwner?: string;
@@ -29,14 +31,20 @@ export interface FileOptions {
 type NamedFile = Omit<FileOptions, 'mode' | 'owner'>;
 
 export function fileOptionsOf(
-  { file = [], variableFile = [], template = [], fileMode = '0600', fileOwner }: FileFlags,
+  { file = [], variableFile = [], decode = [], template = [], fileMode = '0600', fileOwner }: FileFlags,
   environments: readonly string[],
 ): readonly FileOptions[] {
   const mode = modeOf(fileMode);
   const owner = fileOwner === undefined ? null : ownerOf(fileOwner);
+  const variableFiles = variableFile.map((text) => variableFileOf(text, environments, decode));
+  assertDecodable(
+    decode,
+    variableFiles.flatMap(({ format }) => format.decoded ?? []),
+    '--variable-file',
+  );
   return [
     ...file.map((text) => fileOf(text, environments)),
-    ...variableFile.map((text) => variableFileOf(text, environments)),
+    ...variableFiles,
     ...template.map((text) => templateFileOf(text, environments)),
   ].map((each) => ({ ...each, mode, owner }));
 }
@@ -66,11 +74,24 @@ function environmentOf(named: string | undefined, environments: readonly string[
   throw usageError(`${advice}, with one of ${environments.map((each) => each.replace(/\/$/, '/NAME')).join(', ')}`);
 }
 
-function variableFileOf(text: string, environments: readonly string[]): NamedFile {
+function variableFileOf(
+  text: string,
+  environments: readonly string[],
+  decode: readonly string[],
+): NamedFile & { readonly format: FileTemplate } {
   const [, named, variable, path] = /^(?:([^=:]*)=)?([A-Za-z_][\w.-]*):(.+)$/s.exec(text) ?? [];
   if (variable === undefined || path === undefined) throw usageError(`--variable-file ${text}: write NAME:PATH`);
   const environment = environmentOf(named, environments, `--variable-file ${text}: write ENVIRONMENT=NAME:PATH`);
-  return { environment, path, format: { source: null, parts: [{ environment, variable, isUrl: false }] }, endingWarning: null };
+  return {
+    environment,
+    path,
+    format: {
+      source: null,
+      parts: [{ environment, variable, isUrl: false }],
+      ...(decode.includes(variable) && { decoded: variable }),
+    },
+    endingWarning: null,
+  };
 }
 
 function templateFileOf(text: string, environments: readonly string[]): NamedFile {

@@ -23,7 +23,7 @@ const values = new Map([
   ],
 ]);
 
-async function fill(content: string | Buffer, option = `a=${source}:out`): Promise<string> {
+async function fill(content: string | Buffer, option = `a=${source}:out`): Promise<string | Uint8Array> {
   writeFileSync(source, content);
   const { files } = agentOptionsOf(['a', 'b/'], { template: [option] });
   return (await contentOf(files[0]!, values, { refuseCodeVariables: true })).text;

@@ -15,6 +15,8 @@ export interface FileTemplate {
   /** The path of the template. Null for `--variable-file`. */
   readonly source: string | null;
   readonly parts: readonly (string | FileReference)[];
+  /** The variable of a `--variable-file` that `--decode` names. */
+  readonly decoded?: string;
 }
 
 const templateLimit: InputLimit = { bytesMax: 2 ** 20, of: 'a template', advice: 'Check that this is the right file.' };

@@ -60,7 +60,7 @@ export class OutputFile {
   }
 
   /** Replaces the file atomically, and returns warnings. An equal file stays, so that a program that watches it does not reload. */
-  replace(text: string): Promise<readonly string[]> {
+  replace(text: FileContent['text']): Promise<readonly string[]> {
     const { owner, endingWarning } = this.options;
     return this.#withPath(async () => {
       const before = await this.#stats();
@@ -75,10 +75,10 @@ export class OutputFile {
   }
 
   /** Whether the file has this content and the requested mode. */
-  async contains(text: string): Promise<boolean> {
+  async contains(text: FileContent['text']): Promise<boolean> {
     const stats = await this.#stats();
     if (stats === null || !this.#hasMode(stats) || stats.size !== Buffer.byteLength(text)) return false;
-    return (await readFile(this.options.path, 'utf8').catch(() => null)) === text;
+    return (await readFile(this.options.path).catch(() => null))?.equals(Buffer.from(text)) === true;
   }
 
   /** Removes the file only if an agent wrote it for this environment. `isUnrecorded` decides that for a file without a record. */
@@ -96,7 +96,7 @@ export class OutputFile {
     });
   }
 
-  async #write(text: string): Promise<Stats> {
+  async #write(text: FileContent['text']): Promise<Stats> {
     const { path, mode } = this.options;
     // systemd removes a RuntimeDirectory= when its service stops.
     await this.#makeDirectory();

@@ -1,4 +1,5 @@
 import type { Client, Environment, Updates } from '@env-cli/client';
+import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
 import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
@@ -22,7 +23,7 @@ interface Written {
   readonly environment: string;
   /** The variables for which the user said nothing about a secret mark. */
   readonly names: ReadonlySet<string>;
-  /** Those of them that look like secrets. */
+  /** Those of them that look like secrets, or contain such a value. */
   readonly suspects: ReadonlySet<string>;
 }
 
@@ -40,14 +41,17 @@ export class SecretMarksHint {
     this.#comparesFolder = comparesFolder;
   }
 
-  add(environment: string, variables: Updates): void {
+  add(environment: string, variables: Updates, resolved: readonly ResolvedVariable[] = []): void {
     if (this.#invocation.output !== 'table' || this.#hasMore || this.#examined++ >= examinedMax) return;
     const undeclared = Object.entries(variables).flatMap(([name, update]) => {
       if (typeof update === 'string') return [{ name, value: update }];
       const value = 'template' in update ? update.template : update.value;
       return update.secret === undefined && value !== undefined ? [{ name, value }] : [];
     });
-    const suspects = new Set(undeclared.filter(({ name, value }) => looksLikeSecret(name, value)).map(({ name }) => name));
+    const suspects = withContainers(
+      undeclared.filter(({ name, value }) => looksLikeSecret(name, value)).map(({ name }) => name),
+      resolved,
+    );
     if ((this.#comparesFolder ? undeclared.length : suspects.size) === 0) return;
     if (this.#written.length === hintsMax) this.#hasMore = true;
     else this.#written.push({ environment, names: new Set(undeclared.map(({ name }) => name)), suspects });

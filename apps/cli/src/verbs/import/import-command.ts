@@ -11,6 +11,7 @@ import {
 } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ImportFlags } from './import-flags.ts';
+import { addReaderOptions } from './reader-options.ts';
 
 export function addImportVerb(program: Command, state: ProgramState): void {
   const importVerb = program
@@ -27,28 +28,8 @@ export function addImportVerb(program: Command, state: ProgramState): void {
       '--no-secret',
       'declare that variables without another mark are not secrets: removes their marks in the cluster, and stores them without encryption',
     )
-    .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument)
-    .addOption(
-      new Option('--format <format>', 'format of the file (default: from the file name extension)').choices([
-        'dotenv',
-        'json',
-        'yaml',
-        'env-file',
-        'properties',
-        'systemd',
-        'jsonl',
-      ]),
-    )
-    .addOption(
-      new Option(
-        '--nested <mode>',
-        'in JSON or YAML, turn lists and objects into names such as A__B, or keep them as JSON',
-      ).choices(['flatten', 'json']),
-    )
-    .option(
-      '--select <part>',
-      'read only this service of Compose, Kubernetes objects of this name, or this folder of AWS or Consul',
-    )
+    .option('--secret-names <names>', 'mark these variables as secrets: A,B,C', namesArgument);
+  addReaderOptions(importVerb, 'jsonl')
     .option('--resolve-references', 'in a dotenv file, replace ${NAME} and ${NAME:-default} with the values of earlier lines')
     .addOption(
       new Option('--templates', 'in a dotenv file, store values with references as templates').conflicts('resolveReferences'),

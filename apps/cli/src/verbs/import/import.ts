@@ -1,14 +1,7 @@
 import { stat } from 'node:fs/promises';
 
 import type { Client, Updates, WriteAnswer, WriteOptions } from '@env-cli/client';
-import {
-  type FileVariables,
-  foreignFormatOf,
-  type ImportFormat,
-  importFormatOf,
-  parseVariables,
-  variablePattern,
-} from '@env-cli/formats';
+import { type FileVariables, foreignFormatOf, type ImportFormat, importFormatOf, parseVariables } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -17,12 +10,13 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { Progress } from '../../output/progress.ts';
-import { formatCount, oneLine } from '../../output/text.ts';
+import { formatCount } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { endDryRuns, printPreview } from '../environments/dry-run.ts';
 import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
+import { shellNameWarnings } from '../run/shell-names.ts';
 import { writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { summarizeNames, readFolder } from './import-folder.ts';
@@ -31,12 +25,11 @@ import { summarizeNames, readFolder } from './import-folder.ts';
 const concurrentWritesMax = 16;
 
 /** The new variables of one environment. */
-interface Import {
+interface Import extends Required<Pick<FileVariables, 'warnings' | 'resolved' | 'dollarWords'>> {
   readonly environment: string;
   /** Name of the file, or `standard input`. */
   readonly from: string;
   readonly variables: Updates;
-  readonly warnings: FileVariables['warnings'];
 }
 
 /**
@@ -88,7 +81,7 @@ async function importVariables(invocation: Invocation, source: VariablesFile, fl
   if (names.length === 0) assertMayBeEmpty(from, flags);
   invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: names };
   const hint = new SecretMarksHint(invocation, { comparesFolder: flags.secretNames === undefined });
-  hint.add(environment, variables);
+  hint.add(environment, variables, read.resolved);
   await withClient(invocation, async (client) => {
     const response = await write(invocation, client, read, flags, writeModeOf(flags));
     const foreign = format === null ? foreignFormatOf(file) : null;
@@ -123,7 +116,6 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     all.push(await parseImport({ file, format, environment }, bytes, flags));
   }
   const imports = withVariables(all, flags);
-  for (const { from, variables } of imports) assertValidVariables(from, Object.keys(variables));
   if (flags.create !== true) await withClient(invocation, (client) => assertEnvironmentsExist(client, prefix, imports));
   if (skipped.length > 0) await printMessage(invocation.io, `Not imported from ${folder}: ${summarizeNames(skipped)}.`);
   const empty = all.filter((each) => !imports.includes(each)).map(({ from }) => from);
@@ -133,7 +125,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   const written: WriteAnswer[] = [];
   const wait = new MirrorWait(flags);
   const hint = new SecretMarksHint(invocation);
-  for (const { environment, variables } of imports) hint.add(environment, variables);
+  for (const { environment, variables, resolved } of imports) hint.add(environment, variables, resolved);
   try {
     await withClient(invocation, async (client) => {
       await writeAll(invocation, client, { imports, flags, written, progress, wait });
@@ -171,14 +163,6 @@ function withVariables(imports: readonly Import[], flags: ImportFlags): readonly
   if (filled.length === imports.length || (filled.length > 0 && flags.replace !== true)) return filled;
   assertMayBeEmpty(imports.find((each) => !filled.includes(each))!.from, flags);
   return imports;
-}
-
-/** The cluster also rejects invalid names, but only after other files were written. */
-function assertValidVariables(from: string, names: readonly string[]): void {
-  const bad = names.filter((name) => !variablePattern.test(name)).map(oneLine);
-  if (bad.length === 0) return;
-  const rule = 'a name starts with a letter or _ and contains letters, digits and _ . -';
-  throw refusedError(`${from}: invalid variable name '${summarizeNames(bad)}': ${rule}. Nothing was written.`);
 }
 
 async function assertEnvironmentsExist({ environments }: Client, prefix: string, imports: readonly Import[]): Promise<void> {
@@ -235,6 +219,8 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
     templates = {},
     secretNames: marked,
     jsonNames,
+    resolved = [],
+    dollarWords = [],
   } = await parseVariables(from, bytes, {
     format,
     resolveReferences: flags.resolveReferences === true,
@@ -254,16 +240,27 @@ async function parseImport({ file, format, environment }: VariablesFile, bytes: 
       return [name, secret === undefined ? value : { value, secret }];
     }),
   );
-  return { environment, from, variables, warnings };
+  return { environment, from, variables, warnings, resolved, dollarWords };
 }
 
 async function printWarnings({ io }: Invocation, imports: readonly Import[]): Promise<void> {
   for (const { from, warnings } of imports) {
     for (const problem of new Set(warnings.map((each) => each.problem))) {
-      const places = warnings.filter((each) => each.problem === problem).map(({ name, line }) => `line ${line} (${name})`);
-      await printMessage(io, `${from}, ${summarizeNames(places)}: ${problem}`);
+      await printMessage(
+        io,
+        `${placesOf(
+          from,
+          warnings.filter((each) => each.problem === problem),
+        )}: ${problem}`,
+      );
     }
   }
+  for (const warning of shellNameWarnings(imports.flatMap(({ variables }) => Object.keys(variables))))
+    await printMessage(io, warning);
+}
+
+function placesOf(from: string, variables: readonly { readonly name: string; readonly line: number }[]): string {
+  return `${from}, ${summarizeNames(variables.map(({ name, line }) => `line ${line} (${name})`))}`;
 }
 
 /** A failed command in a pipe produces empty input. With `--replace`, it would remove all variables. */
@@ -277,12 +274,24 @@ function assertMayBeEmpty(from: string, { replace, allowEmpty }: ImportFlags): v
 async function write(
   { io }: Invocation,
   client: Client,
-  { environment, variables }: Import,
+  file: Import,
   { wait: _wait, ...flags }: ImportFlags,
   wait: WriteOptions,
 ): Promise<WriteAnswer> {
   const options = { ...setOptions(flags), ...wait, replace: flags.replace === true };
-  const { response, overridden } = await writeFileVariables(client, environment, variables, options);
+  const { environment, from, variables, dollarWords } = file;
+  const { response, overridden, marked, before } = await writeFileVariables(client, file, options);
+  if (marked.length > 0)
+    await printMessage(io, `These values of ${from} contain a secret, so they are secrets too: ${summarizeNames(marked)}.`);
+  const known = new Set([...before.map(({ name }) => name), ...Object.keys(variables)]);
+  const literal = dollarWords.filter(({ words }) => words.some((word) => known.has(word)));
+  if (literal.length > 0) {
+    const advice = "For a reference, write ${NAME} and use --templates. For text, quote the value with '…'.";
+    await printMessage(
+      io,
+      `${placesOf(from, literal)}: a $NAME remains text, although ${environment} has that variable. ${advice}`,
+    );
+  }
   if (overridden.length > 0)
     await printMessage(
       io,

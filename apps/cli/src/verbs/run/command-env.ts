@@ -2,10 +2,14 @@ import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
 import type { CodeVariableFlags } from './code-variable-options.ts';
 import { checkCodeVariables } from './code-variables.ts';
-import type { SecretFile } from './secret-files.ts';
+import { decodedValue } from './decoded-value.ts';
+import type { SecretFile, SecretFileFlags } from './secret-files.ts';
+import { shellNameWarnings, usesShell } from './shell-names.ts';
 import type { Source } from './source.ts';
 
-export interface CommandEnvFlags extends CodeVariableFlags {
+export interface CommandEnvFlags extends CodeVariableFlags, Pick<SecretFileFlags, 'decode'> {
+  /** The first word of the command. */
+  readonly program?: string;
   readonly only?: readonly string[];
   readonly preserveEnv?: boolean;
   readonly preserveNames?: readonly string[];
@@ -14,7 +18,7 @@ export interface CommandEnvFlags extends CodeVariableFlags {
 export interface CommandEnv {
   readonly env: ProcessEnv;
   /** The content of each secret file, by its path. */
-  readonly files: ReadonlyMap<string, string>;
+  readonly files: ReadonlyMap<string, string | Uint8Array>;
   readonly warnings: readonly string[];
 }
 
@@ -30,7 +34,7 @@ export function commandEnvOf(
   flags: CommandEnvFlags,
   secretFiles: readonly SecretFile[],
 ): CommandEnv {
-  const { only, preserveEnv = false, preserveNames = [] } = flags;
+  const { only, preserveEnv = false, preserveNames = [], decode = [], program = '' } = flags;
   const all = new Map<string, SourcedValue>(
     sources.flatMap(({ name: environment, variables }) =>
       variables.map(({ name, value }) => [name, { value, environment }] as const),
@@ -55,10 +59,11 @@ export function commandEnvOf(
     given.delete(variable);
     if (!isPreserved(variable)) env.delete(variable);
   }
-  const files = new Map<string, string>();
+  const files = new Map<string, string | Uint8Array>();
   for (const { variable, pathVariable, path } of wanted) {
     const stored = all.get(variable);
-    files.set(path, isPreserved(variable) ? local[variable]! : stored!.value);
+    const text = isPreserved(variable) ? local[variable]! : stored!.value;
+    files.set(path, decode.includes(variable) ? decodedValue(variable, text) : text);
     given.set(pathVariable, { value: path, environment: stored?.environment ?? '' });
   }
   for (const [name, { value }] of given) {
@@ -70,5 +75,6 @@ export function commandEnvOf(
     const own = [...given].flatMap(([name, { value, environment }]) => (environment === source.name ? [{ name, value }] : []));
     return checkCodeVariables(source.name, own, flags) ?? [];
   });
+  if (usesShell(program)) warnings.push(...shellNameWarnings(given.keys()));
   return { env: Object.fromEntries(env), files, warnings };
 }

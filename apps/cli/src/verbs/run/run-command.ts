@@ -25,6 +25,7 @@ export function addRunVerb(program: Command, state: ProgramState): void {
       'pass a variable as a file in memory: NAME (sets NAME_FILE) or PATH_VARIABLE=NAME; can be repeated',
       repeatedArgument,
     )
+    .option('--decode <names>', 'with --secret-file: decode these base64 values, for binary files: A,B', filledNamesArgument)
     .option('--secret-dir <directory>', 'tmpfs or RAM disk for --secret-file (default: $XDG_RUNTIME_DIR, or /dev/shm)')
     .option('--watch', 'restart or signal the command when the environment changes')
     .option('--on-change <what>', 'with --watch: restart, or signal=HUP (default: restart)')
@@ -49,6 +50,6 @@ the command must read the new values itself. Write -- before a command that has 
 A restart also ends the processes that the command started.`,
   );
   setAction<RunFlags>(run, state, async (invocation, { one, many }, flags) => {
-    return await (await import('./run.ts')).run(invocation, one(0), many(1), flags);
+    return await (await import('./run.ts')).run(invocation, one(0), many(1), { ...flags, program: many(1)[0]! });
   });
 }

@@ -6,10 +6,12 @@ import { join, resolve } from 'node:path';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
+import { assertDecodable } from './decoded-value.ts';
 
 export interface SecretFileFlags {
   readonly secretFile?: readonly string[];
   readonly secretDir?: string;
+  readonly decode?: readonly string[];
 }
 
 export interface SecretFile {
@@ -32,9 +34,14 @@ export class SecretFiles {
   #remover: ChildProcess | null = null;
 
   /** Checks the options, and creates nothing. */
-  constructor({ secretFile = [], secretDir }: SecretFileFlags, env: ProcessEnv) {
+  constructor({ secretFile = [], secretDir, decode = [] }: SecretFileFlags, env: ProcessEnv) {
     if (secretFile.length === 0 && secretDir !== undefined) throw usageError('--secret-dir requires --secret-file');
     const names = secretFile.map(namesOf);
+    assertDecodable(
+      decode,
+      names.map(({ variable }) => variable),
+      '--secret-file',
+    );
     if (new Set(names.map(({ pathVariable }) => pathVariable)).size < names.length)
       throw usageError('--secret-file: each file needs its own variable for its path');
     this.#folder = names.length === 0 ? '' : resolve(memoryFolder(secretDir, env), `env-cli-run-${randomUUID()}`);
@@ -42,11 +49,11 @@ export class SecretFiles {
   }
 
   /** Replaces each file atomically. If the space does not suffice, all of them keep their content. */
-  async write(contents: ReadonlyMap<string, string>): Promise<void> {
+  async write(contents: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
     if (contents.size === 0) return;
     try {
       if (this.#remover === null) await this.#create();
-      for (const [path, text] of contents) writeFileSync(`${path}~`, text, { mode: 0o600 });
+      for (const [path, content] of contents) writeFileSync(`${path}~`, content, { mode: 0o600 });
       for (const path of contents.keys()) renameSync(`${path}~`, path);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
