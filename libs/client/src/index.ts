@@ -69,7 +69,7 @@ export { type GenerateOptions, generateSecret } from './environments/generated-s
 export type { Dependents, EnvironmentLinks, LinkGrant, Template } from './environments/environment-links.ts';
 export type { Use, UsesOptions, UsesPage } from './environments/uses.ts';
 export type { ExplainAnswer, ExplainedPart, Links } from './links/links.ts';
-export type { Finding, Schema, VariableRule } from './schemas/schema.ts';
+export type { Doubt, Finding, Schema, VariableRule } from './schemas/schema.ts';
 export type { CheckOptions, CheckPage, SchemaAnswer, SchemaListOptions, Schemas } from './schemas/schemas.ts';
 export type {
   DeliveryState,

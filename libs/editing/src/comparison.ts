@@ -3,6 +3,8 @@ export interface ComparedVariable {
   readonly secret: boolean;
   /** Empty without the right to reveal the secret. */
   readonly valueHash: string;
+  /** Also 0 without the right to reveal the secret. */
+  readonly valueBytes?: number | bigint;
   /** The region that calculated the hash. Each region has its own key. */
   readonly home?: string;
 }
@@ -33,9 +35,14 @@ export function compareRow(variables: readonly (ComparedVariable | undefined)[])
 function relationOf(variable: ComparedVariable | undefined, left: readonly (ComparedVariable | undefined)[]): CellRelation {
   if (variable === undefined) return { kind: 'missing' };
   const results = left.map((other) => other !== undefined && isEqual(variable, other));
-  if (!variable.secret) return { kind: results.at(-1) === true ? 'equal-to-left' : 'own' };
+  if (!variable.secret || isEmpty(variable)) return { kind: results.at(-1) === true ? 'equal-to-left' : 'own' };
   if (results.includes(true)) return { kind: 'reused-secret', column: results.lastIndexOf(true) };
   return { kind: results.includes(null) ? 'not-compared' : 'own' };
+}
+
+/** An empty secret is a placeholder, so it cannot be reused. */
+function isEmpty({ value, valueHash, valueBytes }: ComparedVariable): boolean {
+  return typeof value === 'string' ? value === '' : valueHash !== '' && Number(valueBytes) === 0;
 }
 
 /** Null if the result is unknown. A secret differs from a variable that is not secret. */

@@ -90,6 +90,11 @@ function ruleOf({ required, secret, local, type, min, max, allowed, pattern, max
   return Object.fromEntries(Object.entries(all).filter(([, value]) => Boolean(value)));
 }
 
+/** A warning: a value has the type of its rule, but is probably a mistake, such as `localhost:5432` for a URL. */
+export interface Doubt extends Omit<Finding, 'kind'> {
+  readonly kind: 'doubtful';
+}
+
 const findingKinds: Readonly<Record<number, Finding['kind']>> = {
   [FindingKind.FROZEN]: 'frozen',
   [FindingKind.OLD]: 'old',
@@ -101,4 +106,8 @@ const findingKinds: Readonly<Record<number, Finding['kind']>> = {
 export function findingOf({ environment, variable, kind, policy, problem, expireTime }: WireFinding): Finding {
   const time = expireTime === undefined ? null : timestampDate(expireTime);
   return { environment, variable, kind: findingKinds[kind] ?? 'violation', policy, problem, expireTime: time };
+}
+
+export function doubtOf(finding: WireFinding): Doubt {
+  return { ...findingOf(finding), kind: 'doubtful' };
 }

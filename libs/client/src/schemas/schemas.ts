@@ -11,7 +11,7 @@ import { type Calls, wireReadOptions } from '../calls/calls.ts';
 import { type Header, headerOf } from '../calls/header.ts';
 import { Listing, type Page } from '../calls/listing.ts';
 import type { CallOptions, NewestReadOptions } from '../calls/options.ts';
-import { type Finding, findingOf, policyOf, type Schema, schemaOf } from './schema.ts';
+import { type Doubt, doubtOf, type Finding, findingOf, policyOf, type Schema, schemaOf } from './schema.ts';
 
 export interface SchemaAnswer {
   readonly header: Header;
@@ -35,6 +35,8 @@ export interface CheckOptions extends NewestReadOptions {
 
 export interface CheckPage extends Page<Finding> {
   readonly header: Header;
+  /** Empty from members before version 0.5.0. */
+  readonly doubts: readonly Doubt[];
   /** The number of environments whose check ends on this page. */
   readonly checked: number;
   /** The placements with a home in another region. The check lacks their frozen environments, and those without a copy. */
@@ -90,10 +92,11 @@ export class Schemas {
         const request = create(PoliciesCheckRequestSchema, { ...selection, pageToken, options: wireReadOptions(read.options) });
         const how = { repeatable: 'repeatable', began: read.began } as const;
         const response = await this.#calls.unary(Policies.method.check, request, this.#calls.bounds(options), how);
-        const { header, findings, nextPageToken, checked, remotePrefixes } = response;
+        const { header, findings, doubts, nextPageToken, checked, remotePrefixes } = response;
         return {
           header: headerOf(header, read.options.home),
           items: findings.map(findingOf),
+          doubts: doubts.map(doubtOf),
           nextPageToken,
           checked,
           remotePrefixes,

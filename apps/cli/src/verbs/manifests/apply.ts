@@ -1,3 +1,5 @@
+import type { Client } from '@env-cli/client';
+
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -5,13 +7,14 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { withNothingWritten } from './located-error.ts';
 import { makePlan } from './make-plan.ts';
 import type { Manifest } from './manifest.ts';
 import { labelPartRule } from './name-rules.ts';
 import { noPreview, previewPlan } from './plan-preview.ts';
 import { PlanWriter } from './plan-writer.ts';
-import { type Effect, itemsOf, type PlanFlags, type PlanItem, type WriteFlags } from './plan.ts';
+import { type Effect, itemsOf, type Plan, type PlanFlags, type PlanItem, type WriteFlags } from './plan.ts';
 import { readManifests } from './read-manifests.ts';
 
 export interface ManifestFlags extends PlanFlags {
@@ -38,7 +41,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
   const { dryRun = false } = flags;
   const manifests = await manifestsOf(invocation, flags);
   await withClient(invocation, async (client) => {
-    const plan = await makePlan(client, manifests, flags, io.now());
+    const plan = await planAndWarn(invocation, client, manifests, flags);
     const items = itemsOf(plan);
     // The plan is printed also if its preview is refused.
     const preview = dryRun && plan.brake === null ? previewPlan(client, plan, flags, io.now()) : Promise.resolve(noPreview);
@@ -79,13 +82,22 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
 export async function diffManifests(invocation: Invocation, flags: ManifestFlags): Promise<number> {
   const { io } = invocation;
   const manifests = await manifestsOf(invocation, flags);
-  const plan = await withClient(invocation, (client) => makePlan(client, manifests, flags, io.now()));
+  const plan = await withClient(invocation, (client) => planAndWarn(invocation, client, manifests, flags));
   const items = itemsOf(plan);
   const effects = plan.schemas.flatMap((step) => step.effects);
   await printAsData(invocation, { items, ...(effects.length > 0 && { effects }) }).catch(ignoreClosedPipe);
   await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
   if (invocation.output === 'table') await printMessage(io, items.length === 0 ? noDifference : `${countsOf(items)}.`);
   return items.length === 0 ? exitCodes.ok : exitCodes.refused;
+}
+
+async function planAndWarn({ io }: Invocation, client: Client, manifests: readonly Manifest[], flags: PlanFlags): Promise<Plan> {
+  const plan = await makePlan(client, manifests, flags, io.now());
+  const schemas = manifests.filter((each) => each.kind === 'Schema').map(({ schema }) => schema);
+  const declared = plan.environments.flatMap(({ manifest }) => manifest?.name ?? []);
+  for (const warning of await emptyScopeWarnings(client, schemas, declared))
+    await printMessage(io, warning).catch(ignoreClosedPipe);
+  return plan;
 }
 
 async function manifestsOf(

@@ -6,6 +6,7 @@ import { printMessage } from '../../output/io.ts';
 import { PagedOutput } from '../../output/paged-output.ts';
 import type { Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { wrongSlashWarnings } from './scope-warnings.ts';
 
 const columns: readonly Column[] = [
   { title: 'ENVIRONMENT' },
@@ -24,12 +25,15 @@ export async function check(
   const output = new PagedOutput(invocation, 'findings', columns);
   const counts = { checked: 0, problems: 0, warnings: 0 };
   const remote = new Set<string>();
-  await withClient(invocation, async ({ schemas }) => {
-    for await (const { items, checked, remotePrefixes } of schemas.check({ ...readOptions(invocation), scope }).pages()) {
+  const scopeWarnings = await withClient(invocation, async (client) => {
+    for await (const { items, doubts, checked, remotePrefixes } of client.schemas
+      .check({ ...readOptions(invocation), scope })
+      .pages()) {
       counts.checked += checked;
       for (const prefix of remotePrefixes) remote.add(prefix);
       for (const { kind } of items) counts[kind === 'expiring' || kind === 'age-unknown' ? 'warnings' : 'problems']++;
-      await output.print(items, ({ environment, variable, kind, policy, problem }) => [
+      counts.warnings += doubts.length;
+      await output.print([...items, ...doubts], ({ environment, variable, kind, policy, problem }) => [
         environment,
         variable,
         kind,
@@ -37,9 +41,11 @@ export async function check(
         problem,
       ]);
     }
+    return await wrongSlashWarnings(client, scope, readOptions(invocation));
   });
-  counts.warnings += remote.size;
+  counts.warnings += remote.size + scopeWarnings.length;
   await output.end(counts);
+  for (const warning of scopeWarnings) await printMessage(invocation.io, warning);
   for (const prefix of remote)
     await printMessage(
       invocation.io,

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { scopeArgument } from '../../arguments/argument-parsers.ts';
 import { addDryRunOption, addExamples, addOutputOption, addReadOptions } from '../../arguments/command-options.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
+import { addReaderOptions } from '../import/reader-options.ts';
 import type { InitFlags } from './init.ts';
 
 const scopeText = 'payments/prod for one environment, payments/ for all below it, / for all';
@@ -21,7 +22,7 @@ export function addSchemaVerbs(program: Command, state: ProgramState): void {
     .option('--scope <scope>', `${scopeText} (default: the folder of the environment)`, scopeArgument)
     .addOption(manifestOutput());
   addExamples(
-    init,
+    addReaderOptions(init),
     ['env-cli schema init payments/prod > schema.yaml', 'env-cli schema init --from-file .env.example --scope payments/'],
     "Types and secrets are guesses. Review the result, and store it with 'env-cli apply -f schema.yaml'.",
   );
@@ -60,7 +61,8 @@ export function addCheckVerb(program: Command, state: ProgramState): void {
     check,
     ['env-cli check', 'env-cli check payments/ --strict'],
     `The exit code is 1 for a problem, and 3 if the scope has no environment that you can read.
-A value that expires within 14 days, or whose age is unknown, is a warning.`,
+A value that expires within 14 days, or whose age is unknown, is a warning.
+So are a doubtful value, such as localhost:5432 for a URL, and a schema whose scope lacks its slash.`,
   );
   setAction<{ strict?: boolean }>(
     check,

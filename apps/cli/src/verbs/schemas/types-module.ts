@@ -8,7 +8,7 @@ const parsers: Readonly<Record<VariableType, keyof typeof parse>> = {
   number: 'number',
   boolean: 'boolean',
   json: 'json',
-  url: 'url',
+  url: 'anyUrl',
   duration: 'durationMs',
   bytes: 'bytes',
 };

@@ -47,6 +47,7 @@ export function respondToCheck(
   const respond = (checked: number, next: string | null): Encoded =>
     responseOf(PoliciesCheckResponseSchema, header, {
       findings: check.findings,
+      doubts: check.doubts,
       remotePrefixes,
       checked,
       nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: 0, after: next }),

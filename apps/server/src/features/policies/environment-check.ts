@@ -22,6 +22,7 @@ import { resolvedTextOf } from '../../calls/secrets/secrets.ts';
 import { matchesPattern } from '../../calls/writes/patterns.ts';
 import { stepsOfPolicy } from './policy-messages.ts';
 import { type Problem, problemOfAge, problemOfExpiry, writeTimeOf } from './value-age.ts';
+import { doubtOf } from './value-doubts.ts';
 
 /** One variable under one policy. The checks that need no policy come first, with an empty name. */
 interface Step {
@@ -44,6 +45,7 @@ const stepsPer = { decryption: 10, compilation: 200, matchedByte: 12 } as const;
 /** Collects the findings of one page. */
 export class EnvironmentCheck {
   readonly findings: MessageInitShape<typeof FindingSchema>[] = [];
+  readonly doubts: MessageInitShape<typeof FindingSchema>[] = [];
   readonly #snapshot: Snapshot;
   readonly #settings: CheckSettings;
   readonly #history: ValueHistory;
@@ -140,6 +142,8 @@ export class EnvironmentCheck {
     });
     const found = violationOfValue(rule, result);
     const isConcealed = variable.secret && !rights.allows('reveal', environment);
+    const doubt = found !== null || isConcealed ? null : doubtOf(rule, value);
+    if (doubt !== null) return { kind: FindingKind.DOUBTFUL, problem: doubt };
     return found && { kind: FindingKind.VIOLATION, problem: isConcealed ? 'does not meet its rule' : problemOfViolation(found) };
   }
 
@@ -152,6 +156,6 @@ export class EnvironmentCheck {
   #add({ name }: EnvironmentReader, step: Step, found: Problem | null): void {
     if (found === null) return;
     this.#settings.work.addRow({ lengthBytes: Buffer.byteLength(found.problem), variableCount: 0 });
-    this.findings.push({ environment: name, ...step, ...found });
+    (found.kind === FindingKind.DOUBTFUL ? this.doubts : this.findings).push({ environment: name, ...step, ...found });
   }
 }

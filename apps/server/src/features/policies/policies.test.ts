@@ -61,6 +61,14 @@ test('Check lists the violations of a candidate and of a stored schema, which th
   expect(await outcomeOf(api.write('root', setOperation('pay/prod', { PIN: '201' })))).toBe('schema-violation');
 });
 
+test('Check reports a doubtful secret apart from the findings, and only to a caller who can reveal it', async () => {
+  await put(schemaPolicy('pay', 'pay/prod', { variables: [{ name: 'HOST', type: VariableType.URL }] }));
+  await api.write('root', setOperation('pay/prod', { HOST: 'db:5432' }, true));
+  expect(await pagesOf('pay/prod')).toMatchObject([{ findings: [], doubts: [{ variable: 'HOST' }] }]);
+  expect(await pagesOf('pay/prod', 'eve')).toMatchObject([{ findings: [], doubts: [] }]);
+  await put(pay);
+});
+
 test('neither List nor a refusal shows a scope that the caller cannot read', async () => {
   await put(schemaPolicy('other', 'merger/', {}));
   expect((await api.calls.call(Policies.method.list, {}, 'eve')).policies).toMatchObject([
