@@ -10,7 +10,7 @@ import {
 import type { Federation } from '@env-cli/regions';
 
 import { encodeEntryData } from '../commands/entry-data.ts';
-import type { MissingCheck } from '../policies/value-check.ts';
+import type { MissingCheck, MissingChecks } from '../policies/value-check.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { readCaches } from './state-caches.ts';
@@ -29,15 +29,21 @@ export interface PreviewOptions {
   readonly stampMs: number;
   /** The command concerns copies from another region, and runs as if this one were their home. */
   readonly isAtCopy: boolean;
+  /** By default, all values are checked. */
+  readonly skipsCheck?: MissingChecks['skips'];
 }
 
 /** Applies an encoded command as the next entry, with the code of the apply thread. The rows stay in memory. */
-export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs, isAtCopy }: PreviewOptions): Preview {
+export function previewCommand(
+  state: ReadTables,
+  command: Uint8Array,
+  { stampMs, isAtCopy, skipsCheck = () => false }: PreviewOptions,
+): Preview {
   const tables = new OverlayTables(state);
   const [progress, caches] = [readProgress(state), readCaches(state)];
   const { appliedIndex, appliedTerm: term, revision } = progress;
   if (isAtCopy) caches.federation &&= asHome(caches.federation);
-  caches.missingChecks = [];
+  caches.missingChecks = { found: [], skips: skipsCheck };
   const transaction = new StateTransaction(tables, progress, caches.sessions, new DraftBuffers());
   const applier = new EntryApplier(transaction, caches, false);
   const data = encodeEntryData({ stampMs, deltaMs: 0, commands: [command] });
@@ -46,7 +52,7 @@ export function previewCommand(state: ReadTables, command: Uint8Array, { stampMs
   transaction.finish();
   // A batch never splits a revision, so the smallest one has all changes of the command.
   const { changes } = readChangesAfter(tables, revision, progress.revision, { rowsMax: 1, bytesMax: 1 });
-  return { result: outcomes[0]!.result, changes, missingChecks: caches.missingChecks, tables };
+  return { result: outcomes[0]!.result, changes, missingChecks: caches.missingChecks.found, tables };
 }
 
 /** The placements stay, because links cannot cross them. */

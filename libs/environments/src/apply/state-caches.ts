@@ -7,7 +7,7 @@ import type { Limits } from '../limits/cluster-limits.ts';
 import { isSpaceLow, readIntegrity } from '../integrity/integrity.ts';
 import { limitsOf } from '../limits/limits-codec.ts';
 import { PolicySet } from '../policies/policy-set.ts';
-import type { MissingCheck } from '../policies/value-check.ts';
+import type { MissingChecks } from '../policies/value-check.ts';
 
 /** Data that the state machine keeps between transactions. The tables contain all of it too. */
 export interface StateCaches {
@@ -25,7 +25,7 @@ export interface StateCaches {
   federation: Federation | null;
   policies: PolicySet;
   /** Only a preview sets it. */
-  missingChecks: MissingCheck[] | null;
+  missingChecks: MissingChecks | null;
 }
 
 /** Reads the caches from the tables. */

@@ -80,12 +80,13 @@ export class SchemaCheck {
     writeValueRule(writer, rule);
     const subject = writer.raw(digest).lend();
     this.#budget.spendSteps(stepsPerCheck + Math.floor(subject.length / hashedBytesPerStep));
+    if (this.#settings.missingChecks?.skips(environment, variable)) return null;
     const id = sha256(subject).slice(0, checkIdBytes);
     const result = this.#results.get(binaryString(id));
     if (result !== undefined) return violationOfValue(rule, result);
     this.refusal = { code: 'check-missing' };
     this.#results.set(binaryString(id), 'passed');
-    this.#settings.missingChecks?.push({ id, rule, environment, variable });
+    this.#settings.missingChecks?.found.push({ id, rule, environment, variable });
     return null;
   }
 }

@@ -29,6 +29,13 @@ export interface MissingCheck {
   readonly variable: VariableContent;
 }
 
+/** Collects the value checks that the command of a preview lacks. */
+export interface MissingChecks {
+  readonly found: MissingCheck[];
+  /** Whether a value passes without a check. It must not get the result of an equal value, which would confirm a guess. */
+  readonly skips: (environment: string, variable: VariableContent) => boolean;
+}
+
 export function constrainsValue({ type, allowed, pattern }: ValueRule): boolean {
   return (type !== null && type !== 'string') || allowed.length > 0 || pattern !== '';
 }

@@ -2,7 +2,7 @@ import type { Federation } from '@env-cli/regions';
 
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { PolicySet } from '../policies/policy-set.ts';
-import type { MissingCheck } from '../policies/value-check.ts';
+import type { MissingChecks } from '../policies/value-check.ts';
 
 /** The cluster settings that apply to writes. */
 export interface WriteSettings {
@@ -15,5 +15,5 @@ export interface WriteSettings {
   readonly federation: Federation | null;
   readonly policies: PolicySet;
   /** Receives the value checks that the command lacks. Null outside of a preview. */
-  readonly missingChecks: MissingCheck[] | null;
+  readonly missingChecks: MissingChecks | null;
 }

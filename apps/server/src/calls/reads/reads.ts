@@ -1,3 +1,4 @@
+import { SecretHistory } from '@env-cli/environments';
 import type { ReadOptions } from '@env-cli/wire';
 
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
@@ -13,7 +14,6 @@ import type { Header } from '../responses/response-header.ts';
 import type { AccessControl } from '../rights/access-control.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
 import type { RevocationLag } from '../rights/revocation-lag.ts';
-import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { ProposalResult } from '../writes/proposal-result.ts';
 import type { ReadHandler } from './read-handler.ts';

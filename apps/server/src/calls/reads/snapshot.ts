@@ -1,4 +1,5 @@
 import type { Place } from '@env-cli/access';
+import { type IsLaterSecret, type LaterSecrets, noLaterSecrets, type SecretHistory } from '@env-cli/environments';
 import { type StateProgress, readProgress, type ReadTables } from '@env-cli/keyspace';
 import type { Mark } from '@env-cli/regions';
 
@@ -8,7 +9,6 @@ import { encodeReadToken } from '../cursors/read-token.ts';
 import type { TokenIssuer } from '../cursors/token-format.ts';
 import type { Header } from '../responses/response-header.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
-import { type IsLaterSecret, type LaterSecrets, noLaterSecrets, type SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 
 /** A consistent state, with the response header that belongs to it. */
@@ -53,11 +53,14 @@ export class Snapshot {
     this.rights = rightsIn(this.progress.accessVersion);
   }
 
+  get laterSecrets(): LaterSecrets {
+    return (this.#laterSecrets ??= this.#secretHistory.in(this.tables));
+  }
+
   /** Tells which plain values of an environment at a revision this caller gets as secrets. 0 is the newest revision. */
   laterSecretsOf(place: Place, revision: number): IsLaterSecret {
     if (revision === 0 || revision >= this.progress.revision) return noLaterSecrets;
-    this.#laterSecrets ??= this.#secretHistory.in(this.tables);
-    return this.#laterSecrets.at(place, revision, this.rights.allows('reveal', place) ? 'present' : 'removed-too');
+    return this.laterSecrets.at(place, revision, this.rights.allows('reveal', place) ? 'present' : 'possible');
   }
 
   /**

@@ -1,3 +1,4 @@
+import { SecretHistory } from '@env-cli/environments';
 import { sessionIdBytes } from '@env-cli/keyspace';
 import type { WriteRequest } from '@env-cli/wire';
 
@@ -9,7 +10,6 @@ import type { Snapshot } from '../reads/snapshot.ts';
 import { internalProposal } from '../requests/internal-proposal.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
 import { demandsOfWrite } from '../rights/environment-demands.ts';
-import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
 import { demandsOfRestores, demandsOfUnseenRestores, restores } from '../writes/restored-secrets.ts';

@@ -1,11 +1,10 @@
-import { causesOf, hasLinks } from '@env-cli/environments';
+import { causesOf, hasLinks, type IsLaterSecret } from '@env-cli/environments';
 import { type ChangeKind as RecordedKind, type ChangeReader, shownBytesMax, type VariableChange } from '@env-cli/keyspace';
 import { storedOrigin } from '@env-cli/regions';
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import { addOrigins } from '../audit/secret-origins.ts';
-import type { IsLaterSecret } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ValueView, type VariableContext, writeLabels, writeTime, writeVariable } from './environment-writer.ts';
 import { writeLinks } from './link-writer.ts';
@@ -57,7 +56,8 @@ export interface ChangeOptions {
   readonly view: ValueView;
   readonly secrets: Secrets;
   readonly reveals: Reveals;
-  readonly isLaterSecret: IsLaterSecret;
+  /** For the environment of the change. */
+  readonly laterSecretsAt: (revision: number) => IsLaterSecret;
   readonly left: boolean;
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
@@ -73,19 +73,23 @@ export function isShownWhole(change: ChangeReader): boolean {
 
 /** Writes the fields of an `envcli.v1.Change`. */
 export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
-  const { view, secrets, reveals, isLaterSecret, left, namesOnly = false } = options;
+  const { view, secrets, reveals, laterSecretsAt, left, namesOnly = false } = options;
   writer.uint(field.revision, change.revision);
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
   writer.uint(field.kind, left ? ChangeKind.LEFT : kinds[change.kind]);
   const isWhole = isShownWhole(change);
+  const isSecretBefore = laterSecretsAt(change.revision - 1);
+  const isSecretAfter = laterSecretsAt(change.revision);
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);
-    const isMarked = isLaterSecret((after ?? before)!);
-    if (isMarked && view === 'full') {
+    const isMarked = after !== null && isSecretAfter(after);
+    // The earlier value can have another origin, or lie before a gap. That is no reason to hide the new value.
+    const wasMarked = before !== null && isSecretBefore(before);
+    if ((isMarked || wasMarked) && view === 'full') {
       reveals.add(change.namespace, change.name, change.revision);
-      for (const side of [before, after]) if (side !== null) addOrigins(reveals, side);
+      for (const side of [before, isMarked ? after : null]) if (side !== null) addOrigins(reveals, side);
     }
     const shown: VariableContext = {
       view: viewOfPair(view, before, after, isMarked),
@@ -95,8 +99,9 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
       environment: change.name,
       revision: change.revision,
     };
+    const shownBefore = wasMarked ? { ...shown, view: viewOfPair(view, before, after, true) } : shown;
     if (before !== null && (isWhole || after === null))
-      writeSide(writer, variableField.before, () => writeVariable(writer, before, shown));
+      writeSide(writer, variableField.before, () => writeVariable(writer, before, shownBefore));
     if (after !== null) writeSide(writer, variableField.after, () => writeVariable(writer, after, shown));
     writer.end(start);
   }

@@ -1,5 +1,5 @@
 import { auditedVariablesMax } from '@env-cli/audit';
-import { templateText } from '@env-cli/environments';
+import { type IsLaterSecret, templateText } from '@env-cli/environments';
 import { type EnvironmentReader, type Label, type VariableCursor, variableTypes } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
@@ -8,7 +8,6 @@ import type { Reveals } from '../audit/reveals.ts';
 import { addOrigins } from '../audit/secret-origins.ts';
 import { invalid } from '../errors/refusal.ts';
 import { keyedHash } from '../secrets/keyed-hash.ts';
-import type { IsLaterSecret } from '../secrets/later-secrets.ts';
 import { plaintextOf, type SecretPlace, type Secrets, storedTextOf } from '../secrets/secrets.ts';
 import { writeLinks } from './link-writer.ts';
 

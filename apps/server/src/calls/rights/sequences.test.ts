@@ -1,12 +1,13 @@
 import { env } from 'node:process';
 
 import type { Role } from '@env-cli/access';
-import { Access, Clouds, Environments, Mirrors, View } from '@env-cli/wire';
+import { Access, Clouds, Environments, Mirrors, Policies, View } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi, outcomeOf, textOf } from '../../testing/guarded-api.ts';
+import { childOperations, grantOperation, schemaPolicy, templateOperation } from '../../testing/link-operations.ts';
 import { keepOperation, restoreOperation, setOperation, unsetOperation } from '../../testing/operations.ts';
 import { Refused } from '../errors/refusal.ts';
 
@@ -24,22 +25,34 @@ const documented: Readonly<Partial<Record<Role, readonly string[]>>> = {
 };
 
 const environments = ['blog/prod', 'shop/prod', 'hr/prod'] as const;
+/** Only these environments have a link grant, for the child. */
+const sources: readonly string[] = ['blog/prod', 'shop/prod'];
+const child = 'shop/child';
 const users = ['ann', 'ben'] as const;
 const services = ['blog/deploy', 'shop/api'] as const;
 /** Most steps concern one environment, so that they combine. */
 const environment = fc.oneof(fc.constant('shop/prod'), fc.constantFrom(...environments));
+const written = fc.oneof(environment, environment, fc.constant(child));
+const parents = fc.array(environment, { maxLength: 1 });
+const template = fc.oneof(
+  fc.constantFrom('u${KEY}', 'no reference'),
+  environment.map((name) => `u\${${name}:KEY}`),
+);
 const role = fc.constantFrom(...(Object.keys(documented) as Role[]));
 const scope = fc.constantFrom('blog/', 'shop/', 'shop/prod', 'hr/prod');
 const service = fc.constantFrom(...services);
 const serviceSubject = fc.constantFrom(...services.map((path) => `service:default/${path}`), 'service:default/*');
-/** At revision 3, all values are still plain. */
-const revision = fc.oneof(fc.constant(3n), fc.bigInt(1n, 12n));
+/** Up to revision 4, all values are still plain. */
+const revision = fc.oneof(fc.constantFrom(3n, 4n), fc.bigInt(1n, 12n));
 const kind = <const Kind extends string>(name: Kind): fc.Arbitrary<Kind> => fc.constant(name);
 
 /** What the administrator does in the meantime. It never gives the users more rights. */
 const adminSteps = fc.oneof(
   fc.record({ kind: kind('admin-set'), environment, secret: fc.boolean() }),
   fc.record({ kind: kind('admin-mark'), environment }),
+  fc.record({ kind: kind('admin-parents'), parents }),
+  fc.record({ kind: kind('admin-template'), environment: written, template }),
+  fc.record({ kind: kind('admin-schema') }),
   fc.record({ kind: kind('admin-grant'), subject: serviceSubject, role, scope }),
 );
 /** `as` selects a user, or a token that a user has got. */
@@ -54,15 +67,20 @@ const userSteps = fc.oneof(
     role: fc.oneof(role, kind('admin')),
     scope,
   }),
-  fc.record({ kind: kind('set'), as, environment, secret: fc.constantFrom(undefined, false, true) }),
-  fc.record({ kind: kind('mark'), as, environment, secret: fc.boolean() }),
-  fc.record({ kind: kind('unset'), as, environment }),
-  fc.record({ kind: kind('delete'), as, environment }),
-  fc.record({ kind: kind('restore'), as, environment, revision }),
+  fc.record({ kind: kind('set'), as, environment: written, secret: fc.constantFrom(undefined, false, true) }),
+  fc.record({ kind: kind('mark'), as, environment: written, secret: fc.boolean() }),
+  fc.record({ kind: kind('unset'), as, environment: written }),
+  fc.record({ kind: kind('delete'), as, environment: written }),
+  fc.record({ kind: kind('restore'), as, environment: written, revision }),
   fc.record({ kind: kind('mirror'), as, scope }),
+  fc.record({ kind: kind('parents'), as, environment: kind(child), parents }),
+  fc.record({ kind: kind('template'), as, environment: written, template }),
+  fc.record({ kind: kind('schema'), as, scope: kind(child) }),
 );
 const steps = fc.oneof(adminSteps, userSteps, userSteps);
 type Step = typeof steps extends fc.Arbitrary<infer Value> ? Value : never;
+
+type Operation = Parameters<GuardedApi['write']>[1];
 
 interface Given {
   readonly subject: string;
@@ -93,7 +111,7 @@ class Scenario {
     const isDone = (await outcomeOf(this.#call(step))) === 'ok';
     if (!isDone) return;
     if (step.kind === 'admin-mark' || (step.kind === 'admin-set' && step.secret))
-      for (const written of this.#values) written.isSecret ||= written.environment === step.environment;
+      for (const each of this.#values) each.isSecret ||= each.environment === step.environment;
     if (!('as' in step)) return;
     if ('environment' in step && !this.#may('write', step.environment)) this.violations.push(`changed ${step.environment}`);
     if ('scope' in step && !this.#may('grant', step.scope)) this.violations.push(`${step.kind} for ${step.scope}`);
@@ -109,20 +127,44 @@ class Scenario {
         reads.push(this.#api.watched(caller, view));
         for (let at = 0n; at <= this.#revision; at++)
           reads.push(calls.call(method.list, { options: { view, revision: at } }, caller));
-        for (const name of environments) {
+        for (const name of [...environments, child]) {
           reads.push(calls.call(method.history, { name, options: { view } }, caller));
-          reads.push(calls.call(method.diff, { name, revision: 3n, options: { view } }, caller));
+          reads.push(calls.call(method.diff, { name, revision: 4n, options: { view } }, caller));
         }
       }
     }
     const seen = textOf(await Promise.all(reads.map((read) => read.catch(refusalOf))));
-    const hidden = this.#values.filter(({ environment: name, isSecret }) => !this.#may(isSecret ? 'reveal' : 'read', name));
+    const hidden = this.#values.filter(({ environment: name, isSecret }) => {
+      const right = isSecret ? 'reveal' : 'read';
+      return !this.#may(right, name) && !(sources.includes(name) && this.#may(right, child));
+    });
     for (const { value, environment: name } of hidden) if (seen.includes(value)) this.violations.push(`saw ${value} of ${name}`);
     // This member has no store, so a call that passes the check of the rights fails later.
     for (const caller of this.#may('reveal', 'hr/') ? [] : this.#callers) {
       const place = { place: { case: 'target', value: folder('env/hr') } } as const;
       const outcome = await outcomeOf(calls.call(Clouds.method.get, { place, name: 'hr/prod', view: View.FULL }, caller));
       if (outcome === 'store-unreadable') this.violations.push('opened the target of hr/');
+    }
+  }
+
+  /** A preview leaves no record, so it shows a secret to no caller, and tests one only for a caller that can reveal it. */
+  async checkPreviews(): Promise<void> {
+    const { calls } = this.#api;
+    const { method } = Environments;
+    const all = await calls.call(method.list, { options: { view: View.FULL } }, 'root');
+    const secrets = textOf(all.environments.map(({ variables }) => variables.filter(({ secret }) => secret)));
+    for (const caller of this.#callers) {
+      const preview = (...operations: Operation[]) => calls.call(method.preview, { write: { operations } }, caller);
+      for (const name of sources) {
+        const copy = templateOperation(name, 'COPY', '${KEY}');
+        for (const unmark of [keepOperation(name, 'KEY', { secret: false }), restoreOperation(name, 4n)]) {
+          const seen = textOf(await preview(unmark, copy).catch(refusalOf));
+          for (const { value } of this.#values)
+            if (secrets.includes(value) && seen.includes(value)) this.violations.push(`previewed ${value}`);
+        }
+        const outcome = await outcomeOf(preview(setOperation(name, { PIN: '1' }), templateOperation(name, 'POOL', '${PIN}')));
+        if (outcome === 'schema-violation' && !this.#may('reveal', child)) this.violations.push(`tested PIN through ${name}`);
+      }
     }
   }
 
@@ -137,8 +179,8 @@ class Scenario {
   async #call(step: Step): Promise<unknown> {
     const { calls } = this.#api;
     const caller = 'as' in step ? this.#callers[step.as % this.#callers.length]! : 'root';
-    const write = async (operation: Parameters<GuardedApi['write']>[1]): Promise<void> => {
-      this.#revision = await this.#api.write(caller, operation);
+    const write = async (...operations: Operation[]): Promise<void> => {
+      this.#revision = await this.#api.write(caller, ...operations);
     };
     switch (step.kind) {
       case 'admin-set': {
@@ -148,6 +190,17 @@ class Scenario {
       }
       case 'admin-mark':
         return await write(keepOperation(step.environment, 'KEY', { secret: true }));
+      case 'admin-parents':
+      case 'parents':
+        return await write(...childOperations(child, ...step.parents));
+      case 'admin-template':
+      case 'template':
+        return await write(templateOperation(step.environment, 'URL', step.template));
+      case 'admin-schema':
+      case 'schema': {
+        const policy = schemaPolicy('pool', child, { variables: [{ name: 'POOL', allowed: ['1'] }] });
+        return await calls.call(Policies.method.put, { policy }, caller);
+      }
       case 'admin-grant':
       case 'grant': {
         const where = step.role === 'admin' ? { namespace: '*' } : { environments: step.scope };
@@ -209,8 +262,15 @@ test('no sequence of calls shows or changes more than the documented roles of it
         const scenario = new Scenario(api, given);
         await api.calls.call(Mirrors.method.create, { mirror: { name: 'hr', prefix: 'hr/', target: folder('env/hr') } }, 'root');
         for (const name of environments) await scenario.run({ kind: 'admin-set', environment: name, secret: false });
+        await api.write(
+          'root',
+          ...sources.map((name) => grantOperation(name, child)),
+          ...childOperations(child, ...sources),
+          setOperation(child, { PIN: '4711' }, true),
+        );
         for (const step of sequence) await scenario.run(step);
         await scenario.check();
+        await scenario.checkPreviews();
         expect(scenario.violations).toEqual([]);
       } finally {
         await api.close();

@@ -1,3 +1,4 @@
+import { SecretHistory } from '@env-cli/environments';
 import { environmentKeyBytes, EnvironmentRow } from '@env-cli/keyspace';
 import { Environments, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
@@ -5,7 +6,6 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi, outcomeOf, textOf } from '../../testing/guarded-api.ts';
 import { keepOperation, restoreOperation, setOperation, unsetOperation } from '../../testing/operations.ts';
-import { SecretHistory } from './later-secrets.ts';
 
 const name = 'shop/prod';
 const value = 'value-in-use';

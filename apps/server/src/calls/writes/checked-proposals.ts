@@ -55,13 +55,17 @@ export async function withMissingChecks(
   deadline: number,
 ): Promise<Proposal> {
   const need = { freshness: { kind: 'any' }, appliedIndex, deadline } as const;
-  const { missingChecks } = await member.read(need, (tables) => previewOf(tables, proposal, false));
+  const { missingChecks } = await member.read(need, (tables) => previewOf(tables, proposal, { isAtCopy: false }));
   return withChecks(proposal, await checksOf(missingChecks, { secrets, namespace: proposal.namespace, deadline }));
 }
 
-export function previewOf(tables: ReadTables, proposal: Proposal, isAtCopy: boolean): Preview {
+export function previewOf(
+  tables: ReadTables,
+  proposal: Proposal,
+  options: Omit<Parameters<typeof previewCommand>[2], 'stampMs'>,
+): Preview {
   const command = encodeCommand({ ...proposal, session: null, requestId: { member: 0, startNonce: 0, counter: 0 } });
-  return previewCommand(tables, command, { stampMs: Date.now(), isAtCopy });
+  return previewCommand(tables, command, { ...options, stampMs: Date.now() });
 }
 
 /** Decrypts and checks values. */

@@ -1,4 +1,4 @@
-import { definitionOf, getEnvironment, hasLinks, parentsOf } from '@env-cli/environments';
+import { definitionOf, getEnvironment, hasLinks, type LaterSecrets, parentsOf } from '@env-cli/environments';
 import { type EnvironmentReader, type ReadTables, toRevision } from '@env-cli/keyspace';
 import { hexOf } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
@@ -6,7 +6,6 @@ import type { WriteRequest } from '@env-cli/wire';
 import { natural } from '../requests/integers.ts';
 import { isEnvironmentName, namespaceOf } from '../requests/requested-names.ts';
 import { type Demand, forOne } from '../rights/demand.ts';
-import type { LaterSecrets } from '../secrets/later-secrets.ts';
 
 /** Whether the write restores an environment. {@link demandsOfRestores} then needs the newest state. */
 export function restores({ operations }: WriteRequest): boolean {
@@ -25,7 +24,7 @@ export function demandsOfRestores(request: WriteRequest, tables: ReadTables, lat
     const present = getEnvironment(tables, { namespace, name, revision: null });
     if (restoresLinks(past.environment, present.kind === 'found' ? present.environment : null))
       return [forOne('reveal', namespace, name)];
-    const isLaterSecret = later.at({ namespace, name }, revision, 'removed-too');
+    const isLaterSecret = later.at({ namespace, name }, revision, 'possible');
     for (const cursor = past.environment.variables(); cursor.next();)
       if (!cursor.secret && isLaterSecret(cursor)) return [forOne('reveal', namespace, name)];
     return [];

@@ -7,6 +7,7 @@ import {
   limitsOf,
   positionOf,
   type Preview,
+  SecretHistory,
   type SessionUse,
   undeclaredLevel,
   type ValueCheck,
@@ -28,7 +29,6 @@ import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Demands } from '../rights/demand.ts';
 import { demandsOfWrite } from '../rights/environment-demands.ts';
 import { shownRefusal } from '../rights/shown-refusal.ts';
-import { SecretHistory } from '../secrets/later-secrets.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { withBlindInputs } from './blind-inputs.ts';
 import { lacksChecks, previewOf, withChecks, withMissingChecks } from './checked-proposals.ts';
@@ -38,6 +38,7 @@ import { MarkedInputs } from './marked-inputs.ts';
 import { type ProposalResult, proposalResultOf } from './proposal-result.ts';
 import { checkProposal } from './proposal-rules.ts';
 import { demandsOfRestores, restores } from './restored-secrets.ts';
+import { skippedChecksOf } from './skipped-checks.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
 import { comparesValue, needsState, sealedBody, sealedValuesMax, sessionUseOf, writeBodyOf } from './write-body.ts';
 
@@ -188,7 +189,10 @@ export class Writes {
       sealedBody(body, namespace, this.#secrets, settings.hashKey),
       (name, variable) => present.of(name, variable)?.secret !== false && !rights.allows('reveal', { namespace, name }),
     );
-    const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), isAtCopy);
+    const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), {
+      isAtCopy,
+      skipsCheck: skippedChecksOf(request, rights),
+    });
     const { result, missingChecks } = preview;
     if (result.kind === 'refused' && missingChecks.length === 0)
       throw new Refused(shownRefusal(result.refusal, proposal, rights, this.#access.mirrors));

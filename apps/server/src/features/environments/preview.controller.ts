@@ -1,5 +1,5 @@
 import { create } from '@bufbuild/protobuf';
-import type { MissingCheck, ValueCheck } from '@env-cli/environments';
+import { causesOf, type MissingCheck, type ValueCheck } from '@env-cli/environments';
 import { Consistency, type PreviewRequest, PreviewRequestSchema, ReadOptionsSchema, type WriteRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
@@ -44,7 +44,12 @@ export class PreviewController {
       const response = await this.#serve(request, context, (snapshot, requirements) => {
         const preview = this.writes.preview(context, write, snapshot, { isAtCopy: this.#isAtCopy(snapshot, write), checks });
         missing = preview.missingChecks;
-        return respondToPreview(snapshot, requirements, namespaceOf(write), preview);
+        // A dependent that only freezes or thaws gets no values. Clients would show its change as one that follows the source.
+        const named = new Set(write.operations.map(({ environment }) => environment));
+        const changes = preview.changes.filter(
+          (change) => change.variableChangeCount > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0,
+        );
+        return respondToPreview(snapshot, requirements, namespaceOf(write), { ...preview, changes });
       });
       if (missing.length === 0) return response;
       checks.push(

@@ -1,10 +1,11 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { Environments, type OperationSchema } from '@env-cli/wire';
+import { Environments, type OperationSchema, Policies } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi, outcomeOf, textOf } from '../../testing/guarded-api.ts';
-import { setOperation } from '../../testing/operations.ts';
+import { childOperations, grantOperation, schemaPolicy, templateOperation } from '../../testing/link-operations.ts';
+import { keepOperation, restoreOperation, setOperation } from '../../testing/operations.ts';
 import { PlacedRegions } from '../../testing/placed-regions.ts';
 
 type Operation = MessageInitShape<typeof OperationSchema>;
@@ -14,7 +15,11 @@ const previewAs = (caller: string, ...operations: Operation[]) =>
 const deletion = (environment: string): Operation => ({ environment, action: { case: 'delete', value: {} } });
 
 beforeAll(async () => {
-  api = await GuardedApi.start([grantOf('eve', 'editor', 'shop')]);
+  api = await GuardedApi.start([
+    grantOf('eve', 'editor', 'shop'),
+    grantOf('dev', 'developer', 'own/'),
+    grantOf('eve', 'editor', 'own/'),
+  ]);
   await api.write('root', setOperation('shop', { KEY: 'right-guess' }, true), setOperation('shop', { A: '1' }));
 });
 afterAll(() => api.close());
@@ -61,6 +66,49 @@ test('the preview of a rollback needs the right reveal, because it compares secr
   expect(await outcomeOf(previewAs('eve', { environment: 'shop', action: { case: 'restore', value: { revision: 1n } } }))).toBe(
     'access-denied',
   );
+});
+
+test('a preview masks each value with a part that is secret before the write', async () => {
+  const plain = await api.write('root', setOperation('web', { K: 'top-secret', HOST: 'shown' }), grantOperation('web', ''));
+  await api.write('root', keepOperation('web', 'K', { secret: true }));
+  for (const unmark of [keepOperation('web', 'K', { secret: false }), restoreOperation('web', plain)]) {
+    const { changes } = await previewAs(
+      'root',
+      unmark,
+      templateOperation('web', 'COPY', '${K}'),
+      templateOperation('web', 'NESTED', '${COPY|url}'),
+      ...childOperations('web-child', 'web'),
+      templateOperation('web-user', 'FAR', '${web:NESTED}'),
+      templateOperation('web-user', 'URL', 'u-${web:HOST}'),
+    );
+    expect(changes.flatMap(({ variables }) => variables.flatMap(({ after }) => after?.value ?? []))).toEqual([
+      'shown',
+      'u-shown',
+    ]);
+    expect(textOf(changes)).not.toContain('top-secret');
+  }
+});
+
+test('a preview checks no rule on a secret that the caller can neither reveal nor has sent', async () => {
+  await api.write(
+    'root',
+    setOperation('own/base', { PIN: '1' }),
+    grantOperation('own/base', ''),
+    ...childOperations('team/a', 'own/base'),
+    setOperation('team/a', { PIN: '4711' }, true),
+  );
+  const policy = schemaPolicy('pool', '', { variables: [{ name: 'POOL', allowed: ['1'] }] });
+  await api.calls.call(Policies.method.put, { policy }, 'root');
+  const probe = templateOperation('own/base', 'POOL', '${PIN}');
+  expect(await outcomeOf(previewAs('dev', probe))).toBe('ok');
+  expect(await outcomeOf(previewAs('root', probe))).toBe('schema-violation');
+  expect(await outcomeOf(api.write('dev', probe))).toBe('schema-violation');
+  expect(await outcomeOf(previewAs('eve', setOperation('own/base', { POOL: '2' }, true)))).toBe('schema-violation');
+
+  // The result for an equal secret of the caller must not count for the hidden one.
+  await api.write('dev', ...childOperations('own/guess', 'own/base'), setOperation('own/guess', { PIN: '4711' }, true));
+  const write = { operations: [probe], freezeDependents: true };
+  expect((await api.calls.call(Environments.method.preview, { write }, 'dev')).dependents).toMatchObject({ frozen: 1 });
 });
 
 test('a preview that exceeds one response names each environment, and omits variables', async () => {

@@ -1,5 +1,5 @@
 import type { NameRange } from '@env-cli/access';
-import { batchGet, diff, getEnvironment, history, list, type Preview } from '@env-cli/environments';
+import { batchGet, diff, getEnvironment, history, type IsLaterSecret, list, type Preview } from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
@@ -27,7 +27,6 @@ import { type ValueView, writeEnvironment, writeLabels } from '../../calls/respo
 import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
-import { noLaterSecrets } from '../../calls/secrets/later-secrets.ts';
 import { plainSecrets, type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 
 /**
@@ -268,8 +267,8 @@ export function respondToHistory(
     const fits = writePart(at === 0, () => {
       const start = writer.begin(historyField.changes);
       const view = viewFor(snapshot, requirements, change);
-      const isLaterSecret = snapshot.laterSecretsOf(change, change.revision);
-      writeChange(writer, change, { view, secrets: snapshot.secrets, reveals: snapshot.reveals, isLaterSecret, left: false });
+      const laterSecretsAt = (revision: number): IsLaterSecret => snapshot.laterSecretsOf(change, revision);
+      writeChange(writer, change, { view, secrets: snapshot.secrets, reveals: snapshot.reveals, laterSecretsAt, left: false });
       writer.end(start);
     });
     if (fits) continue;
@@ -296,7 +295,7 @@ export function respondToPreview(
       view: viewFor(snapshot, requirements, change),
       secrets,
       reveals,
-      isLaterSecret: noLaterSecrets,
+      laterSecretsAt: () => snapshot.laterSecrets.inPreview(change),
       left: false,
       namesOnly,
     });

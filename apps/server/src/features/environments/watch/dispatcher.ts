@@ -1,11 +1,10 @@
-import { changesAfter } from '@env-cli/environments';
+import { changesAfter, SecretHistory } from '@env-cli/environments';
 import { readProgress, toRevision } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
 import type { KnownFederation } from '../../../calls/reads/known-federation.ts';
 import type { AccessControl } from '../../../calls/rights/access-control.ts';
-import { SecretHistory } from '../../../calls/secrets/later-secrets.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';
 import { type Member, MemberUnavailable } from '../../../member/member.ts';
 import { ScopeIndex } from './scope-index.ts';

@@ -1,10 +1,10 @@
+import { type IsLaterSecret, type LaterSecrets, noLaterSecrets } from '@env-cli/environments';
 import { ProtoWriter } from '@env-cli/wire';
 import type { ChangeReader, Label } from '@env-cli/keyspace';
 
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
 import { writeChange } from '../../../calls/responses/change-writer.ts';
 import type { ValueView } from '../../../calls/responses/environment-writer.ts';
-import { type LaterSecrets, noLaterSecrets } from '../../../calls/secrets/later-secrets.ts';
 import type { Secrets } from '../../../calls/secrets/secrets.ts';
 import type { LabelledChange } from './scope.ts';
 
@@ -57,10 +57,10 @@ export class SharedChange implements LabelledChange {
       add: () => (isRevealing = true),
       addOrigin: (origin: string) => origins.includes(origin) || origins.push(origin),
     };
-    const search = view === 'concealed' ? 'removed-too' : 'present';
-    const isLaterSecret = this.#later?.at(this.change, this.change.revision, search) ?? noLaterSecrets;
+    const search = view === 'concealed' ? 'possible' : 'present';
+    const laterSecretsAt = (revision: number): IsLaterSecret => this.#later?.at(this.change, revision, search) ?? noLaterSecrets;
     writer.truncate(0);
-    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, isLaterSecret, left, namesOnly });
+    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, laterSecretsAt, left, namesOnly });
     const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing, origins };
     this.#encoded.set(shown, encoded);
     return encoded;

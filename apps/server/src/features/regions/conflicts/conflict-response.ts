@@ -1,4 +1,4 @@
-import { differences } from '@env-cli/environments';
+import { differences, noLaterSecrets } from '@env-cli/environments';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import { decodeUtf8, equalBytes } from '@env-cli/support';
 import { ProtoWriter, RegionsGetConflictResponseSchema as schema } from '@env-cli/wire';
@@ -9,7 +9,6 @@ import { writeVariableChange } from '../../../calls/responses/change-writer.ts';
 import type { ValueView } from '../../../calls/responses/environment-writer.ts';
 import { writeLinks } from '../../../calls/responses/link-writer.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
-import { noLaterSecrets } from '../../../calls/secrets/later-secrets.ts';
 import { plaintextOf } from '../../../calls/secrets/secrets.ts';
 import { conflictMessage } from './conflict-pages.ts';
 import type { LostState } from './lost-state.ts';

@@ -1,10 +1,9 @@
-import { getEnvironment } from '@env-cli/environments';
-import type { EnvironmentReader } from '@env-cli/keyspace';
-import { type Conflict, type Federation, placedAt } from '@env-cli/regions';
+import { getEnvironment, history, type IsLaterSecret, laterSecretsAt } from '@env-cli/environments';
+import type { EnvironmentReader, Revision } from '@env-cli/keyspace';
+import { type Conflict, type Federation, includesWrite, originOf, placedAt } from '@env-cli/regions';
 
 import type { Snapshot } from '../../../calls/reads/snapshot.ts';
 import { lackOf } from '../../../calls/regions/placed-names.ts';
-import { type IsLaterSecret, SecretHistory } from '../../../calls/secrets/later-secrets.ts';
 
 /** A conflict with the state that has replaced it. */
 export interface LostState {
@@ -34,10 +33,18 @@ export function lostStateOf(
   const reveals = rights.allows('reveal', conflict);
   // Without the changes since the lost write, any of its values can have become a secret.
   if (!reveals && (isCompacted || isRemote)) return { conflict, present, remoteHome, isLaterSecret: () => true };
-  return {
-    conflict,
-    present,
-    remoteHome,
-    isLaterSecret: new SecretHistory().in(tables).at(conflict, revision, isCompacted ? 'present' : 'removed-too'),
+  const isRecorded = laterSecretsAt(tables, conflict, revision, isCompacted ? 'present' : 'recorded');
+  if (reveals || conflict.lostKeys !== undefined) return { conflict, present, remoteHome, isLaterSecret: isRecorded };
+  // A fill has replaced the state, and can have skipped a mark. That cannot concern a value which the home never had.
+  const isPossible = laterSecretsAt(tables, conflict, revision, 'possible');
+  const isLost = (upTo: Revision): boolean => {
+    const page = history(tables, { namespace, name, upTo, rowsMax: 1, bytesMax: 1 });
+    const change = page.kind === 'page' ? page.changes[0] : undefined;
+    if (change === undefined || placed === null) return false;
+    const origin = originOf(federation!, placed.placement, { ...change.head, properties: change.propertiesAfter });
+    return origin.region === conflict.origin.region && !includesWrite(placed.placement.tenure.lineage, origin);
   };
+  const isLaterSecret: IsLaterSecret = (variable) =>
+    isPossible(variable) && (isRecorded(variable) || variable.origin !== '' || !isLost(variable.changedRevision));
+  return { conflict, present, remoteHome, isLaterSecret };
 }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import { changesAfter } from '@env-cli/environments';
+import { changesAfter, type LaterSecrets } from '@env-cli/environments';
 import { type ChangeReader, toRevision } from '@env-cli/keyspace';
 import {
   type Federation,
@@ -20,7 +20,6 @@ import { Refused } from '../../../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../../../calls/requests/service-definition.ts';
 import type { ValueView } from '../../../../calls/responses/environment-writer.ts';
-import type { LaterSecrets } from '../../../../calls/secrets/later-secrets.ts';
 import { holderUnreached, rangesShape } from '../../spanning/slot-calls.ts';
 import { relationOf, type WatchScope } from '../scope.ts';
 import { SharedChange } from '../shared-change.ts';

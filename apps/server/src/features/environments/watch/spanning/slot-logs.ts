@@ -1,4 +1,5 @@
 import { create, toBinary } from '@bufbuild/protobuf';
+import { SecretHistory } from '@env-cli/environments';
 import type { ChangeReader } from '@env-cli/keyspace';
 import { ownRegion, regionNumbered } from '@env-cli/regions';
 import { ChangeSchema, Environments, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
@@ -13,7 +14,6 @@ import type { MemberRegion } from '../../../../calls/regions/region.ts';
 import { withheldBy } from '../../../../calls/regions/withheld-rights.ts';
 import type { Encoded } from '../../../../calls/requests/service-definition.ts';
 import { type ValueView, viewOf } from '../../../../calls/responses/environment-writer.ts';
-import { SecretHistory } from '../../../../calls/secrets/later-secrets.ts';
 import { callHolder, requestedSlots, type SpanningParts, strongRead } from '../../spanning/slot-calls.ts';
 import { scopeOf, type WatchScope } from '../scope.ts';
 import { demandOfWatch } from '../watch-rights.ts';
