@@ -48,7 +48,7 @@ export interface Finding {
   /** Empty if the finding is about the whole environment. */
   readonly variable: string;
   /** `expiring` (within 14 days) and `age-unknown` (the history is too short) are warnings. */
-  readonly kind: 'violation' | 'frozen' | 'old' | 'expired' | 'expiring' | 'age-unknown';
+  readonly kind: 'violation' | 'frozen' | 'frozen-dependent' | 'pending' | 'old' | 'expired' | 'expiring' | 'age-unknown';
   /** The schema with the rule. Empty if there is none. */
   readonly policy: string;
   /** Contains no value of a variable. */
@@ -97,6 +97,8 @@ export interface Doubt extends Omit<Finding, 'kind'> {
 
 const findingKinds: Readonly<Record<number, Finding['kind']>> = {
   [FindingKind.FROZEN]: 'frozen',
+  [FindingKind.FROZEN_DEPENDENT]: 'frozen-dependent',
+  [FindingKind.PENDING]: 'pending',
   [FindingKind.OLD]: 'old',
   [FindingKind.EXPIRED]: 'expired',
   [FindingKind.EXPIRING]: 'expiring',

@@ -10,8 +10,9 @@ import { namePrefix, namespaceOf, scopeNames } from '../../calls/requests/reques
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { isFolder } from '../../calls/rights/demand.ts';
-import { requirePolicyControl } from '../../calls/rights/policy-demands.ts';
+import { requireFreePolicyName } from '../../calls/rights/policy-demands.ts';
 import { EnvironmentCheck } from './environment-check.ts';
+import { hiddenDependentFindings } from './link-findings.ts';
 
 /**
  * Creates the response to `Policies.Check`. One environment can have seconds of work, so a page can end within it. A position consists
@@ -29,7 +30,7 @@ export function respondToCheck(
   if ((request.options?.revision ?? 0n) !== 0n) throw invalid('options.revision', 'must be 0: policies have no history');
   const policies = new PolicySet(tables);
   if (candidate !== null)
-    requirePolicyControl(rights, namespace, policies.find(namespace, candidate.name, candidate.scope)?.scope ?? null);
+    requireFreePolicyName(rights, namespace, policies.find(namespace, candidate.name, candidate.scope)?.scope ?? null);
   const scope: PageScope = { method: 'Policies.Check', request: [namespace, names, candidate?.name ?? ''] };
   const [after = '', begun = '', policy = '', variable = ''] =
     request.pageToken === '' ? [] : decodePageToken(issuer, scope, request.pageToken).after.split(' ');
@@ -58,5 +59,7 @@ export function respondToCheck(
     for (const step of check.steps(environment, environment.name === begun ? { policy, variable } : null))
       if (work.isUsedUp) return respond(at, [finished, environment.name, step.policy, step.variable].join(' '));
   }
+  if (page.next === null && candidate === null && names === '')
+    check.findings.push(...hiddenDependentFindings(snapshot, namespace));
   return respond(page.environments.length, page.next);
 }

@@ -5,7 +5,6 @@ import {
   type Policy,
   type PolicySet,
   problemOfViolation,
-  readFrozen,
   type VariableRule,
   violationOfPresence,
   violationOfValue,
@@ -14,12 +13,12 @@ import { type EnvironmentReader, partsOf, type Variable } from '@env-cli/keyspac
 import { FindingKind, type FindingSchema } from '@env-cli/wire';
 
 import { addOrigins } from '../../calls/audit/secret-origins.ts';
-import { problemOfFailure } from '../../calls/errors/link-problems.ts';
 import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { ValueHistory } from '../../calls/reads/value-history.ts';
 import { resolvedTextOf } from '../../calls/secrets/secrets.ts';
 import { matchesPattern } from '../../calls/writes/patterns.ts';
+import { linkFinding } from './link-findings.ts';
 import { stepsOfPolicy } from './policy-messages.ts';
 import { type Problem, problemOfAge, problemOfExpiry, writeTimeOf } from './value-age.ts';
 import { doubtOf } from './value-doubts.ts';
@@ -40,7 +39,7 @@ interface CheckSettings {
 }
 
 /** The work in the steps of `PageWork`. That of a byte is for the slowest pattern. */
-const stepsPer = { decryption: 10, compilation: 200, matchedByte: 12 } as const;
+const stepsPer = { links: 20, decryption: 10, compilation: 200, matchedByte: 12 } as const;
 
 /** Collects the findings of one page. */
 export class EnvironmentCheck {
@@ -67,13 +66,10 @@ export class EnvironmentCheck {
     for (const cursor = environment.variables(); cursor.next();) variables.set(cursor.name, cursor.variable());
 
     if (candidate === null && (last === null || last.policy === '')) {
-      const failure = last === null ? readFrozen(this.#snapshot.tables, environment.namespace, environment.name) : null;
-      if (failure !== null)
-        this.#add(
-          environment,
-          { policy: '', variable: failure.variable },
-          { kind: FindingKind.FROZEN, problem: problemOfFailure(failure) },
-        );
+      if (last === null) {
+        if (!environment.properties.isEmpty) work.steps += stepsPer.links;
+        this.#add(environment, { policy: '', variable: '' }, linkFinding(this.#snapshot.tables, environment));
+      }
       for (const { name, details } of variables.values()) {
         const step = { policy: '', variable: name };
         if (!details?.expireMs || isDone(step)) continue;
