@@ -120,3 +120,4 @@ export { problemOfViolation, type SchemaViolation, violationOfPresence, violatio
 export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from './policies/value-check.ts';
 export { refillReason } from './secrets/history-gaps.ts';
 export { type IsLaterSecret, type LaterSecrets, laterSecretsAt, noLaterSecrets, SecretHistory } from './secrets/later-secrets.ts';
+export { deliveryFactsOf } from './mirrors/delivery-facts.ts';

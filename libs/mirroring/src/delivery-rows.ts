@@ -27,12 +27,14 @@ export interface Failed {
   readonly detail: Uint8Array;
 }
 
-/** A row of `deliveries`. At least one of the two fields is set. */
+/** A row of `deliveries`. At least one of the fields is set. */
 export interface DeliveryRow {
   /** Null: nothing was delivered yet. */
   readonly delivered: Delivered | null;
   /** Null: no delivery failed since. */
   readonly failed: Failed | null;
+  /** The home has left this region, and the target can keep objects that the mirror no longer updates. Feature level 5. */
+  readonly isAbandoned?: true;
 }
 
 /** A row and its environment. */
@@ -43,10 +45,12 @@ export interface EnvironmentDelivery extends DeliveryRow {
 const format = 1;
 const deliveredFlag = 0x01;
 const failedFlag = 0x02;
+const abandonedFlag = 0x04;
 
-/** Writes the format, the flags (1 delivered, 2 failed), then the fields that are set. */
-function encodeDelivery({ delivered, failed }: DeliveryRow): Uint8Array {
-  const writer = new ByteWriter(128).u8(format).u8((delivered === null ? 0 : deliveredFlag) | (failed === null ? 0 : failedFlag));
+/** Writes the format, the flags (1 delivered, 2 failed, 4 abandoned), then the fields that are set. */
+function encodeDelivery({ delivered, failed, isAbandoned }: DeliveryRow): Uint8Array {
+  const flags = (delivered === null ? 0 : deliveredFlag) | (failed === null ? 0 : failedFlag) | (isAbandoned ? abandonedFlag : 0);
+  const writer = new ByteWriter(128).u8(format).u8(flags);
   if (delivered !== null) {
     writer
       .varint(delivered.revision)
@@ -68,7 +72,7 @@ function decodeDelivery(bytes: Uint8Array): DeliveryRow {
     failed: (flags & failedFlag) === 0 ? null : readFailed(reader),
   };
   reader.end();
-  return row;
+  return (flags & abandonedFlag) === 0 ? row : { ...row, isAbandoned: true };
 }
 
 function readDelivered(reader: ByteReader): Delivered {

@@ -10,13 +10,22 @@ export {
   readDeliveries,
   readDelivery,
 } from './delivery-rows.ts';
-export { type MirrorPhase, mirrorPhases, type MirrorRow } from './mirror-row.ts';
+export { custodyOf, type MirrorPhase, mirrorPhases, type MirrorRow } from './mirror-row.ts';
 export { type MirrorCache, mirrorsCeiling, readMirror, readMirrors } from './mirror-rows.ts';
-export { type MirrorObstacle, obstacleOf, obstacleOfEnvironment } from './mirror-obstacle.ts';
-export { type MirrorSyncState, syncStateOf, syncStateOfEnvironment } from './mirror-sync-state.ts';
+export { type CustodyChange, custodyLevel, readCustodyChange, writeCustodyChange } from './custody-change.ts';
+export {
+  type DeliveryFacts,
+  type DeliveryVerdict,
+  deliveryVerdict,
+  isFenced,
+  isSettled,
+  type Obstacle,
+} from './delivery-verdict.ts';
+export { firstWithVerdict, mirrorVerdict } from './mirror-verdict.ts';
 export { type OutboxChange, MirrorState, type MirrorChangeResult, type Report } from './mirror-state.ts';
 export { type DueEnvironment, type OutboxKind, type OutboxRow, readOutbox, readOutboxRow } from './outbox-rows.ts';
-export { followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
+export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, placementOfMirror } from './region-scope.ts';
+export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { selects } from './selection.ts';
 export type { ObservedKey, ObservedTarget } from './observed.ts';

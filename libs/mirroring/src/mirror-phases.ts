@@ -24,7 +24,11 @@ export interface OutboxWriter {
   /** Whether a withdrawal of the environment is pending. */
   readonly isWithdrawalDue: (mirror: MirrorRow, environment: string) => boolean;
   readonly isResponsible: (mirror: MirrorRow, environment: string) => boolean;
-  /** Removes the outbox row and the delivery row. The target keeps its keys. */
+  /** Whether an environment is abandoned, and missing here only because this region has deleted its copy. */
+  readonly staysAbandoned: (mirror: MirrorRow, environment: string) => boolean;
+  /** Ends the deliveries of an environment. The target keeps its keys. */
+  readonly abandon: (mirror: MirrorRow, environment: string) => void;
+  /** Removes the delivery row if it is abandoned. */
   readonly forget: (mirror: MirrorRow, environment: string) => void;
 }
 
@@ -69,7 +73,7 @@ export class MirrorPhases {
 
   /** Makes a failed environment pending again: as a delivery if the mirror still selects it, otherwise as a withdrawal. */
   enqueueAgain(mirror: MirrorRow, environment: string): void {
-    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.forget(mirror, environment);
+    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.abandon(mirror, environment);
     const live = this.#live(mirror, environment);
     const selected = live !== null && selects(mirror, environment, live.labels());
     this.#outbox.enqueue(mirror, environment, selected ? 'deliver' : 'withdraw', this.#revisionOf(mirror, environment));
@@ -129,6 +133,8 @@ export class MirrorPhases {
         return this.#scanOutbox(mirror, rows, ({ environment }) => this.#outbox.dequeue(mirror, environment));
       case 'drop-delivered':
         return this.#scanDeliveries(mirror, rows, ({ environment }) => this.#deliveries.remove(mirror.id, environment));
+      case 'forget':
+        return this.#scanDeliveries(mirror, rows, ({ environment }) => this.#outbox.forget(mirror, environment));
       default:
         return unreachable(phase);
     }
@@ -186,15 +192,18 @@ export class MirrorPhases {
 
   /** Makes the withdrawal of an environment pending, unless the mirror selects the environment. */
   withdrawUnselected(mirror: MirrorRow, environment: string): void {
-    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.forget(mirror, environment);
+    if (!this.#outbox.isResponsible(mirror, environment)) return this.#outbox.abandon(mirror, environment);
     const live = this.#live(mirror, environment);
     if (live !== null && selects(mirror, environment, live.labels())) return;
+    if (this.#outbox.staysAbandoned(mirror, environment)) return this.#outbox.abandon(mirror, environment);
     this.#outbox.enqueue(mirror, environment, 'withdraw', this.#revisionOf(mirror, environment));
   }
 
   #holds(mirror: MirrorRow, environment: EnvironmentReader): boolean {
     const row = this.#deliveries.get(mirror.id, environment.name);
-    return row !== null && row.failed === null && (row.delivered?.revision ?? 0) >= environment.modifyRevision;
+    return (
+      row !== null && !row.isAbandoned && row.failed === null && (row.delivered?.revision ?? 0) >= environment.modifyRevision
+    );
   }
 
   #live(mirror: MirrorRow, environment: string): EnvironmentReader | null {

@@ -11,9 +11,11 @@ import type { MirrorDefinition } from './definition.ts';
  * - `select`: makes every selected environment pending whose newest revision the target does not hold.
  * - `withdraw-delivered`: makes withdrawals pending for delivered environments that are no longer selected.
  * - `withdraw-pending`: replaces pending deliveries by withdrawals if the environment is no longer selected.
- *   Both phases remove the rows of environments for which this region is not responsible, without a withdrawal.
+ *   Both phases remove the rows of environments for which this region is not responsible, without a withdrawal, or mark
+ *   them as abandoned.
  * - `retry`: makes failed deliveries pending again.
  * - `drop-pending`, `drop-delivered`: remove the rows of the mirror, and then the mirror.
+ * - `forget`: removes the rows of abandoned environments. Feature level 5.
  */
 export const mirrorPhases = [
   'redeliver',
@@ -23,6 +25,7 @@ export const mirrorPhases = [
   'retry',
   'drop-pending',
   'drop-delivered',
+  'forget',
 ] as const;
 
 export type MirrorPhase = (typeof mirrorPhases)[number];
@@ -48,16 +51,43 @@ export interface MirrorRow {
   readonly phases: readonly MirrorPhase[];
   /** The environment after which the current phase continues. Empty at the start of a phase. */
   readonly phaseAfter: string;
+  /** Absent until one of its fields is set, which needs feature level 5. */
+  readonly custody?: Custody;
 }
 
-const format = 1;
+/** What a mirror knows about objects at its target that it can no longer update. */
+export interface Custody {
+  /** Number of delivery rows that are abandoned. */
+  readonly abandonedCount: number;
+  /** Whether an operator has accepted abandoned objects. A scan of the target then does not report them again. */
+  readonly hasForgotten: boolean;
+  /** The highest epoch whose stamp has stopped the mirror, or 0. */
+  readonly fencedEpoch: number;
+  /** The epoch for stamps since an operator took the target back, and the time of that command. Otherwise 0. */
+  readonly takenEpoch: number;
+  readonly takenMs: number;
+}
+
+const fullCustody: Custody = { abandonedCount: 0, hasForgotten: false, fencedEpoch: 0, takenEpoch: 0, takenMs: 0 };
+
+export function custodyOf({ custody }: MirrorRow): Custody {
+  return custody ?? fullCustody;
+}
+
+export function withCustody(mirror: MirrorRow, change: Partial<Custody>): MirrorRow {
+  return { ...mirror, custody: { ...custodyOf(mirror), ...change } };
+}
+
+const plainFormat = 1;
+/** The fields of {@link Custody} follow the definition. */
+const custodyFormat = 2;
 
 /** Encodes a row of `mirrors`. Its key is namespace, a zero byte, name. */
 export function encodeMirror(mirror: MirrorRow): Uint8Array {
   let phases = 0;
   for (const phase of mirror.phases) phases |= 1 << mirrorPhases.indexOf(phase);
   const writer = new ByteWriter(256)
-    .u8(format)
+    .u8(mirror.custody === undefined ? plainFormat : custodyFormat)
     .u32(mirror.id)
     .varint(mirror.createRevision)
     .varint(mirror.modifyRevision)
@@ -68,12 +98,17 @@ export function encodeMirror(mirror: MirrorRow): Uint8Array {
     .varint(phases)
     .text(mirror.phaseAfter);
   writeDefinition(writer, mirror.definition);
+  if (mirror.custody !== undefined) {
+    const { abandonedCount, hasForgotten, fencedEpoch, takenEpoch, takenMs } = mirror.custody;
+    writer.varint(abandonedCount).u8(Number(hasForgotten)).varint(fencedEpoch).varint(takenEpoch).varint(takenMs);
+  }
   return writer.take();
 }
 
 export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== format) throw new MalformedBytes('an unknown format of a mirror');
+  const format = reader.u8();
+  if (format !== plainFormat && format !== custodyFormat) throw new MalformedBytes('an unknown format of a mirror');
   const id = reader.u32();
   const createRevision = reader.varint() as Revision;
   const modifyRevision = reader.varint() as Revision;
@@ -84,6 +119,13 @@ export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
   const phases = reader.varint();
   const phaseAfter = reader.text();
   const definition = readDefinition(reader);
+  const custody = format === custodyFormat && {
+    abandonedCount: reader.varint(),
+    hasForgotten: reader.u8() === 1,
+    fencedEpoch: reader.varint(),
+    takenEpoch: reader.varint(),
+    takenMs: reader.varint(),
+  };
   reader.end();
   return {
     id,
@@ -97,6 +139,7 @@ export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
     failedCount,
     phases: mirrorPhases.filter((_phase, place) => (phases & (1 << place)) !== 0),
     phaseAfter,
+    ...(custody && { custody }),
   };
 }
 

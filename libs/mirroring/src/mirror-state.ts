@@ -1,15 +1,16 @@
-import type { Label, Revision, StateTransaction } from '@env-cli/keyspace';
+import { type Label, readClusterIdentity, type Revision, type StateTransaction } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
-import { assert } from '@env-cli/support';
+import { assert, unreachable } from '@env-cli/support';
 
+import { type CustodyChange, custodyLevel } from './custody-change.ts';
 import type { MirrorDefinition } from './definition.ts';
 import { targetsOverlap } from './definition-codec.ts';
 import { type Delivered, type DeliveryRow, DeliveryRows, type Failed } from './delivery-rows.ts';
 import { MirrorPhases } from './mirror-phases.ts';
-import { type MirrorPhase, type MirrorRow, withPhases } from './mirror-row.ts';
+import { custodyOf, type MirrorPhase, type MirrorRow, withCustody, withPhases } from './mirror-row.ts';
 import { type MirrorCache, MirrorRows, mirrorsCeiling } from './mirror-rows.ts';
 import { type OutboxKind, OutboxRows } from './outbox-rows.ts';
-import { isResponsible, responsibilityChanges } from './region-scope.ts';
+import { canAbandon, isResponsible, mayExistElsewhere, responsibilityChanges } from './region-scope.ts';
 import { selects } from './selection.ts';
 
 /** An outbox row that a change of an environment requires. */
@@ -60,10 +61,12 @@ export class MirrorState {
       dequeue: (mirror, environment) => this.#dequeue(mirror, environment),
       isWithdrawalDue: (mirror, environment) => this.#outbox.get(mirror.id, environment)?.kind === 'withdraw',
       isResponsible: (mirror, environment) => isResponsible(mirror, caches.federation, environment),
-      forget: (mirror, environment) => {
-        if (this.#outbox.get(mirror.id, environment) !== null) this.#dequeue(mirror, environment);
-        this.#putDelivery(mirror.id, environment, this.#deliveries.get(mirror.id, environment), null);
-      },
+      staysAbandoned: (mirror, environment) =>
+        this.#isAbandoned(mirror, environment) &&
+        caches.federation !== null &&
+        mayExistElsewhere(mirror, caches.federation, environment, 0),
+      abandon: (mirror, environment) => this.#abandon(mirror, environment),
+      forget: (mirror, environment) => this.#forget(mirror, environment),
     });
   }
 
@@ -104,8 +107,10 @@ export class MirrorState {
   federationChanged(before: Federation, after: Federation): void {
     if (this.isEmpty || before.version === after.version) return;
     const changeOf = responsibilityChanges(before, after);
+    // A restored region has the rows of the homes that it had at the backup.
+    const hasRejoined = before.restoredRevision !== null && after.restoredRevision === null && this.#tracksCustody();
     for (const mirror of this.#mirrors.all()) {
-      const change = isBeingDropped(mirror) ? null : changeOf(mirror);
+      const change = isBeingDropped(mirror) ? null : (changeOf(mirror) ?? (hasRejoined ? 'lost' : null));
       if (change === null) continue;
       const gained = change === 'gained' ? (['redeliver'] as const) : [];
       this.#mirrors.put(withPhases(mirror, [...gained, 'withdraw-delivered', 'withdraw-pending']));
@@ -189,6 +194,37 @@ export class MirrorState {
     return { kind: 'done' };
   }
 
+  changeCustody(namespace: string, name: string, change: CustodyChange): MirrorChangeResult {
+    const mirror = this.#mirrors.get(namespace, name);
+    if (mirror === null) return { kind: 'not-found' };
+    if (isBeingDropped(mirror)) return { kind: 'unchanged' };
+    const { abandonedCount, fencedEpoch, takenEpoch } = custodyOf(mirror);
+    switch (change.kind) {
+      case 'fence':
+        if (change.epoch <= fencedEpoch) return { kind: 'unchanged' };
+        this.#mirrors.put(withCustody(mirror, { fencedEpoch: change.epoch }));
+        return { kind: 'done' };
+      case 'take-back': {
+        if (change.epoch <= takenEpoch) return { kind: 'unchanged' };
+        const taken = withCustody(mirror, { takenEpoch: change.epoch, takenMs: this.#transaction.progress.peopleTimeMs });
+        this.#mirrors.put(withPhases(this.#modified(taken, mirror.definition), ['redeliver', 'retry']));
+        return { kind: 'done' };
+      }
+      case 'forget':
+        // A phase can still mark rows.
+        if (abandonedCount === 0 && !mirror.phases.includes('withdraw-pending')) return { kind: 'unchanged' };
+        this.#mirrors.put(withPhases(withCustody(mirror, { hasForgotten: true }), ['forget']));
+        return { kind: 'done' };
+      case 'abandon':
+        if (custodyOf(mirror).hasForgotten || isResponsible(mirror, this.#caches.federation, change.environment))
+          return { kind: 'unchanged' };
+        this.#abandon(mirror, change.environment);
+        return { kind: 'done' };
+      default:
+        return unreachable(change);
+    }
+  }
+
   /** Applies a report that the target holds a revision. Returns false if the mirror does not exist. */
   delivered(report: Report, held: Omit<Delivered, 'revision' | 'timeMs'>): boolean {
     const mirror = this.#mirrors.byId(report.mirror);
@@ -248,6 +284,32 @@ export class MirrorState {
     this.#mirrors.flush();
   }
 
+  #tracksCustody(): boolean {
+    return (readClusterIdentity(this.#transaction.tables)?.featureLevel ?? 0) >= custodyLevel;
+  }
+
+  #isAbandoned(mirror: MirrorRow, environment: string): boolean {
+    return custodyOf(mirror).abandonedCount > 0 && this.#deliveries.get(mirror.id, environment)?.isAbandoned === true;
+  }
+
+  /** A first delivery that is pending counts too, because its call can have reached the target. */
+  #abandon(mirror: MirrorRow, environment: string): void {
+    if (this.#outbox.get(mirror.id, environment) !== null) this.#dequeue(mirror, environment);
+    const before = this.#deliveries.get(mirror.id, environment);
+    const abandoned = { delivered: before?.delivered ?? null, failed: null, isAbandoned: true } as const;
+    this.#putDelivery(
+      mirror.id,
+      environment,
+      before,
+      canAbandon(mirror, environment) && this.#tracksCustody() ? abandoned : null,
+    );
+  }
+
+  #forget(mirror: MirrorRow, environment: string): void {
+    if (this.#isAbandoned(mirror, environment))
+      this.#putDelivery(mirror.id, environment, this.#deliveries.get(mirror.id, environment), null);
+  }
+
   #modified(mirror: MirrorRow, definition: MirrorDefinition): MirrorRow {
     const { progress } = this.#transaction;
     progress.mirrorsVersion++;
@@ -266,6 +328,7 @@ export class MirrorState {
 
   #enqueue(mirror: MirrorRow, environment: string, kind: OutboxKind, revision: Revision): void {
     const { peopleTimeMs } = this.#transaction.progress;
+    this.#forget(mirror, environment);
     const isNew = this.#outbox.put(mirror.id, environment, { kind, revision, timeMs: peopleTimeMs, index: this.#index });
     if (isNew) this.#count(mirror.id, { pending: 1 });
   }
@@ -288,6 +351,10 @@ export class MirrorState {
     else if (before !== null) this.#deliveries.remove(id, environment);
     const failed = (after?.failed == null ? 0 : 1) - (before?.failed == null ? 0 : 1);
     if (failed !== 0) this.#count(id, { failed });
+    const abandoned = (after?.isAbandoned ? 1 : 0) - (before?.isAbandoned ? 1 : 0);
+    if (abandoned === 0) return;
+    const mirror = this.#mirrors.byId(id)!;
+    this.#mirrors.put(withCustody(mirror, { abandonedCount: custodyOf(mirror).abandonedCount + abandoned }));
   }
 
   #count(id: number, { pending = 0, failed = 0 }: { readonly pending?: number; readonly failed?: number }): void {

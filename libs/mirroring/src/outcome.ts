@@ -26,7 +26,7 @@ export type Outcome =
   | { readonly kind: 'done'; readonly status: DeliveryStatus }
   | { readonly kind: 'retry'; readonly afterMs: number; readonly status: DeliveryStatus }
   | { readonly kind: 'failed'; readonly status: DeliveryStatus }
-  | { readonly kind: 'stop'; readonly status: DeliveryStatus };
+  | { readonly kind: 'stop'; readonly epoch: number; readonly status: DeliveryStatus };
 
 /** The reason why a delivery has no plan. */
 export type NoPlan = Exclude<Plan, { kind: 'plan' }>;
@@ -58,7 +58,7 @@ export function outcomeOfNoPlan(stopped: NoPlan, attempt: Attempt): Outcome {
       return next([{ class: 'unavailable', message, retryAfterMs: null }], status, attempt);
     }
     case 'higher-epoch':
-      return { kind: 'stop', status: statusOfAll('BLOCKED_BY_POLICY', message) };
+      return { kind: 'stop', epoch: stopped.epoch, status: statusOfAll('BLOCKED_BY_POLICY', message) };
     case 'newer-revision':
       return next([{ class: 'conflict', message, retryAfterMs: null }], statusOfAll('PENDING', message), attempt);
     default:
@@ -76,7 +76,7 @@ export function problemOf(stopped: NoPlan): string {
         return `a later home wrote ${stopped.key}, and this region has not learned of the move. Check \`env-cli region status\``;
       return (
         `epoch ${stopped.epoch} of this cluster wrote ${stopped.key}. This cluster has an earlier epoch, because it was restored ` +
-        'elsewhere, and must not write to this target. Delete this mirror with --abandon, or stop this cluster'
+        'elsewhere, and must not write to this target. Stop this cluster, or stop the other one and run `env-cli mirror take-back`'
       );
     case 'newer-revision':
       return `${stopped.key} already holds revision ${stopped.revision}, which is newer than the revision of this delivery`;

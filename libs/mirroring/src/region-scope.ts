@@ -35,6 +35,11 @@ function isResponsibleFor({ definition: { regions } }: Mirror, federation: Feder
   return regions === 'copies' ? federation.restoredRevision === null : isHome(federation, placed);
 }
 
+/** Whether the objects of a name are abandoned if the mirror is not responsible for it. With `follow-home`, the next home owns them. */
+export function canAbandon({ definition, deleting }: MirrorRow, environment: string): boolean {
+  return !deleting && definition.regions !== 'follow-home' && environment.startsWith(definition.prefix);
+}
+
 /** The placement that contains the prefix of a mirror, or else the last removed one that did. */
 export function placementOfMirror({ namespace, definition: { prefix } }: Mirror, federation: Federation): Placed | null {
   return (

@@ -135,7 +135,7 @@ const noneDelivered: Job['delivered'] = new Set();
 
 type JobHead = Pick<Job, 'cause' | 'revision' | 'enqueuedIndex' | 'failedBefore' | 'deliveredRevision' | 'isInherited'>;
 
-async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {
+export async function snapshotOf(context: DeliveryContext, environment: string): Promise<DeliverySnapshot> {
   try {
     return await context.snapshots.snapshot(environment);
   } catch (cause) {

@@ -1,4 +1,4 @@
-import { type DeliveryStatus, statusOfAll } from '@env-cli/mirroring';
+import { type CustodyChange, type DeliveryStatus, statusOfAll } from '@env-cli/mirroring';
 import { type BrokenInvariant, encodeUtf8 } from '@env-cli/support';
 
 import { Budget } from './budget.ts';
@@ -29,6 +29,8 @@ export class MirrorLeadership {
   readonly #priority: WritePriority;
   readonly #rateLimiters: RateLimiters;
   readonly #workers = new Map<number, MirrorWorker>();
+  /** The mirrors whose target an operator took back, until their next worker starts. */
+  readonly #takenBack = new Set<number>();
   /** Mirrors without a worker: their target could not be opened, or their owner lacks a right. */
   readonly #openFailures = new Map<number, { readonly mirror: MirrorRecord; readonly status: DeliveryStatus }>();
   /** Mirror workers of this and earlier terms that are stopping, until their last call has ended. */
@@ -182,6 +184,7 @@ export class MirrorLeadership {
       const worker = this.#workers.get(mirror.id);
       const known = worker?.mirror ?? this.#openFailures.get(mirror.id)?.mirror;
       if (known !== undefined && isSame(known, mirror)) continue;
+      if (known?.takenEpoch !== mirror.takenEpoch) this.#takenBack.add(mirror.id);
       if (worker !== undefined) this.#stopWorker(mirror.id);
       const stopping = this.#stopping.get(mirror.id);
       if (stopping === undefined) this.#startWorker(mirror, takeover);
@@ -203,11 +206,12 @@ export class MirrorLeadership {
 
   #startWorker(mirror: MirrorRecord, isNewLeader: boolean): void {
     const { source, imports, open, host, limits } = this.#options;
-    const { home } = mirror;
-    const cluster = home ?? this.#options.cluster;
+    const { home, takenEpoch = 0 } = mirror;
+    const own = this.#options.cluster;
+    const cluster = home ?? { ...own, epoch: Math.max(own.epoch, takenEpoch) };
     const hash = home === undefined ? this.#options.hash : hashOfEpoch(this.#options.hash, home.epoch);
-    // Calls of an earlier home can be running, like those of an earlier leader.
-    const takeover = isNewLeader || home !== undefined;
+    // Calls of an earlier home or of a restored cluster can be running, like those of an earlier leader.
+    const takeover = this.#takenBack.delete(mirror.id) || isNewLeader || home !== undefined;
     const observer = this.#observer;
     const { definition, namespace, id, missingRight } = mirror;
     this.#openFailures.delete(id);
@@ -231,6 +235,7 @@ export class MirrorLeadership {
         priority: this.#priority,
         rateLimiters: this.#rateLimiters,
         reports: this.#reports,
+        record: (change: CustodyChange) => this.#options.reports.record(mirror, change),
         observer,
         schedule,
         onBroken: this.#onBroken,
@@ -295,7 +300,7 @@ function isSame(a: MirrorRecord, b: MirrorRecord): boolean {
   // Other fields, such as counts of rows, change with every delivery.
   const { namespace, deleting, missingRight } = a;
   if (namespace !== b.namespace || deleting !== b.deleting || missingRight !== b.missingRight) return false;
-  return JSON.stringify([a.definition, a.home]) === JSON.stringify([b.definition, b.home]);
+  return JSON.stringify([a.definition, a.home, a.takenEpoch]) === JSON.stringify([b.definition, b.home, b.takenEpoch]);
 }
 
 /** No earlier stamp matches these hashes, not even one of this region. So every key gets the stamp that stops earlier homes. */

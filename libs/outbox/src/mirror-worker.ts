@@ -1,4 +1,12 @@
-import { applyDeleteBrake, deletesOf, type DeliveryStatus, type Outcome, type Plan, statusOfAll } from '@env-cli/mirroring';
+import {
+  applyDeleteBrake,
+  type CustodyChange,
+  deletesOf,
+  type DeliveryStatus,
+  type Outcome,
+  type Plan,
+  statusOfAll,
+} from '@env-cli/mirroring';
 import { BrokenInvariant } from '@env-cli/support';
 
 import {
@@ -8,6 +16,7 @@ import {
   type Job,
   jobOf,
   planOf,
+  snapshotOf,
   SourceUnavailable,
 } from './attempt.ts';
 import { DeleteBrake } from './delete-brake.ts';
@@ -57,6 +66,8 @@ export interface MirrorWorkerOptions extends DeliveryContext {
   readonly priority: WritePriority;
   readonly rateLimiters: RateLimiters;
   readonly reports: ReportQueue;
+  /** See `ReportSink.record`. */
+  readonly record: (change: CustodyChange) => Promise<boolean>;
   readonly observer: OutboxObserver;
   /** Called when a delivery can start. */
   readonly schedule: () => void;
@@ -141,7 +152,7 @@ export class MirrorWorker {
       this.#open = true;
       options.schedule();
     });
-    this.#scan.scanAfterTakeover({ followsHome: mirror.home !== undefined });
+    this.#scan.scanAfterTakeover({ hadOtherWriter: mirror.home !== undefined || mirror.takenEpoch !== undefined });
   }
 
   get mirror(): MirrorRecord {
@@ -299,7 +310,10 @@ export class MirrorWorker {
     }
     // The row was seen while its report was in progress. It no longer exists, so nothing is pending.
     const isRequested = earlier !== null || this.#comparisons.has(environment);
-    if (job === null) return null;
+    if (job === null) {
+      if (this.#comparisons.has(environment)) await this.#recordIfAbandoned(environment);
+      return null;
+    }
     if (job.cause !== 'due' && !isRequested) {
       budget.release(job.valueBytes);
       return null;
@@ -350,6 +364,7 @@ export class MirrorWorker {
         if (job.cause === 'leftover' || (job.cause === 'compare' && job.failedBefore)) return;
         break;
       case 'stop':
+        if (this.#stopped === null) void this.#recordFence(outcome.epoch);
         this.#stopped = outcome.status;
         return observer.alarm({ mirror, reason: outcome.status.reason });
     }
@@ -357,6 +372,17 @@ export class MirrorWorker {
     if (await reports.add(report)) return;
     // The next attempt finds the target up to date and sends the report again.
     this.#retryLater(environment, { revision, attempts: attempts - 1, status: report.status }, retryWaitMs);
+  }
+
+  /** Only a scan finds the objects that a move left below feature level 5. The next scan repeats a failed proposal. */
+  async #recordIfAbandoned(environment: string): Promise<void> {
+    const { isUnrecorded } = await snapshotOf(this.#options, environment);
+    if (isUnrecorded) await this.#options.record({ kind: 'abandon', environment });
+  }
+
+  async #recordFence(epoch: number): Promise<void> {
+    if ((await this.#options.record({ kind: 'fence', epoch })) || !this.#open) return;
+    this.#after(retryWaitMs, () => void this.#recordFence(epoch));
   }
 
   #observe(environment: string, { job, attempted, attempts, elapsedMs }: FinishedAttempt): void {

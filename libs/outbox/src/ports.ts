@@ -1,5 +1,5 @@
 import type { Revision } from '@env-cli/keyspace';
-import type { DeliveryStatus, MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
+import type { CustodyChange, DeliveryStatus, MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
 
 import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.ts';
 
@@ -42,6 +42,8 @@ export interface MirrorRecord {
   readonly missingRight?: string;
   /** Only for a mirror that follows the home: the id of the federation and the epoch of the home, for its stamps. */
   readonly home?: { readonly clusterId: string; readonly epoch: number };
+  /** Set if an operator took the target back. Stamps have this epoch, unless that of the cluster is higher. */
+  readonly takenEpoch?: number;
 }
 
 /** The pending work for an environment. */
@@ -74,6 +76,8 @@ export interface DeliverySnapshot {
   readonly content: EnvironmentContent | null;
   /** Set if the target can still hold values of an earlier home. They are not drift, even below the stamp of an interrupted write. */
   readonly isInherited?: boolean;
+  /** Set if objects at the target would be abandoned, and the cluster does not know of any. */
+  readonly isUnrecorded?: boolean;
 }
 
 /** The content of an environment for a mirror. An error while reading it is `failed`, never `absent`. */
@@ -117,6 +121,8 @@ export interface ReportSink {
    * the next attempt finds the target up to date. The state machine ignores reports of earlier terms.
    */
   propose(term: number, reports: readonly DeliveryReport[]): Promise<void>;
+  /** Records that a mirror cannot update objects at its target. Resolves with false if that is not possible now. */
+  record(mirror: MirrorRecord, change: CustodyChange): Promise<boolean>;
 }
 
 /** Changes that another program made at a target, for a write to the environment. */

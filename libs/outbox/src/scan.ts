@@ -40,12 +40,12 @@ export class Scan {
   }
 
   /** Calls of the previous leader can still be running. They end within the time limit of a call. */
-  scanAfterTakeover({ followsHome }: { readonly followsHome: boolean }): void {
+  scanAfterTakeover({ hadOtherWriter }: { readonly hadOtherWriter: boolean }): void {
     const { target } = this.#options;
     this.#recentDeliveries = new Set();
     // The target of this member is another directory, so the reports of the previous leader do not describe it.
-    // A new home finds the withdrawals that were pending at the earlier one only at the target.
-    if (target.perMember || followsHome) this.#after(target.callMsMax, () => this.#run(() => this.#scanAll()));
+    // Only the target shows what an earlier home or a restored cluster has left there.
+    if (target.perMember || hadOtherWriter) this.#after(target.callMsMax, () => this.#run(() => this.#scanAll()));
     this.#after(3 * target.callMsMax, () => this.#run(() => this.#scanRecent()));
   }
 

@@ -109,7 +109,8 @@ export interface ClusterStatus {
  * - `space-low`: the state uses 80 % of the quota.
  * - `emergency-access`: an operator with access to the disk of this member became an administrator.
  * - `audit-deleted-early`: this member deleted audit records before `audit.keep_time`, because they exceeded `audit.keep_size`.
- * - `frozen`: the leader could not resolve a dependent, which keeps its earlier content.
+ * - `frozen`: a dependent cannot be resolved, and keeps its earlier values.
+ * - `mirror-abandoned`, `mirror-fenced`: a mirror no longer updates its target. These end with their causes, and cannot be cleared.
  * - `unknown`: an alarm that this client does not know.
  */
 export type AlarmKind =
@@ -120,6 +121,8 @@ export type AlarmKind =
   | 'emergency-access'
   | 'audit-deleted-early'
   | 'frozen'
+  | 'mirror-abandoned'
+  | 'mirror-fenced'
   | 'unknown';
 
 /** A problem that needs an operator. It stays active until it is cleared. */
@@ -143,10 +146,12 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
   [WireAlarmKind.EMERGENCY_ACCESS]: 'emergency-access',
   [WireAlarmKind.AUDIT_DELETED_EARLY]: 'audit-deleted-early',
   [WireAlarmKind.FROZEN]: 'frozen',
+  [WireAlarmKind.MIRROR_ABANDONED]: 'mirror-abandoned',
+  [WireAlarmKind.MIRROR_FENCED]: 'mirror-fenced',
 };
 
 /** The alarm kinds that can be cleared. */
-export const alarmKinds: readonly AlarmKind[] = Object.values(alarmNames);
+export const alarmKinds: readonly AlarmKind[] = Object.values(alarmNames).filter((kind) => !kind.startsWith('mirror-'));
 
 /** The status of a member, or the reason why it is missing. */
 export interface MemberReport {

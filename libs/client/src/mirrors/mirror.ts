@@ -74,6 +74,12 @@ export interface Mirror extends Required<Omit<MirrorDefinition, 'regions'>> {
   readonly owner: string;
   /** The right that the owner lacks. Until the owner has it, the mirror delivers nothing. Empty if no right is missing. */
   readonly missingRight: string;
+  /** Number of environments whose objects the mirror no longer updates, because their home has left this region. Absent for 0. */
+  readonly abandonedCount?: number;
+  /** Set if the mirror has stopped, because a restored cluster or a later home wrote to its target. */
+  readonly fenced?: boolean;
+  /** Set if the target lacks changes for a reason that no other field shows, such as a frozen dependent or an incomplete copy. */
+  readonly behind?: boolean;
 }
 
 /** The state of a delivery. */
@@ -105,13 +111,15 @@ export interface EnvironmentDelivery {
 
 /** A mirror that cannot deliver without an operator. */
 export interface StuckMirror {
+  /** `(hidden)` for a mirror that you cannot see. Empty with the reason `unchecked`. */
   readonly mirror: string;
   /**
    * `dead-letter`: the delivery of `environment` failed permanently. Fix the cause in `error`, and call `mirrors.retry` or write
    * the environment again. `paused`: call `mirrors.resume`. `owner-lacks-right`: give the owner the right in `error`, or call
-   * `mirrors.update` to become the owner. `unknown`: a reason that this client does not know.
+   * `mirrors.update` to become the owner. `abandoned`, `fenced`, `frozen`: see `error`. `unchecked`: only a warning that an
+   * earlier home did not report its mirrors. `unknown`: a reason that this client does not know.
    */
-  readonly reason: 'dead-letter' | 'paused' | 'owner-lacks-right' | 'unknown';
+  readonly reason: 'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'unknown';
   /** The first failed environment by name. If it is empty, `mirrors.status` lists the failed environments. */
   readonly environment: string;
   /** The delivery state of that environment; `unknown` if `environment` is empty. */
@@ -205,6 +213,9 @@ export function mirrorOf(mirror: WireMirror): Mirror {
     failedCount: numberOf(mirror.failedCount),
     owner: mirror.owner,
     missingRight: mirror.missingRight,
+    ...(mirror.abandonedCount > 0n && { abandonedCount: numberOf(mirror.abandonedCount) }),
+    ...(mirror.fenced && { fenced: true }),
+    ...(mirror.behind && { behind: true }),
     ...(mirror.regions === WireRegions.COPIES && { regions: 'copies' }),
     ...(mirror.regions === WireRegions.FOLLOW_HOME && { regions: 'follow-home', standby: mirror.standby }),
   };
@@ -247,6 +258,10 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
   [WireStuckReason.DEAD_LETTER]: 'dead-letter',
   [WireStuckReason.PAUSED]: 'paused',
   [WireStuckReason.OWNER_LACKS_RIGHT]: 'owner-lacks-right',
+  [WireStuckReason.ABANDONED]: 'abandoned',
+  [WireStuckReason.FENCED]: 'fenced',
+  [WireStuckReason.FROZEN]: 'frozen',
+  [WireStuckReason.UNCHECKED]: 'unchecked',
 };
 
 export function stuckMirrorOf({ mirror, reason, environment, state, error }: WireStuckMirror): StuckMirror {

@@ -89,6 +89,8 @@ export interface MirrorWaitAnswer {
   readonly behind: readonly string[];
   /** The mirrors of `behind` that need an operator. They ended the wait at once. */
   readonly stuck: readonly StuckMirror[];
+  /** The mirrors that follow a home in another region. The wait says nothing about their targets. Absent if there are none. */
+  readonly standby?: readonly string[];
 }
 
 /** Additional time for the response after the wait, in milliseconds. */
@@ -212,7 +214,24 @@ export class Mirrors {
     options: CallOptions & { readonly environment?: string } = {},
   ): Promise<{ readonly header: Header; readonly changed: boolean }> {
     const { environment = '' } = options;
-    const request = create(MirrorsRetryRequestSchema, { namespace: this.#calls.namespace(options), name, environment });
+    return await this.#retry({ name, environment }, options);
+  }
+
+  /** Takes the target back from a cluster that was restored from a backup of this one, and delivers all environments again. */
+  async takeBack(name: string, options: CallOptions = {}): Promise<{ readonly header: Header; readonly changed: boolean }> {
+    return await this.#retry({ name, takeBack: true }, options);
+  }
+
+  /** Stops reporting abandoned environments. Their objects stay at the target. `changed` is false if there were none. */
+  async forget(name: string, options: CallOptions = {}): Promise<{ readonly header: Header; readonly changed: boolean }> {
+    return await this.#retry({ name, forgetAbandoned: true }, options);
+  }
+
+  async #retry(
+    fields: { readonly name: string; readonly environment?: string; readonly takeBack?: true; readonly forgetAbandoned?: true },
+    options: CallOptions,
+  ): Promise<{ readonly header: Header; readonly changed: boolean }> {
+    const request = create(MirrorsRetryRequestSchema, { namespace: this.#calls.namespace(options), ...fields });
     const response = await this.#calls.unary(Service.method.retry, request, this.#calls.bounds(options), idempotent);
     return { header: headerOf(response.header), changed: response.changed };
   }
@@ -247,7 +266,12 @@ export class Mirrors {
     });
     const bounds = boundsFrom(timeoutMs + waitMarginMs, options.signal, activeTraceparent());
     const response = await this.#calls.unary(Service.method.wait, request, bounds, { repeatable: 'repeatable', began: -1 });
-    return { header: headerOf(response.header), behind: response.behind, stuck: response.stuck.map(stuckMirrorOf) };
+    return {
+      header: headerOf(response.header),
+      behind: response.behind,
+      stuck: response.stuck.map(stuckMirrorOf),
+      ...(response.standby.length > 0 && { standby: response.standby }),
+    };
   }
 }
 

@@ -24,6 +24,7 @@ export const isCausedByCalls = {
   'pause-mirror': true,
   'delete-mirror': true,
   'retry-mirror': true,
+  'change-custody': true,
   delivered: false,
   withdrawn: false,
   'delivery-failed': false,

@@ -138,6 +138,7 @@ export class CommandApplier {
       case 'update-mirror':
       case 'pause-mirror':
       case 'delete-mirror':
+      case 'change-custody':
       case 'retry-mirror':
         return this.#mirrorCommands.define(command, body, { limits, featureLevel: identity?.featureLevel ?? 0 });
       case 'delivered':

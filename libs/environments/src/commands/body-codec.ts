@@ -10,7 +10,7 @@ import {
   secretHashBytes,
   sessionIdBytes,
 } from '@env-cli/keyspace';
-import { readDefinition, writeDefinition } from '@env-cli/mirroring';
+import { readCustodyChange, readDefinition, writeCustodyChange, writeDefinition } from '@env-cli/mirroring';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
 import { readPolicy, writePolicy } from '../policies/policy.ts';
@@ -70,6 +70,7 @@ export const bodyKinds = [
   'resolve',
   'set-policy',
   'take-policies',
+  'change-custody',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -114,6 +115,9 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       return;
     case 'retry-mirror':
       writer.text(body.mirror).text(body.environment ?? '');
+      return;
+    case 'change-custody':
+      writeCustodyChange(writer.text(body.mirror), body.change);
       return;
     case 'pause-mirror':
       writer.text(body.mirror).u8(body.paused ? 1 : 0);
@@ -270,6 +274,8 @@ export function readBody(reader: ByteReader): CommandBody {
       const environment = reader.text();
       return { kind, mirror, environment: environment === '' ? null : environment };
     }
+    case 'change-custody':
+      return { kind, mirror: reader.text(), change: readCustodyChange(reader) };
     case 'pause-mirror':
       return { kind, mirror: reader.text(), paused: reader.u8() === 1 };
     case 'delivered':

@@ -1,6 +1,6 @@
 import type { AccessEdit } from '@env-cli/access';
 import type { MemberIdentity, Revision, VariableValue } from '@env-cli/keyspace';
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import type { CustodyChange, MirrorDefinition } from '@env-cli/mirroring';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { Policy } from '../policies/policy.ts';
@@ -147,6 +147,8 @@ export type CommandBody =
   | { readonly kind: 'delete-mirror'; readonly mirror: string; readonly abandon: boolean }
   /** Enqueues failed deliveries again: one environment, or all if `environment` is null. */
   | { readonly kind: 'retry-mirror'; readonly mirror: string; readonly environment: string | null }
+  /** Records or ends a state in which a mirror cannot update its objects. Feature level 5. */
+  | { readonly kind: 'change-custody'; readonly mirror: string; readonly change: CustodyChange }
   | ({
       readonly kind: 'delivered';
       /**

@@ -18,7 +18,7 @@ const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
   4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy', 'take-policies'],
-  5: [],
+  5: ['change-custody'],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -74,9 +74,11 @@ const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'aud
 export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
+  if (body.kind === 'change-regions' && body.event.kind.endsWith('-reservation')) return correctionsLevel;
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
+  if (body.kind === 'take-changes' && body.changes.some(({ links }) => links?.frozen)) return correctionsLevel;
   return levelOfKind.get(body.kind) ?? 1;
 }
 

@@ -2,16 +2,15 @@ import { describe, expect, test } from '@jest/globals';
 import { readProgress, type Revision } from '@env-cli/keyspace';
 import {
   type MirrorRow,
-  obstacleOf,
-  obstacleOfEnvironment,
+  deliveryVerdict,
+  firstWithVerdict,
+  mirrorVerdict,
   readDeliveries,
   readDelivery,
   readMirror,
   readMirrors,
   readOutbox,
   readOutboxRow,
-  syncStateOf,
-  syncStateOfEnvironment,
 } from '@env-cli/mirroring';
 import { encodeUtf8 } from '@env-cli/support';
 import * as fc from 'fast-check';
@@ -21,6 +20,7 @@ import { list } from '../reads/list-environments.ts';
 import type { Operation } from '../commands/operation.ts';
 import { input, mirrorOf, setOf, writeOf } from '../testing/commands.ts';
 import { TestMember } from '../testing/test-member.ts';
+import { deliveryFactsOf } from './delivery-facts.ts';
 
 const at = (revision: number): Revision => revision as Revision;
 const none = new Uint8Array(0);
@@ -435,21 +435,31 @@ test('a mirror holds a revision after it has delivered all changes up to it', ()
   const mirrorStatus = (revision: number) => {
     const mirror = readMirror(member.tables, 'default', 'm')!;
     return [
-      syncStateOf(member.tables, mirror, at(revision), 10),
-      syncStateOfEnvironment(member.tables, mirror, 'a', at(revision)),
+      mirrorVerdict(deliveryFactsOf(member.tables), mirror, at(revision), 10),
+      deliveryVerdict(deliveryFactsOf(member.tables), mirror, 'a', at(revision)),
     ];
   };
   set(member, 'a');
   set(member, 'b');
-  expect(mirrorStatus(1)).toEqual(['behind', 'behind']);
+  expect(mirrorStatus(1)).toEqual(['pending', 'pending']);
   report(member, readMirror(member.tables, 'default', 'm')!, 'a', 'delivered');
-  expect(mirrorStatus(1)).toEqual(['holds', 'holds']);
-  expect(mirrorStatus(2)).toEqual(['behind', 'holds']);
+  expect(mirrorStatus(1)).toEqual(['delivered', 'delivered']);
+  expect(mirrorStatus(2)).toEqual(['pending', 'delivered']);
   report(member, readMirror(member.tables, 'default', 'm')!, 'b', 'delivery-failed');
-  expect(mirrorStatus(2)).toEqual(['behind', 'holds']);
+  expect(mirrorStatus(2)).toEqual(['dead-letter', 'delivered']);
   member.apply({ kind: 'retry-mirror', mirror: 'm', environment: 'b' });
   report(member, readMirror(member.tables, 'default', 'm')!, 'b', 'delivered');
-  expect(mirrorStatus(2)).toEqual(['holds', 'holds']);
+  expect(mirrorStatus(2)).toEqual(['delivered', 'delivered']);
+});
+
+test('a delivered revision no longer counts after a scan has found a difference at the target', () => {
+  const member = TestMember.bootstrapped();
+  const mirror = create(member, 'm');
+  set(member, 'a');
+  report(member, mirror, 'a', 'delivered');
+  const about = { mirror: mirror.id, environment: 'a', revision: at(1), enqueuedIndex: 0, term: member.term };
+  member.apply({ kind: 'delivery-failed', ...about, status: 'UNSYNCED', detail: new Uint8Array() });
+  expect(deliveryVerdict(deliveryFactsOf(member.tables), rowOf(member), 'a', 1)).toBe('dead-letter');
 });
 
 /** The delivery of `a` is pending, that of `b` has failed, and that of `c` is complete. */
@@ -464,15 +474,18 @@ function failing(): TestMember {
 
 /** The reasons why the mirror `m` needs an operator, for the mirror and for `b`. */
 function obstacles(member: TestMember, scanMax = 10) {
-  return [obstacleOf(member.tables, rowOf(member), scanMax), obstacleOfEnvironment(member.tables, rowOf(member), 'b')];
+  const facts = deliveryFactsOf(member.tables);
+  return [mirrorVerdict(facts, rowOf(member), Infinity, scanMax), deliveryVerdict(facts, rowOf(member), 'b', Infinity)];
 }
 
 describe('reasons why a mirror needs an operator', () => {
-  const deadLetter = { kind: 'dead-letter', found: { environment: 'b', failed: { revision: 2, status: 'TARGET_ERROR' } } };
+  const deadLetter = 'dead-letter';
 
   test('a failed delivery needs an operator, whatever else is pending', () => {
     expect(obstacles(failing())).toMatchObject([deadLetter, deadLetter]);
-    expect(obstacleOfEnvironment(failing().tables, rowOf(failing()), 'a')).toBeNull();
+    const facts = deliveryFactsOf(failing().tables);
+    expect(deliveryVerdict(facts, rowOf(failing()), 'a', Infinity)).toBe('pending');
+    expect(firstWithVerdict(facts, rowOf(failing()), deadLetter, 10)).toBe('b');
   });
 
   test('a failed delivery needs no operator after a retry or a later write', () => {
@@ -483,9 +496,9 @@ describe('reasons why a mirror needs an operator', () => {
     ] as const) {
       const member = failing();
       member.apply(body);
-      expect(obstacles(member)).toEqual([null, null]);
+      expect(obstacles(member)).toEqual(['pending', 'pending']);
       member.settle();
-      expect(obstacles(member)).toEqual([null, null]);
+      expect(obstacles(member)).toEqual(['pending', 'pending']);
     }
   });
 
@@ -494,16 +507,17 @@ describe('reasons why a mirror needs an operator', () => {
     member.apply({ kind: 'pause-mirror', mirror: 'm', paused: true });
     expect(obstacles(member)).toMatchObject([deadLetter, deadLetter]);
     member.apply({ kind: 'retry-mirror', mirror: 'm', environment: 'b' });
-    expect(obstacles(member)).toEqual([{ kind: 'paused' }, { kind: 'paused' }]);
+    expect(obstacles(member)).toEqual(['paused', 'paused']);
   });
 
   test('failed deliveries outside of the checked rows are searched only if the counters show some', () => {
     const member = failing();
     set(member, 'd');
     set(member, 'e');
-    expect(obstacles(member, 2)[0]).toBeNull();
+    expect(obstacles(member, 2)[0]).toBe('pending');
     for (const name of ['a', 'd', 'e']) report(member, rowOf(member), name, 'delivered');
-    expect(obstacles(member, 1)[0]).toEqual({ kind: 'dead-letter', found: null });
+    expect(obstacles(member, 1)[0]).toBe(deadLetter);
+    expect(firstWithVerdict(deliveryFactsOf(member.tables), rowOf(member), deadLetter, 1)).toBeUndefined();
   });
 });
 

@@ -11,7 +11,7 @@ import { isIdentified } from '../sessions/session-commands.ts';
 
 type DefinitionBody = Extract<
   CommandBody,
-  { readonly kind: 'create-mirror' | 'update-mirror' | 'pause-mirror' | 'delete-mirror' | 'retry-mirror' }
+  { readonly kind: 'create-mirror' | 'update-mirror' | 'pause-mirror' | 'delete-mirror' | 'retry-mirror' | 'change-custody' }
 >;
 type ReportBody = Extract<CommandBody, { readonly kind: 'delivered' | 'withdrawn' | 'delivery-failed' }>;
 
@@ -49,6 +49,7 @@ export class MirrorCommands {
         this.#owners.mirrorsChanged('deleted');
         return result;
       case 'pause-mirror':
+      case 'change-custody':
       case 'retry-mirror':
         return result;
       default:
@@ -66,6 +67,8 @@ export class MirrorCommands {
         return this.#resultOf(body.mirror, this.#mirrors.setPaused(namespace, body.mirror, body.paused));
       case 'delete-mirror':
         return this.#resultOf(body.mirror, this.#mirrors.delete(namespace, body.mirror, body.abandon));
+      case 'change-custody':
+        return this.#resultOf(body.mirror, this.#mirrors.changeCustody(namespace, body.mirror, body.change));
       case 'retry-mirror':
         return this.#resultOf(body.mirror, this.#mirrors.retry(namespace, body.mirror, body.environment));
       default:

@@ -315,4 +315,8 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
       ],
     },
   },
+  'change-custody, fence': { kind: 'change-custody', mirror: 'm', change: { kind: 'fence', epoch: 2 ** 52 } },
+  'change-custody, abandon': { kind: 'change-custody', mirror: 'm', change: { kind: 'abandon', environment: 'a/b' } },
+  'change-custody, take-back': { kind: 'change-custody', mirror: 'm', change: { kind: 'take-back', epoch: 300 } },
+  'change-custody, forget': { kind: 'change-custody', mirror: 'm', change: { kind: 'forget' } },
 };

@@ -95,6 +95,11 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
     case 'pause-mirror':
     case 'delete-mirror':
       return at('mirror', validateMirrorName(body.mirror));
+    case 'change-custody':
+      return (
+        at('mirror', validateMirrorName(body.mirror)) ??
+        at('environment', body.change.kind === 'abandon' ? validateEnvironmentName(body.change.environment, limits) : null)
+      );
     case 'retry-mirror':
       return (
         at('mirror', validateMirrorName(body.mirror)) ??

@@ -441,6 +441,10 @@ const allCases: readonly Rule[] = [
     harness.cluster.write('shop', { AA: 'before the restore' });
     await harness.until(() => harness.alarms.length > 0);
     deepEqual(await harness.target.contents(['shop']), { shop: { AA: 'after the restore' } });
+    deepEqual(harness.cluster.custodyChanges, [{ kind: 'fence', epoch: 2 }]);
+    harness.cluster.takeBack(1, 3);
+    await harness.settled();
+    deepEqual(await harness.target.contents(['shop']), { shop: { AA: 'before the restore' } });
   }),
   rule(
     'the withdrawal policy leave keeps an environment at the target, and the mirror still owns it when it returns',

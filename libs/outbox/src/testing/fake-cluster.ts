@@ -2,6 +2,7 @@ import {
   deliveredVariablesOf,
   type DeliveryRow,
   encodeStatus,
+  type CustodyChange,
   type MirrorDefinition,
   type VariableRefusal,
 } from '@env-cli/mirroring';
@@ -27,6 +28,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   revision = 0;
   /** All proposed reports in their order, whether they were applied or not. */
   readonly reports: DeliveryReport[] = [];
+  readonly custodyChanges: CustodyChange[] = [];
   /** Number of reads of environments and of outbox rows, and of proposals. */
   readonly count = { snapshots: 0, due: 0, proposals: 0 };
   /** While this is set, reads and proposals reject with it. */
@@ -78,6 +80,11 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#held.delete(id);
     this.define(id, { ...this.#mirrors.get(id)!.definition, regions: 'follow-home' });
     this.#mirrors.set(id, { ...this.#mirrors.get(id)!, home: { clusterId: 'fede', epoch } });
+  }
+
+  takeBack(id: number, takenEpoch: number): void {
+    this.#mirrors.set(id, { ...this.#mirrors.get(id)!, takenEpoch });
+    this.#changed();
   }
 
   /** Sets the right that the owner of a mirror lacks. Null: none. */
@@ -218,6 +225,11 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     if (term !== this.term) return;
     for (const report of reports) this.#apply(report);
     this.#changed();
+  }
+
+  record(_mirror: MirrorRecord, change: CustodyChange): Promise<boolean> {
+    this.custodyChanges.push(change);
+    return Promise.resolve(true);
   }
 
   async import({ environment, modifyRevision, variables }: ImportRequest): Promise<ImportResult> {

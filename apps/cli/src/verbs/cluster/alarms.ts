@@ -25,7 +25,7 @@ export async function alarms(invocation: Invocation, clear: readonly AlarmArgume
   const rows = response.alarms.map(({ kind, memberId, index, raisedTime }) => [
     invocation.style.red(kind),
     memberId === 0 ? '' : String(memberId),
-    String(index),
+    index === 0 ? '' : String(index),
     formatTime(raisedTime),
   ]);
   await printData(invocation.io, formatTable(alarmColumns, rows, invocation));
@@ -34,5 +34,5 @@ export async function alarms(invocation: Invocation, clear: readonly AlarmArgume
 }
 
 export function formatAlarm({ kind, memberId, index }: Alarm): string {
-  return `${kind}${memberId === 0 ? '' : ` of member ${memberId}`}, raised at log index ${index}; see docs/operating.md`;
+  return `${kind}${memberId === 0 ? '' : ` of member ${memberId}`}${index === 0 ? '' : `, raised at log index ${index}`}; see docs/operating.md`;
 }

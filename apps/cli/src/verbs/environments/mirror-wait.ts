@@ -5,7 +5,7 @@ import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
-import { formatStuckMirrors } from '../mirrors/stuck-mirrors.ts';
+import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 
 export interface WaitFlags {
   readonly wait?: 'mirrored' | 'resolved';
@@ -28,6 +28,7 @@ export async function endWrite({ io, output, settings }: Invocation, response: W
   if (note && output === 'table') await printMessage(io, note);
   const error = waitErrorOf(response, flags);
   if (error !== null) throw error;
+  if (response.mirrorsStuck.length > 0) await printMessage(io, formatStuckMirrors(response.mirrorsStuck));
 }
 
 function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, { wait }: WaitFlags): CliError | null {
@@ -38,9 +39,14 @@ function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, {
   }
   if (wait === undefined || mirrorsBehind.length === 0) return null;
   const problem = 'the change was written, but not delivered to all mirrors';
-  if (mirrorsStuck.length > 0) return new CliError(exitCodes.refused, `${problem}. ${formatStuckMirrors(mirrorsStuck)}`);
-  const commands = mirrorsBehind.map((name) => `'env-cli mirror status ${shellWord(name)}'`).join(' and ');
-  return new CliError(exitCodes.unavailable, `${problem} within 30 s. To see the reason, run ${commands}.`);
+  if (mirrorsStuck.some(({ reason }) => reason !== 'unchecked'))
+    return new CliError(exitCodes.refused, `${problem}. ${formatStuckMirrors(mirrorsStuck)}`);
+  const commands = mirrorsBehind
+    .filter((name) => name !== hiddenMirror)
+    .map((name) => `'env-cli mirror status ${shellWord(name)}'`)
+    .join(' and ');
+  const next = commands === '' ? 'You cannot see the mirror, so ask an administrator' : `To see the reason, run ${commands}`;
+  return new CliError(exitCodes.unavailable, `${problem} within 30 s. ${next}.`);
 }
 
 /** `--wait` for a verb with several writes. After the first wait in vain, later writes do not wait, because each could take 30 s. */
@@ -49,6 +55,7 @@ export class MirrorWait {
   readonly dependents = { changed: 0, frozen: 0, pending: false };
   readonly #flags: WaitFlags;
   #error: CliError | null = null;
+  #warning = '';
 
   constructor(flags: WaitFlags) {
     this.#flags = flags;
@@ -59,6 +66,7 @@ export class MirrorWait {
     const response = await send(writeModeOf(this.#error === null ? this.#flags : withoutWait));
     if (response.preview !== undefined) return response;
     this.#error ??= waitErrorOf(response, this.#flags);
+    this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
     this.dependents.changed += response.dependents?.changed ?? 0;
     this.dependents.frozen += response.dependents?.frozen ?? 0;
     this.dependents.pending ||= response.dependents?.pending ?? false;
@@ -70,9 +78,14 @@ export class MirrorWait {
     const note = formatDependents(this.dependents, settings.namespace);
     if (note !== '') await printMessage(io, note);
     this.assertMirrored();
+    await this.warn(io);
   }
 
   assertMirrored(): void {
     if (this.#error !== null) throw this.#error;
+  }
+
+  async warn(io: Invocation['io']): Promise<void> {
+    if (this.#warning !== '') await printMessage(io, this.#warning);
   }
 }

@@ -127,6 +127,18 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     await (await import('./mirror.ts')).retry(invocation, one(0), optional(1));
   });
 
+  const takeBack = mirror.command('take-back <name>').description('Take the target back from a restored cluster');
+  addExamples(addOutputOption(takeBack), ['env-cli mirror take-back files']);
+  setAction(takeBack, state, async (invocation, { one }) => {
+    await (await import('./mirror.ts')).takeBack(invocation, one(0));
+  });
+
+  const forget = mirror.command('forget <name>').description('Stop reporting objects that a move abandoned');
+  addExamples(addOutputOption(forget), ['env-cli mirror forget files']);
+  setAction(forget, state, async (invocation, { one }) => {
+    await (await import('./mirror.ts')).forget(invocation, one(0));
+  });
+
   const pause = mirror.command('pause <name>').description('Stop deliveries until you resume the mirror; no change is lost');
   addExamples(addOutputOption(pause), ['env-cli mirror pause files']);
   setAction(pause, state, async (invocation, { one }) => {

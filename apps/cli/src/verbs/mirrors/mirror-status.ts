@@ -1,4 +1,4 @@
-import type { DeliveryFilter, EnvironmentDelivery, MirrorStatusPage } from '@env-cli/client';
+import type { DeliveryFilter, EnvironmentDelivery, Mirror, MirrorStatusPage } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -72,7 +72,7 @@ async function printSummary({ io }: Invocation, name: string, summary: string): 
   await (io.stdout.isTTY === true ? printData(io, `${sentence}\n`) : printMessage(io, sentence));
 }
 
-interface Totals {
+interface Totals extends Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind'> {
   readonly pendingCount: number;
   readonly failedCount: number;
   readonly deliveredRevision: number;
@@ -82,10 +82,11 @@ interface Totals {
 }
 
 function totalsOf({ pendingCount, deliveredRevision, mirror }: MirrorStatusPage): Totals {
-  const { deleting, paused, missingRight } = mirror;
+  const { deleting, paused, missingRight, abandonedCount, fenced, behind } = mirror;
   // During the deletion of a mirror, the pending withdrawals include the failed environments.
   const failedCount = deleting && pendingCount > 0 ? 0 : mirror.failedCount;
-  return { pendingCount, failedCount, deliveredRevision, deleting, paused, missingRight };
+  const obstacles = { ...(abandonedCount && { abandonedCount }), ...(fenced && { fenced }), ...(behind && { behind }) };
+  return { pendingCount, failedCount, deliveredRevision, deleting, paused, missingRight, ...obstacles };
 }
 
 /** Summarizes the state of a mirror. The summary contains a revision only if the mirror has delivered one. */
@@ -98,6 +99,10 @@ function summaryOf(
   if (deleting) return `deletion in progress; ${formatCount(pendingCount, 'environment')} to delete at the target${failed}`;
   if (mirror.standby) return `standby; it delivers when this region is the home of ${mirror.prefix}`;
   const pending = pendingCount === 0 ? 'no pending deliveries' : `${formatCount(pendingCount, 'environment')} pending`;
+  if (mirror.fenced) return `stopped, because another cluster wrote to its target; ${pending}${failed}`;
+  if (mirror.abandonedCount)
+    return `${formatCount(mirror.abandonedCount, 'environment')} abandoned at the target; ${pending}${failed}`;
+  if (mirror.behind) return `${pending}, but the target can lack changes of a source or of another region`;
   if (failedCount > 0) return `${pending}${failed}`;
   const isWhole = nextPageToken === '' && !isFiltered;
   if (isWhole && items.every((delivery) => delivery.deliveredRevision === 0)) return `${pending}; nothing was delivered yet`;

@@ -112,6 +112,22 @@ export async function retry(invocation: Invocation, name: string, environment: s
   );
 }
 
+/** `env-cli mirror take-back NAME`. */
+export async function takeBack(invocation: Invocation, name: string): Promise<void> {
+  const response = await withClient(invocation, (client) => client.mirrors.takeBack(name));
+  const next = `Keep the restored cluster stopped. To wait for the target, run 'env-cli mirror wait ${shellWord(name)}'.`;
+  await confirm(invocation, response, `Mirror ${name} delivers all environments again. ${next}`);
+}
+
+/** `env-cli mirror forget NAME`. */
+export async function forget(invocation: Invocation, name: string): Promise<void> {
+  const response = await withClient(invocation, (client) => client.mirrors.forget(name));
+  const result = response.changed
+    ? 'no longer reports its abandoned environments. Their old values remain at the target'
+    : 'has no abandoned environment';
+  await confirm(invocation, response, `Mirror ${name} ${result}.`);
+}
+
 /** `env-cli mirror pause NAME`. */
 export async function pause(invocation: Invocation, name: string): Promise<void> {
   const response = await withClient(invocation, (client) => client.mirrors.pause(name));
@@ -152,12 +168,16 @@ export async function list(invocation: Invocation): Promise<void> {
 }
 
 /** Formats the state of a mirror. Empty if all deliveries have succeeded. */
-function formatMirrorState({ deleting, paused, standby, missingRight, pendingCount, failedCount }: Mirror, style: Style): string {
+function formatMirrorState(mirror: Mirror, style: Style): string {
+  const { deleting, paused, standby, missingRight, pendingCount, failedCount, abandonedCount, fenced, behind } = mirror;
   return [
     ...(deleting ? [style.yellow('deleting')] : []),
     ...(paused ? [style.yellow('paused')] : []),
     ...(standby ? ['standby'] : []),
     ...(missingRight === '' ? [] : [style.red('owner lacks a right')]),
+    ...(fenced ? [style.red('fenced')] : []),
+    ...(abandonedCount ? [style.red(`${abandonedCount} abandoned`)] : []),
+    ...(behind ? [style.yellow('behind')] : []),
     ...(failedCount > 0 ? [style.red(`${failedCount} failed`)] : []),
     ...(pendingCount > 0 ? [style.yellow(`${pendingCount} pending`)] : []),
   ].join(', ');
@@ -210,7 +230,10 @@ export async function wait(
       `mirrors did not deliver ${what} within ${invocation.settings.timeoutMs / 1000} s: ${which}. To see the reason, run 'env-cli mirror status ${shellWord(response.behind[0]!)}'.`,
     );
   }
-  if (!isData) await printMessage(invocation.io, `All mirrors have delivered ${what}.`);
+  const { standby } = response;
+  const subject =
+    standby === undefined ? 'All' : `Not checked, because they deliver at the home: ${standby.join(', ')}. All other`;
+  if (!isData) await printMessage(invocation.io, `${subject} mirrors have delivered ${what}.`);
 }
 
 function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 'target'>> {

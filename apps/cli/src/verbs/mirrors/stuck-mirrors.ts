@@ -2,6 +2,10 @@ import type { StuckMirror } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { cell } from '../../output/table.ts';
+import { oneLine } from '../../output/text.ts';
+
+/** The name that a response has for mirrors that the caller cannot see. */
+export const hiddenMirror = '(hidden)';
 
 /** Describes why mirrors need an operator, and what to do. */
 export function formatStuckMirrors(stuck: readonly StuckMirror[]): string {
@@ -9,6 +13,7 @@ export function formatStuckMirrors(stuck: readonly StuckMirror[]): string {
 }
 
 function formatStuckMirror({ mirror, reason, environment, state, error }: StuckMirror): string {
+  if (mirror === hiddenMirror) return `A mirror that you cannot see needs an operator (${reason}). Ask an administrator.`;
   switch (reason) {
     case 'paused':
       return `Mirror ${mirror} is paused. To continue, run 'env-cli mirror resume ${shellWord(mirror)}'.`;
@@ -21,6 +26,12 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
     }
     case 'owner-lacks-right':
       return `Mirror ${mirror} delivers nothing, because ${cell(error)}. Give the owner this right, or run 'env-cli mirror update ${shellWord(mirror)} --own' to become the owner.`;
+    case 'abandoned':
+    case 'fenced':
+    case 'frozen':
+      return `Mirror ${mirror} does not update ${environment || 'its target'}: ${oneLine(error)}.`;
+    case 'unchecked':
+      return `Warning: ${oneLine(error)}.`;
     case 'unknown':
     default:
       return `Mirror ${mirror} needs an operator. To see the reason, run 'env-cli mirror status ${shellWord(mirror)}'.`;

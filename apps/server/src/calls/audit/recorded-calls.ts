@@ -93,7 +93,7 @@ const mirrors: Recordings<typeof Mirrors> = {
   list: null,
   status: null,
   plan: null,
-  retry: null,
+  retry: { ...mirror, applies: ({ takeBack, forgetAbandoned }) => takeBack || forgetAbandoned },
   pause: mirror,
   resume: mirror,
   wait: null,

@@ -174,7 +174,10 @@ const mirrors = {
     },
   },
   plan: { requires: controlsMirrors, fields: { ...named, environment: 'checked' } },
-  retry: { requires: controlsMirrors, fields: { ...named, environment: 'checked' } },
+  retry: {
+    requires: controlsMirrors,
+    fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless' },
+  },
   pause: { requires: controlsMirrors, fields: named },
   resume: { requires: controlsMirrors, fields: named },
   wait: { requires: readsMirrors, fields: { namespace: 'checked', names: 'checked', revision: 'harmless', timeout: 'harmless' } },

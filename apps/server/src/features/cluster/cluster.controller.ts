@@ -48,6 +48,7 @@ import type { Keyring } from '../../calls/secrets/keyring.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { mirrorAlarms } from '../mirrors/mirror-alarms.ts';
 import { Backups } from './backup/backups.ts';
 import { confirmedRead } from './confirmed-read.ts';
 import { alarmSentences } from './integrity/alarm-messages.ts';
@@ -82,12 +83,13 @@ export class ClusterController {
   @GrpcMethod(service, 'Status')
   async status({ allMembers }: ClusterStatusRequest, context: CallContext): Promise<Encoded> {
     const { member, storageBytes } = this;
-    const { snapshot, position, quotaBytes, hashes, integrity } = await this.#readLocal(context, (state) => ({
+    const { snapshot, position, quotaBytes, hashes, integrity, ofMirrors } = await this.#readLocal(context, (state) => ({
       snapshot: state,
       position: positionOf(state.tables),
       quotaBytes: limitsOf(state.tables).quotaBytes,
       hashes: hashesOf(state.tables),
       integrity: readIntegrity(state.tables),
+      ofMirrors: mirrorAlarms(state),
     }));
     const view = member.view();
     const readers = this.advice.current();
@@ -109,7 +111,7 @@ export class ClusterController {
       version: softwareVersion,
       storeBytes: BigInt(storageBytes()),
       logBytes: BigInt(view.logBytes),
-      alarms: integrity.alarms.map(wireAlarm),
+      alarms: [...integrity.alarms.map(wireAlarm), ...ofMirrors],
       agreedIndex: BigInt(integrity.agreedIndex),
       stateBytes: BigInt(position.stateBytes),
       quotaBytes: BigInt(quotaBytes),
@@ -191,7 +193,9 @@ export class ClusterController {
     const demand = { freshness: { kind: 'any' }, appliedIndex } as const;
     return this.reads.readLocal(context, demand, (snapshot) => {
       const { alarms } = readIntegrity(snapshot.tables);
-      return responseOf(ClusterAlarmsResponseSchema, snapshot.header, { alarms: alarms.map(wireAlarm) });
+      return responseOf(ClusterAlarmsResponseSchema, snapshot.header, {
+        alarms: [...alarms.map(wireAlarm), ...mirrorAlarms(snapshot)],
+      });
     });
   }
 
@@ -285,7 +289,7 @@ function wireAlarm(alarm: Alarm) {
 
 function alarmKindOf(requested: WireAlarmKind, field: string): Alarm['kind'] {
   const found = alarmKinds.find((kind) => wireAlarmKinds[kind] === requested);
-  if (found === undefined) throw invalid(field, 'is not a kind of alarm');
+  if (found === undefined) throw invalid(field, 'is not a kind of alarm that can be cleared');
   return found;
 }
 

@@ -1,8 +1,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { getEnvironment, linkLists, readDue, readFrozen } from '@env-cli/environments';
+import { deliveryFactsOf, getEnvironment, linkLists, readDue, readFrozen } from '@env-cli/environments';
 import { type EnvironmentReader, partsOf, type VariableCursor } from '@env-cli/keyspace';
-import { isResponsible, type MirrorRow, readMirrors, selects, syncStateOfEnvironment } from '@env-cli/mirroring';
-import { type Federation, FederationReader } from '@env-cli/regions';
+import { type DeliveryFacts, deliveryVerdict, type MirrorRow, readMirrors, selects } from '@env-cli/mirroring';
 import { equalBytes } from '@env-cli/support';
 import { type UseSchema, UseState } from '@env-cli/wire';
 
@@ -37,7 +36,7 @@ export class UseFinder {
   /** The keyed hash that a copy has. */
   readonly #hash: Uint8Array | null = null;
   readonly #mirrors: readonly MirrorRow[];
-  readonly #federation: Federation | null;
+  readonly #facts: DeliveryFacts;
 
   constructor(snapshot: Snapshot, selection: Selection, work: PageWork) {
     const [{ tables, rights, secrets }, { namespace, source, variable, copies }] = [snapshot, selection];
@@ -48,15 +47,16 @@ export class UseFinder {
     for (const cursor = this.#source?.variables(); cursor?.next();) {
       if (variable !== '' && cursor.name !== variable) continue;
       this.#origins.set(cursor.name, cursor.origin || source);
-      if (copies)
-        this.#hash = keyedHash(secrets.hashKeyIn(tables), plaintextOf(secrets, { namespace, environment: source }, cursor));
+      const value = copies ? plaintextOf(secrets, { namespace, environment: source }, cursor) : null;
+      // Empty secrets are placeholders, not copies of each other.
+      if (value !== null && value.length > 0) this.#hash = keyedHash(secrets.hashKeyIn(tables), value);
     }
     [this.#pendingAfter] = [...new Set([source, ...this.#origins.values()])]
       .flatMap((origin) => readDue(tables, linkLists.dependents(namespace, origin)) ?? [])
       .map(({ after, againRevision }) => (againRevision === 0 ? after : ''))
       .toSorted();
     this.#mirrors = readMirrors(tables, namespace).filter((mirror) => canSee(rights, mirror));
-    this.#federation = this.#mirrors.length === 0 ? null : new FederationReader().read(tables);
+    this.#facts = deliveryFactsOf(tables);
   }
 
   ofSource(): Use[] {
@@ -110,15 +110,15 @@ export class UseFinder {
   }
 
   #useOf(environment: EnvironmentReader, variables: string[], state: UseState): Use {
-    const [{ tables, rights }, { name, modifyRevision }] = [this.#snapshot, environment];
+    const [{ rights }, { name }] = [this.#snapshot, environment];
     if (!rights.allows('read', environment)) return { environment: name, state };
     const labels = environment.labels();
     const mirrors = this.#mirrors
-      .filter((mirror) => selects(mirror, name, labels) && isResponsible(mirror, this.#federation, name))
-      .map((mirror) => ({
-        mirror: mirror.definition.name,
-        delivered: syncStateOfEnvironment(tables, mirror, name, modifyRevision) === 'holds',
-      }));
+      .filter((mirror) => selects(mirror, name, labels))
+      .flatMap((mirror) => {
+        const verdict = deliveryVerdict(this.#facts, mirror, name, Infinity);
+        return verdict === 'unselected' ? [] : { mirror: mirror.definition.name, delivered: verdict === 'delivered' };
+      });
     this.#work.steps += stepsPerMirror * mirrors.length;
     return { environment: name, variables, state, mirrors };
   }

@@ -1,5 +1,13 @@
-import { type MirrorObstacle, obstacleOfEnvironment, readMirrors, syncStateOfEnvironment } from '@env-cli/mirroring';
-import { toRevision } from '@env-cli/keyspace';
+import { deliveryFactsOf, linkLists, readLinkList } from '@env-cli/environments';
+import {
+  type DeliveryFacts,
+  type DeliveryVerdict,
+  deliveryVerdict,
+  isSettled,
+  type MirrorRow,
+  readMirrors,
+} from '@env-cli/mirroring';
+import { isHome, placedAt } from '@env-cli/regions';
 import type { AwaitMirrors, WriteRequest } from '@env-cli/wire';
 
 import { afterCommit, type CallContext } from '../../calls/admission/call-context.ts';
@@ -10,7 +18,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { DependentDeliveries } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
-import { stuckOf } from './stuck.ts';
+import { hiddenMirror, stuckOf } from './stuck.ts';
 import { isOver, pollUntil, type WaitServices } from './wait.ts';
 
 /** Maximum time that a write waits for mirrors, in milliseconds. */
@@ -38,8 +46,12 @@ export async function awaitMirrors(
   deadline: number | null,
 ): Promise<ProposalResult> {
   const awaited = awaitedOf(request);
-  // The home of a forwarded write has waited for its mirrors.
-  if (awaited === null || done.mirrorsBehind !== undefined) return done;
+  if (awaited === null) return done;
+  // The home of a forwarded write has waited for its mirrors. Those of this region follow, unless the call is in revisions of the home.
+  const isForwarded = done.mirrorsBehind !== undefined;
+  if (isForwarded && (done.mirrorsBehind.length > 0 || request.home !== undefined)) return done;
+  const namespace = namespaceOf(request);
+  const { revision, appliedIndex } = done;
   const timeoutMs = awaited.timeout === undefined ? mirrorWaitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
   const untilMs = Math.min(performance.now() + timeoutMs, deadline === null ? Number.POSITIVE_INFINITY : deadline - marginMs);
   const environments = [...new Set(request.operations.map(({ environment }) => environment))];
@@ -50,62 +62,96 @@ export async function awaitMirrors(
     if (!expedited.has(delivery)) services.mirrorWorker.expedite(mirror, environment);
     expedited.add(delivery);
   };
-  // The result of a repeated write does not show whether the first one had dependents.
-  const hasNoDependents = done.changed && !done.replayed && done.dependents === undefined;
-  const dependents = new DependentDeliveries(namespaceOf(request), hasNoDependents ? [] : environments, done.revision);
-  const seen = await pollUntil(
-    services,
-    { ...afterCommit(context), deadline: Math.max(context.deadline, untilMs + marginMs) },
-    { untilMs, appliedIndex: done.appliedIndex, canContinue: () => dependents.canContinue },
-    (snapshot) => waitOutcomeOf(snapshot, request, awaited, { environments, dependents, revision: done.revision, expedite }),
-    (outcome) => isOver(outcome) && (dependents.isResolved || outcome.stuck.length > 0),
-  );
+  const waiting = { ...afterCommit(context), deadline: Math.max(context.deadline, untilMs + marginMs) };
+  const read = <T>(work: (snapshot: Snapshot) => T): Promise<T> =>
+    services.reads.readLocal(waiting, { freshness: { kind: 'any' }, appliedIndex }, work);
+  // The result of a write does not show the dependents of an earlier attempt, or those that were frozen before.
+  const hasNoDependents =
+    done.changed &&
+    !done.replayed &&
+    done.dependents === undefined &&
+    (await read(({ tables }) => readLinkList(tables, linkLists.frozen(namespace), '', 1).length === 0));
+  const dependents = new DependentDeliveries(namespace, hasNoDependents ? [] : environments, revision);
+  const wait = { namespace, names: awaited.names, environments, dependents, revision, isForwarded, expedite };
+  const [seen, elsewhere] = await Promise.all([
+    pollUntil(
+      services,
+      waiting,
+      { untilMs, appliedIndex, canContinue: () => dependents.canContinue },
+      (snapshot) => waitOutcomeOf(snapshot, wait),
+      (outcome) => isOver(outcome) && (isForwarded || dependents.isResolved || outcome.stuck.length > 0),
+    ),
+    done.mirrorsStuck ?? services.otherRegions.abandonedAtEarlierHomes(read, wait, untilMs),
+  ]);
+  const stuck = [...seen.stuck, ...elsewhere].toSorted((a, b) => Number(a.mirror > b.mirror) - Number(a.mirror < b.mirror));
   return {
     ...done,
-    dependents: done.dependents && { ...done.dependents, pending: !dependents.isResolved },
-    mirrorsBehind: [...seen.behind, ...seen.unknown].toSorted(),
-    mirrorsStuck: seen.stuck,
+    dependents: isForwarded ? done.dependents : done.dependents && { ...done.dependents, pending: !dependents.isResolved },
+    mirrorsBehind: [...new Set([...seen.behind, ...seen.unknown, ...elsewhere.flatMap(({ mirror }) => mirror || [])])].toSorted(),
+    mirrorsStuck: stuck,
   };
+}
+
+interface Wait {
+  readonly namespace: string;
+  /** The awaited mirrors. Empty for all. */
+  readonly names: readonly string[];
+  readonly environments: readonly string[];
+  readonly dependents: DependentDeliveries;
+  /** 0 if a forwarded write has not arrived in this region. */
+  readonly revision: number;
+  readonly isForwarded: boolean;
+  /** Called for each delivery that is behind. */
+  readonly expedite: (mirror: number, environment: string) => void;
 }
 
 function waitOutcomeOf(
   snapshot: Snapshot,
-  request: WriteRequest,
-  { names }: AwaitMirrors,
-  wait: {
-    readonly environments: readonly string[];
-    readonly dependents: DependentDeliveries;
-    readonly revision: number;
-    /** Called for each delivery that is behind. */
-    readonly expedite: (mirror: number, environment: string) => void;
-  },
+  wait: Wait,
 ): { readonly behind: readonly string[]; readonly stuck: readonly StuckMirror[]; readonly unknown: readonly string[] } {
-  const { environments, dependents, revision, expedite } = wait;
+  const { namespace, names, environments, dependents, isForwarded, expedite } = wait;
   dependents.beginPoll(snapshot);
-  const wanted = new Set(names);
   const { tables, rights } = snapshot;
-  const mirrors = readMirrors(tables, namespaceOf(request)).filter((mirror) => canSee(rights, mirror));
-  const known = new Set(mirrors.map(({ definition }) => definition.name));
+  const facts = deliveryFactsOf(tables);
+  const unknown = new Set(names);
   const behind: string[] = [];
   const stuck: StuckMirror[] = [];
-  for (const mirror of mirrors) {
-    const { name } = mirror.definition;
-    if (wanted.size > 0 && !wanted.has(name)) continue;
-    const lagging = environments.filter((of) => syncStateOfEnvironment(tables, mirror, of, toRevision(revision)) !== 'holds');
-    const derived = dependents.laggingAt(tables, mirror);
+  for (const mirror of readMirrors(tables, namespace)) {
+    const isSeen = canSee(rights, mirror);
+    if (names.length > 0 && !(isSeen && unknown.delete(mirror.definition.name))) continue;
+    const own = environments.map((name) => [name, verdictOfWritten(facts, mirror, name, wait)] as const);
+    const derived = dependents.laggingAt(facts, mirror);
+    const lagging = [
+      ...own,
+      ...(derived ?? []).map((name) => [name, deliveryVerdict(facts, mirror, name, Infinity)] as const),
+    ].flatMap(([environment, verdict]) => (isSettled(verdict) ? [] : { environment, verdict }));
     if (lagging.length === 0 && derived === null) continue;
-    lagging.push(...(derived ?? []));
-    behind.push(name);
-    for (const environment of lagging) expedite(mirror.id, environment);
-    const obstacle = () => lagging.map((of) => obstacleOfEnvironment(tables, mirror, of)).reduce(moreSevere, null);
-    const found = stuckOf(snapshot, mirror, obstacle);
+    behind.push(isSeen ? mirror.definition.name : hiddenMirror);
+    for (const { environment } of lagging) expedite(mirror.id, environment);
+    // Other obstacles take precedence over a pause, because they have a cause.
+    const obstacles = lagging.filter(({ verdict }) => verdict !== 'pending');
+    const worst = obstacles.find(({ verdict }) => verdict !== 'paused') ?? obstacles[0];
+    const found = stuckOf(snapshot, mirror, worst?.verdict ?? 'pending', worst?.environment);
     if (found !== null) stuck.push(found);
   }
   // The write is committed, so an unknown mirror name can no longer cause an error.
-  return { behind, stuck, unknown: [...wanted].filter((name) => !known.has(name)) };
+  return { behind, stuck, unknown: isForwarded ? [] : [...unknown] };
 }
 
-/** A dead letter takes precedence over a pause, because it has a cause. */
-function moreSevere(a: MirrorObstacle | null, b: MirrorObstacle | null): MirrorObstacle | null {
-  return a?.kind === 'dead-letter' || b === null ? a : b;
+function verdictOfWritten(
+  facts: DeliveryFacts,
+  mirror: MirrorRow,
+  name: string,
+  { revision, isForwarded }: Wait,
+): DeliveryVerdict {
+  const verdict = deliveryVerdict(facts, mirror, name, revision);
+  // A frozen environment has its own writes.
+  if (verdict !== 'frozen' && !isSettled(verdict)) return verdict;
+  const { federation } = facts;
+  const { prefix, regions } = mirror.definition;
+  const placed = federation && name.startsWith(prefix) ? placedAt(federation, mirror.namespace, name) : null;
+  if (placed === null || isHome(federation!, placed)) return 'delivered';
+  // The rows say nothing about a write that has not arrived, or whose delivery a move has dropped during the wait.
+  const isUnknown = regions === 'copies' ? revision === 0 && placed.holding.kind === 'copy' : !isForwarded;
+  return isUnknown ? 'pending' : 'delivered';
 }

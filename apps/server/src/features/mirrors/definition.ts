@@ -1,10 +1,10 @@
 import { readMirrorOwner } from '@env-cli/access';
-import { isStandby, type MirrorDefinition, type MirrorRow } from '@env-cli/mirroring';
+import { deliveryFactsOf } from '@env-cli/environments';
+import { custodyOf, isStandby, type MirrorDefinition, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
 import { formatLabelSelector } from '@env-cli/mirroring';
 import type { TargetDefinition } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { create } from '@bufbuild/protobuf';
-import { FederationReader } from '@env-cli/regions';
 import { DriftPolicy, type Mirror, MirrorSchema, type MirrorTarget, WithdrawalPolicy } from '@env-cli/wire';
 
 import { invalid } from '../../calls/errors/refusal.ts';
@@ -16,6 +16,8 @@ import { refusingInvalidTarget, targetAdapters } from './target-adapters.ts';
 
 /** Default share of its keys that a mirror can delete within an hour, in percent. */
 const deleteBrakePercentDefault = 50;
+/** Rows that are read for the state of each mirror in a list. */
+const listedRowsMax = 50;
 
 /**
  * Converts a mirror of a request. `current` is an existing mirror, whose target stays if the request names none. Null for
@@ -44,7 +46,12 @@ function targetDefinitionOf({ provider, targetKey, options, layout }: MirrorDefi
 }
 
 /** Converts a stored mirror for a response. The caller must be able to see it. */
-export function wireMirrorOf({ tables, rights }: Pick<Snapshot, 'tables' | 'rights'>, mirror: MirrorRow): Mirror {
+export function wireMirrorOf(
+  { tables, rights }: Pick<Snapshot, 'tables' | 'rights'>,
+  mirror: MirrorRow,
+  facts = deliveryFactsOf(tables),
+): Mirror {
+  const verdict = mirrorVerdict(facts, mirror, Infinity, listedRowsMax);
   const provider = targetAdapters.targetOf(mirror.definition) ?? { case: undefined };
   const target = seesTarget(rights, mirror) ? provider : withoutAccount(provider);
   const { namespace, definition, createRevision, modifyRevision, deleting, pendingCount, failedCount } = mirror;
@@ -63,11 +70,14 @@ export function wireMirrorOf({ tables, rights }: Pick<Snapshot, 'tables' | 'righ
     paused: definition.paused,
     pendingCount: BigInt(pendingCount),
     failedCount: BigInt(failedCount),
+    abandonedCount: BigInt(custodyOf(mirror).abandonedCount),
+    fenced: verdict === 'fenced',
+    behind: (verdict === 'pending' || verdict === 'frozen') && pendingCount + failedCount === 0,
     owner: readMirrorOwner(tables, { namespace, mirror: definition.name }) ?? '',
     missingRight: missingRightOfOwner(tables, rights, mirror),
     ...(definition.regions && {
       regions: wireRegionPolicies[definition.regions],
-      standby: isStandby(mirror, new FederationReader().read(tables)),
+      standby: isStandby(mirror, facts.federation),
     }),
   });
 }

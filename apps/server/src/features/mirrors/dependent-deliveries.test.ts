@@ -1,17 +1,18 @@
 import { readProgress } from '@env-cli/keyspace';
 import { readOutbox, statusOfAll, synced } from '@env-cli/mirroring';
 import { until } from '@env-cli/support/testing';
-import { Environments, Mirrors, StuckReason } from '@env-cli/wire';
+import { DeliveryState, Environments, Mirrors, StuckReason } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
+import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi } from '../../testing/guarded-api.ts';
-import { childOperations, grantOperation } from '../../testing/link-operations.ts';
+import { childOperations, grantOperation, revokeOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { DueWorker } from '../environments/due-worker.ts';
 import { MemberReportSink } from './report-sink.ts';
 
-const api = await GuardedApi.start([]);
+const api = await GuardedApi.start([grantOf('eve', 'editor', 'small')]);
 afterAll(() => api.close());
 const { member, calls } = api;
 /** More than one poll reads. */
@@ -21,6 +22,7 @@ const short = { timeout: { nanos: 1_000_000 } };
 
 const write = (source: string, value: string, awaitMirrors = {}) =>
   calls.call(Environments.method.write, { operations: [setOperation(source, { A: value }, false)], awaitMirrors }, 'root');
+const statusOf = (environment: string) => calls.call(Mirrors.method.status, { name: 'files', environment }, 'root');
 const resolve = () => new DueWorker(member, plainSecrets, { warn: () => undefined }).run();
 
 /** Reports all pending deliveries, like the mirror worker. */
@@ -63,10 +65,39 @@ test('a mirror with an empty outbox is behind until a propagation has ended', as
   await deliver();
   expect((await write('wide', '1', short)).mirrorsBehind).toEqual(['files']);
   expect((await calls.call(Mirrors.method.wait, short, 'root')).behind).toEqual(['files']);
+  expect(await statusOf(last)).toMatchObject({
+    mirror: { behind: true },
+    deliveredRevision: 0n,
+    environments: [{ state: DeliveryState.PENDING }],
+  });
   const waiting = calls.call(Mirrors.method.wait, {}, 'root');
   await resolve();
   await deliver();
   expect((await waiting).behind).toEqual([]);
+});
+
+test('a write waits for a mirror that its author cannot see, and does not name it', async () => {
+  const request = { operations: [setOperation('small', { B: '1' }, false)], awaitMirrors: short };
+  expect((await calls.call(Environments.method.write, request, 'eve')).mirrorsBehind).toEqual(['(hidden)']);
+  await deliver();
+  expect((await calls.call(Environments.method.write, request, 'eve')).mirrorsBehind).toEqual([]);
+});
+
+test('a frozen dependent is not delivered in any report', async () => {
+  await calls.call(Environments.method.write, { operations: [revokeOperation('small', '')], freezeDependents: true }, 'root');
+  await deliver();
+  const stuck = [{ reason: StuckReason.FROZEN, environment: 'app/one' }];
+  expect((await write('small', '2')).mirrorsStuck).toMatchObject(stuck);
+  expect((await calls.call(Mirrors.method.wait, {}, 'root')).stuck).toMatchObject(stuck);
+  expect(await statusOf('app/one')).toMatchObject({
+    mirror: { behind: true },
+    environments: [{ state: DeliveryState.SOURCE_ERROR }],
+  });
+  const { uses } = await calls.call(Environments.method.uses, { name: 'small' }, 'root');
+  expect(uses.at(-1)).toMatchObject({ environment: 'app/one', mirrors: [{ delivered: false }] });
+  await api.write('root', grantOperation('small', ''), setOperation('small', { A: '1' }, false));
+  await deliver();
+  expect((await calls.call(Mirrors.method.wait, short, 'root')).behind).toEqual([]);
 });
 
 test('a write finds the dead letter of its last dependent, and ignores those of other environments', async () => {

@@ -1,6 +1,6 @@
-import { linkLimits, linkLists, nextDue, readDue, readLinkList, subjectOfList } from '@env-cli/environments';
-import type { ReadTables, Revision } from '@env-cli/keyspace';
-import { type MirrorRow, syncStateOf, syncStateOfEnvironment } from '@env-cli/mirroring';
+import { linkLimits, linkLists, readDue, readLinkList } from '@env-cli/environments';
+import type { Revision } from '@env-cli/keyspace';
+import { type DeliveryFacts, deliveryVerdict, isSettled, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 
@@ -47,17 +47,19 @@ export class DependentDeliveries {
   }
 
   /** The dependents that a mirror is known to lack. Null if it lacks none. */
-  laggingAt(tables: ReadTables, mirror: MirrorRow): readonly string[] | null {
+  laggingAt(facts: DeliveryFacts, mirror: MirrorRow): readonly string[] | null {
+    const { tables } = facts;
     const revision = this.#resolvedRevision;
-    if (revision === null) return canSelectFrom(tables, mirror, this.#lists) ? [] : null;
-    if (this.#lists.length === 0 || syncStateOf(tables, mirror, revision, 1) === 'holds') return null;
+    if (revision === null)
+      return this.#lists.some((list) => readLinkList(tables, list + mirror.definition.prefix, '', 1).length > 0) ? [] : null;
+    if (this.#lists.length === 0 || isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
     const scan = this.#scans.get(mirror.id) ?? {
       lists: this.#lists.map((list) => list + mirror.definition.prefix),
       after: '',
       lagging: [],
     };
     this.#scans.set(mirror.id, scan);
-    const lags = (name: string): boolean => syncStateOfEnvironment(tables, mirror, name, revision) !== 'holds';
+    const lags = (name: string): boolean => !isSettled(deliveryVerdict(facts, mirror, name, revision));
     scan.lagging = scan.lagging.filter(lags);
     while (scan.lists.length > 0 && scan.lagging.length < batchSize && this.#rowsLeft > 0) {
       const names = readLinkList(tables, scan.lists[0]!, scan.after, batchSize);
@@ -68,22 +70,4 @@ export class DependentDeliveries {
     }
     return scan.lists.length + scan.lagging.length === 0 ? null : scan.lagging;
   }
-}
-
-/** The lists of dependents in a namespace that a change up to `revision` has not reached completely. */
-export function pendingLists(tables: ReadTables, namespace: string, revision: number): string[] {
-  const lists: string[] = [];
-  for (let [previous, rows] = [linkLists.dependents(namespace, ''), 0]; rows < scanMax; rows++) {
-    const due = nextDue(tables, previous);
-    const subject = due !== null && due.list > previous ? subjectOfList(due.list) : null;
-    if (due === null || subject?.namespace !== namespace || subject.source === null) break;
-    if (due.sinceRevision <= revision) lists.push(due.list);
-    previous = due.list;
-  }
-  return lists;
-}
-
-/** Whether one of the lists has a name with the prefix of a mirror. */
-export function canSelectFrom(tables: ReadTables, { definition }: MirrorRow, lists: readonly string[]): boolean {
-  return lists.some((list) => readLinkList(tables, list + definition.prefix, '', 1).length > 0);
 }

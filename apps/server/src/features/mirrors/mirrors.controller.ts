@@ -1,3 +1,4 @@
+import { type CommandBody, deliveryFactsOf } from '@env-cli/environments';
 import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import {
@@ -43,6 +44,7 @@ import { AccessControl } from '../../calls/rights/access-control.ts';
 import type { ProposalResult } from '../../calls/writes/proposal-result.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
+import { custodyChangeOf } from './custody-request.ts';
 import { definitionOf, wireMirrorOf } from './definition.ts';
 import { canSee, requireControl, requireDefinition } from './mirror-rights.ts';
 import { OUTBOX, type OutboxView } from './outbox-view.ts';
@@ -134,9 +136,10 @@ export class MirrorsController {
       options: request.options,
       respond: (snapshot, demand) => {
         if (demand.revision !== 0) throw invalid('options.revision', 'must be 0: mirrors have no history');
+        const facts = deliveryFactsOf(snapshot.tables);
         const mirrors = readMirrors(snapshot.tables, namespaceOf(request))
           .filter((mirror) => canSee(snapshot.rights, mirror))
-          .map((mirror) => wireMirrorOf(snapshot, mirror));
+          .map((mirror) => wireMirrorOf(snapshot, mirror, facts));
         return responseOf(MirrorsListResponseSchema, snapshot.header, { mirrors });
       },
     });
@@ -175,8 +178,14 @@ export class MirrorsController {
   async retry(request: MirrorsRetryRequest, context: CallContext): Promise<Encoded> {
     const environment = request.environment === '' ? null : environmentName(request.environment, 'environment');
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const body = { kind: 'retry-mirror', mirror: request.name, environment } as const;
     const check = await this.#checked(() => this.#requireControl(context, request));
+    const { name: mirror, takeBack, forgetAbandoned } = request;
+    const change =
+      (takeBack || forgetAbandoned) &&
+      (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
+        custodyChangeOf(snapshot, request),
+      ));
+    const body: CommandBody = change ? { kind: 'change-custody', mirror, change } : { kind: 'retry-mirror', mirror, environment };
     const done = await this.writes.propose(context, body, frame, check);
     const header = headerOf(this.member, done.appliedIndex, done.revision);
     return responseOf(MirrorsRetryResponseSchema, header, { changed: done.changed });
@@ -198,13 +207,13 @@ export class MirrorsController {
     const limit = hasDeadline ? context.deadline : performance.now() + waitMsDefault;
     const requestedUntil = request.timeout === undefined ? limit : performance.now() + milliseconds(request.timeout, 'timeout');
     const until = hasDeadline ? Math.min(limit, requestedUntil) : requestedUntil;
-    const { behind, stuck, header } = await waitForMirrors(
+    const { behind, stuck, standby, header } = await waitForMirrors(
       this.waits,
       { ...context, deadline: Math.max(context.deadline, until) },
       request,
       until,
     );
-    return responseOf(MirrorsWaitResponseSchema, header, { behind: [...behind], stuck: [...stuck] });
+    return responseOf(MirrorsWaitResponseSchema, header, { behind: [...behind], stuck: [...stuck], standby: [...standby] });
   }
 
   async #setPaused(

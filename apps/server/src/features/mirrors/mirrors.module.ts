@@ -8,6 +8,7 @@ import { background, factory, FAIL, service, STOPPING } from '../../base/provide
 import { AUDIT } from '../../calls/audit/audit.ts';
 import { framesOf } from '../../calls/errors/faults.ts';
 import { Reads } from '../../calls/reads/reads.ts';
+import { REGION } from '../../calls/regions/region.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { TRACER } from '../../calls/tracing/tracer.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
@@ -15,6 +16,7 @@ import { IS_BOOTSTRAPPING } from '../../member/start-member.ts';
 import { CloudsController } from './clouds/clouds.controller.ts';
 import { createDefaultMirror } from './default-mirror.ts';
 import { MirrorsController } from './mirrors.controller.ts';
+import { OtherRegions } from './other-regions.ts';
 import { outboxService } from './outbox-service.ts';
 import { OUTBOX } from './outbox-view.ts';
 import { MIRROR_WAITS } from './wait.ts';
@@ -33,11 +35,12 @@ import { MIRROR_WAITS } from './wait.ts';
     background([OPTIONS], ({ 'cloud.monthly_budget_usd': usd }) =>
       usd === null ? null : { start: () => null, figures: () => ({ mirror_monthly_budget_usd: usd }) },
     ),
-    factory(MIRROR_WAITS, [MEMBER, Reads, OUTBOX, STOPPING], (member, reads, mirrorWorker, draining) => ({
+    factory(MIRROR_WAITS, [MEMBER, Reads, OUTBOX, STOPPING, REGION], (member, reads, mirrorWorker, draining, region) => ({
       member,
       reads,
       mirrorWorker,
       draining,
+      otherRegions: new OtherRegions(region),
     })),
   ],
   exports: [MIRROR_WAITS],

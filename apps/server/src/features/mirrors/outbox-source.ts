@@ -1,4 +1,4 @@
-import { getEnvironment } from '@env-cli/environments';
+import { deliveryFactsOf, getEnvironment } from '@env-cli/environments';
 import {
   bytesOfBinaryString,
   environmentKey,
@@ -9,7 +9,10 @@ import {
   toRevision,
 } from '@env-cli/keyspace';
 import {
+  canAbandon,
   type ChangedVariable,
+  custodyOf,
+  deliveryVerdict,
   deliveredVariablesOf,
   followedHome,
   isResponsible,
@@ -52,6 +55,18 @@ class OwnerLacksRight extends Error {
   override readonly name = 'OwnerLacksRight';
 }
 
+/** Both mirrors deliver the same content of a frozen environment. */
+const otherDeliveries = {
+  delivered: 'delivered',
+  frozen: 'delivered',
+  unselected: 'absent',
+  abandoned: 'absent',
+  pending: 'pending',
+  paused: 'pending',
+  fenced: 'pending',
+  'dead-letter': 'failed',
+} as const;
+
 type StoredDelivery = NonNullable<ReturnType<typeof readDelivery>>;
 
 /** The replicated state for the outbox worker. It uses strong reads, which share one round of messages. */
@@ -76,7 +91,16 @@ export class MemberOutboxSource implements OutboxSource {
         const missingRight = this.#owners.missingRight(tables, accessVersion, mirror);
         const followed = followedHome(mirror, federation);
         const home = followed && { clusterId: federation!.id, epoch: followed.tenure.epoch };
-        return { id, namespace, definition, deleting, ...(home && { home }), ...(missingRight === '' ? {} : { missingRight }) };
+        const { takenEpoch } = custodyOf(mirror);
+        return {
+          id,
+          namespace,
+          definition,
+          deleting,
+          ...(takenEpoch > 0 && { takenEpoch }),
+          ...(home && { home }),
+          ...(missingRight === '' ? {} : { missingRight }),
+        };
       });
     });
   }
@@ -103,15 +127,26 @@ export class MemberOutboxSource implements OutboxSource {
       const snapshots: DeliverySnapshot[] = [];
       for (const environment of environments) {
         const due = readOutboxRow(tables, mirror, environment);
-        const delivery = readDelivery(tables, mirror, environment);
+        const stored = readDelivery(tables, mirror, environment);
+        const delivery = stored?.isAbandoned ? null : stored;
         // A restored report says nothing about the target: the mirror itself can have deleted keys after the backup.
-        const isRestored = due !== null && due.firstRevision <= (gaps.at(-1)?.below ?? -1);
+        // The same holds for a report from before another cluster had the target.
+        const isRestored =
+          due !== null &&
+          (due.firstRevision <= (gaps.at(-1)?.below ?? -1) || (delivery?.delivered?.timeMs ?? 0) < (row?.custody?.takenMs ?? 0));
+        const isUnrecorded =
+          row !== null &&
+          stored === null &&
+          !custodyOf(row).hasForgotten &&
+          canAbandon(row, environment) &&
+          !isResponsible(row, federation, environment);
         const mayChange = mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
           content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
+          ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
         });
         if (performance.now() > untilMs) break;
@@ -145,11 +180,9 @@ export class MemberOutboxSource implements OutboxSource {
       const namespace = mirrors.find(({ id }) => id === mirror)?.namespace;
       const other = mirrors.find((each) => each.namespace === namespace && each.definition.name === otherName) ?? null;
       if (other === null || selectedEnvironment(tables, other, environment) === null) return 'absent';
-      if (!isResponsible(other, this.#federation.read(tables), environment)) return 'absent';
-      // A new or changed mirror creates its outbox rows in phases.
-      const isChanging = other.phases.length > 0 && other.phases[0] !== 'retry';
-      if (isChanging || readOutboxRow(tables, other.id, environment) !== null) return 'pending';
-      return readDelivery(tables, other.id, environment)?.failed == null ? 'delivered' : 'failed';
+      return otherDeliveries[
+        deliveryVerdict(deliveryFactsOf(tables, this.#federation.read(tables)), other, environment, Infinity)
+      ];
     });
   }
 

@@ -23,6 +23,7 @@ import type { Member } from '../../member/member.ts';
 import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
 import type { DeliverySlots } from './delivery-slots.ts';
 import { MemberImportSink } from './import-sink.ts';
+import { alarmedMirrors } from './mirror-alarms.ts';
 import { MirrorCosts } from './mirror-costs.ts';
 import { MemberOutboxSource } from './outbox-source.ts';
 import type { OutboxView } from './outbox-view.ts';
@@ -149,6 +150,7 @@ export class MemberOutbox implements OutboxView {
       const mirrors = readMirrors(tables, null);
       const since = mirrors.flatMap(({ id }) => readOutbox(tables, id, '', agedRowsMax).map(({ sinceMs }) => sinceMs));
       return {
+        ...Object.fromEntries(alarmedMirrors(tables).map(([kind, { length }]) => [`alarms{kind="mirror-${kind}"}`, length])),
         outbox_due_rows: mirrors.reduce((sum, { pendingCount }) => sum + pendingCount, 0),
         outbox_oldest_due_seconds: since.length === 0 ? 0 : Math.max(0, (Date.now() - Math.min(...since)) / 1_000),
         outbox_dead_letters: mirrors.reduce((sum, { failedCount }) => sum + failedCount, 0),

@@ -1,7 +1,7 @@
 import { type CommandBody } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
-import { encodeStatus } from '@env-cli/mirroring';
-import type { DeliveryReport, ReportSink } from '@env-cli/outbox';
+import { type CustodyChange, custodyLevel, encodeStatus } from '@env-cli/mirroring';
+import type { DeliveryReport, MirrorRecord, ReportSink } from '@env-cli/outbox';
 import { encodeUtf8, unreachable } from '@env-cli/support';
 
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
@@ -30,6 +30,15 @@ export class MemberReportSink implements ReportSink {
   async propose(term: number, reports: readonly DeliveryReport[]): Promise<void> {
     const deadline = performance.now() + reportTimeoutMs;
     await Promise.all(reports.map((report) => this.#propose(bodyOf(report, term), deadline)));
+  }
+
+  async record({ namespace, definition }: MirrorRecord, change: CustodyChange): Promise<boolean> {
+    if (this.#member.view().featureLevel < custodyLevel) return false;
+    const proposal = internalProposal({ kind: 'change-custody', mirror: definition.name, change }, { principal, namespace });
+    return await this.#member.propose(proposal, performance.now() + reportTimeoutMs).then(
+      ({ result }) => result.kind !== 'refused',
+      () => false,
+    );
   }
 
   async #propose(body: CommandBody, deadline: MonotonicMs): Promise<void> {

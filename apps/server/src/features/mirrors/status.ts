@@ -1,13 +1,16 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { validateMirrorName } from '@env-cli/environments';
-import type { Revision } from '@env-cli/keyspace';
+import { deliveryFactsOf, validateMirrorName } from '@env-cli/environments';
 import {
   decodeStatus,
+  type DeliveryFacts,
   type DeliveryRow,
   type DeliveryState as LibraryState,
   type DeliveryStatus,
+  type DeliveryVerdict,
+  deliveryVerdict,
   type DueEnvironment,
   type MirrorRow,
+  mirrorVerdict,
   readDeliveries,
   readMirror,
   readOutbox,
@@ -33,6 +36,7 @@ import { responseOf } from '../../calls/responses/response.ts';
 import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { wireMirrorOf } from './definition.ts';
 import { canSee, seesTarget } from './mirror-rights.ts';
+import { obstacleMessage } from './obstacle-messages.ts';
 import type { OutboxView } from './outbox-view.ts';
 
 const statusSize = { default: 100, max: 1_000 } as const;
@@ -93,6 +97,7 @@ export function statusResponse(
   const after = request.pageToken === '' ? '' : decodePageToken(issuer, scope, request.pageToken).after;
   const { namespace } = mirror;
   const { rights } = snapshot;
+  const facts = deliveryFactsOf(snapshot.tables);
   const isFiltered = filter !== null || rights.isLimited;
   const scanMax = isFiltered ? filterScanMax : size;
   const showsErrors = seesTarget(rights, mirror);
@@ -114,7 +119,10 @@ export function statusResponse(
     }
     if (!isVisible) continue;
     const live = worker.status(mirror.id, environment, due?.kind ?? null);
-    const delivery = deliveryOf({ environment, due, row }, live, showsErrors);
+    const verdict = deliveryVerdict(facts, mirror, environment, Infinity);
+    if (verdict === 'unselected') continue;
+    const stored = deliveryOf({ environment, due, row }, live, showsErrors);
+    const delivery = { ...stored, ...correctionOf(verdict, stored.state, mirror) };
     const isDeadLetter = due === null && row?.failed != null;
     if (filter !== null && !filter.states.includes(delivery.state) && !(filter.deadLetters && isDeadLetter)) continue;
     bytes += delivery.variables.reduce((sum, { name, error }) => sum + name.length + error.length + 16, 0);
@@ -123,11 +131,11 @@ export function statusResponse(
   // The cost tells the size of all environments of the mirror.
   const monthlyCostUsd = showsErrors ? worker.monthlyCostUsd(mirror.id) : null;
   return responseOf(MirrorsStatusResponseSchema, snapshot.header, {
-    mirror: wireMirrorOf(snapshot, mirror),
+    mirror: wireMirrorOf(snapshot, mirror, facts),
     environments: page,
     nextPageToken: next,
     pendingCount: BigInt(mirror.pendingCount),
-    deliveredRevision: BigInt(deliveredUpTo(snapshot, mirror)),
+    deliveredRevision: BigInt(deliveredUpTo(snapshot, facts, mirror)),
     ...(monthlyCostUsd !== null && { monthlyCostUsd }),
   });
 }
@@ -210,15 +218,26 @@ function storedStatus(due: DueEnvironment | null, row: DeliveryRow | null): Deli
   return detail === undefined || detail.length === 0 ? synced : decodeStatus(detail);
 }
 
+/** The fields that a verdict overrides, because the last report about an environment does not show them. */
+function correctionOf(
+  verdict: DeliveryVerdict,
+  reported: DeliveryState,
+  { definition }: MirrorRow,
+): { readonly state: DeliveryState; readonly error?: string } | null {
+  if (verdict === 'abandoned' || verdict === 'fenced')
+    return { state: DeliveryState.BLOCKED_BY_POLICY, error: obstacleMessage(verdict, definition) };
+  if (verdict === 'delivered' || reported !== DeliveryState.SYNCED) return null;
+  return verdict === 'frozen'
+    ? { state: DeliveryState.SOURCE_ERROR, error: obstacleMessage(verdict, definition) }
+    : { state: DeliveryState.PENDING };
+}
+
 /** The revision up to which everything is delivered; 0 if it is unknown. */
-function deliveredUpTo({ tables, progress }: Snapshot, mirror: MirrorRow): Revision | 0 {
-  // A dead letter has no outbox row, so the first missing revision is unknown.
-  if (mirror.phases.length > 0 || mirror.failedCount > 0) return 0;
-  if (mirror.pendingCount === 0) return progress.revision;
+function deliveredUpTo({ tables, progress }: Snapshot, facts: DeliveryFacts, mirror: MirrorRow): number {
   if (mirror.pendingCount > waitingScanMax) return 0;
   const waiting = readOutbox(tables, mirror.id, '', waitingScanMax);
-  if (waiting.length < mirror.pendingCount) return 0;
-  return (Math.min(...waiting.map(({ firstRevision }) => firstRevision)) - 1) as Revision;
+  const revision = Math.min(progress.revision, ...waiting.map(({ firstRevision }) => firstRevision - 1));
+  return mirrorVerdict(facts, mirror, revision, waitingScanMax) === 'delivered' ? revision : 0;
 }
 
 function isoTimeOf(delayMs: number): string {

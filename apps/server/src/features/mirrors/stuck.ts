@@ -1,27 +1,42 @@
-import { decodeStatus, type MirrorObstacle, type MirrorRow } from '@env-cli/mirroring';
+import { decodeStatus, type MirrorRow, type Obstacle, readDelivery } from '@env-cli/mirroring';
 import { StuckReason } from '@env-cli/wire';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
-import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
+import { canSee, missingRightOfOwner, seesTarget } from './mirror-rights.ts';
+import { obstacleMessage } from './obstacle-messages.ts';
 import { wireStateOf } from './status.ts';
 
-/** Why a mirror needs an operator, as far as the caller can see it. Null if it needs none. */
+/** Stands for mirrors that the caller cannot see. No mirror can have this name. */
+export const hiddenMirror = '(hidden)';
+
+const reasons: Readonly<Record<Obstacle, StuckReason>> = {
+  paused: StuckReason.PAUSED,
+  'dead-letter': StuckReason.DEAD_LETTER,
+  abandoned: StuckReason.ABANDONED,
+  fenced: StuckReason.FENCED,
+  frozen: StuckReason.FROZEN,
+};
+
+/** Why a mirror that is behind needs an operator, as far as the caller can see it. Null if it needs none. */
 export function stuckOf(
   { tables, rights }: Snapshot,
   mirror: MirrorRow,
-  obstacle: () => MirrorObstacle | null,
+  verdict: Obstacle | 'pending',
+  environment: string | undefined,
 ): StuckMirror | null {
-  const { name } = mirror.definition;
+  const { namespace, definition } = mirror;
   const missingRight = missingRightOfOwner(tables, rights, mirror);
-  if (missingRight !== '') return { mirror: name, reason: StuckReason.OWNER_LACKS_RIGHT, error: missingRight };
-  const found = obstacle();
-  if (found === null) return null;
-  if (found.kind === 'paused') return { mirror: name, reason: StuckReason.PAUSED };
-  const reason = StuckReason.DEAD_LETTER;
-  if (found.found === null) return { mirror: name, reason };
-  const { environment, failed } = found.found;
-  if (!rights.allows('read', { namespace: mirror.namespace, name: environment })) return { mirror: name, reason };
-  const { state, reason: error } = decodeStatus(failed.detail);
-  return { mirror: name, reason, environment, state: wireStateOf(state), error: seesTarget(rights, mirror) ? error : '' };
+  const isSeen = canSee(rights, mirror);
+  const name = isSeen ? definition.name : hiddenMirror;
+  if (missingRight !== '') return { mirror: name, reason: StuckReason.OWNER_LACKS_RIGHT, error: isSeen ? missingRight : '' };
+  if (verdict === 'pending') return null;
+  const stuck = { mirror: name, reason: reasons[verdict] };
+  if (!isSeen || verdict === 'paused') return stuck;
+  const isShown = environment !== undefined && rights.allows('read', { namespace, name: environment });
+  if (verdict !== 'dead-letter')
+    return { ...stuck, ...(isShown && { environment }), error: obstacleMessage(verdict, definition) };
+  if (!isShown) return stuck;
+  const { state, reason } = decodeStatus(readDelivery(tables, mirror.id, environment)!.failed!.detail);
+  return { ...stuck, environment, state: wireStateOf(state), error: seesTarget(rights, mirror) ? reason : '' };
 }

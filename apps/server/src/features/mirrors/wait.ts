@@ -1,7 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 
+import { deliveryFactsOf } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
-import { obstacleOf, readMirrors, syncStateOf } from '@env-cli/mirroring';
+import { type DeliveryFacts, firstWithVerdict, isSettled, mirrorVerdict, readMirrors } from '@env-cli/mirroring';
 import type { MirrorsWaitRequest } from '@env-cli/wire';
 
 import { token } from '../../base/providers.ts';
@@ -14,8 +15,8 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Header } from '../../calls/responses/response-header.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import type { Member, MonotonicMs } from '../../member/member.ts';
-import { canSelectFrom, pendingLists } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
+import type { OtherRegions } from './other-regions.ts';
 import type { OutboxView } from './outbox-view.ts';
 import { mirrorOf } from './status.ts';
 import { stuckOf } from './stuck.ts';
@@ -30,6 +31,8 @@ export interface WaitOutcome {
   readonly behind: readonly string[];
   /** The mirrors of `behind` that need an operator. */
   readonly stuck: readonly StuckMirror[];
+  /** The mirrors that follow a home in another region. */
+  readonly standby: readonly string[];
   readonly header: Header;
 }
 
@@ -38,6 +41,7 @@ export interface WaitServices {
   readonly reads: Reads;
   readonly draining: AbortSignal;
   readonly mirrorWorker: OutboxView;
+  readonly otherRegions: OtherRegions;
 }
 
 export const MIRROR_WAITS = token<WaitServices>('mirror waits');
@@ -103,26 +107,35 @@ export async function pollUntil<T>(
 /** The awaited revision rises until the changes up to the requested one have reached their dependents. */
 function outcomesOf(request: MirrorsWaitRequest, requested: number): (snapshot: Snapshot) => WaitOutcome {
   let revision = requested;
-  let pending: readonly string[] = [];
+  let isPropagating = false;
   return (snapshot) => {
-    if (pending.length > 0) ({ revision } = snapshot.progress);
-    pending = pendingLists(snapshot.tables, namespaceOf(request), requested);
-    return outcomeOf(snapshot, request, revision, pending);
+    if (isPropagating) ({ revision } = snapshot.progress);
+    const facts = deliveryFactsOf(snapshot.tables);
+    const hasPendingDependents = (namespace: string, prefix: string): boolean =>
+      facts.hasPendingDependents(namespace, prefix, requested);
+    isPropagating = hasPendingDependents(namespaceOf(request), '');
+    return outcomeOf(snapshot, { ...facts, hasPendingDependents }, request, revision);
   };
 }
 
-function outcomeOf(snapshot: Snapshot, request: MirrorsWaitRequest, revision: number, pending: readonly string[]): WaitOutcome {
+function outcomeOf(snapshot: Snapshot, facts: DeliveryFacts, request: MirrorsWaitRequest, revision: number): WaitOutcome {
   const wanted = new Set(request.names);
   const { tables, header, rights } = snapshot;
-  const behind = readMirrors(tables, namespaceOf(request))
-    .filter((mirror) => canSee(rights, mirror))
-    .filter((mirror) => wanted.size === 0 || wanted.has(mirror.definition.name))
-    .filter(
-      (mirror) =>
-        syncStateOf(tables, mirror, toRevision(revision), scanMax) !== 'holds' || canSelectFrom(tables, mirror, pending),
-    );
-  const stuck = behind.flatMap((mirror) => stuckOf(snapshot, mirror, () => obstacleOf(tables, mirror, scanMax)) ?? []);
-  return { behind: behind.map(({ definition }) => definition.name), stuck, header };
+  const behind: string[] = [];
+  const standby: string[] = [];
+  const stuck: StuckMirror[] = [];
+  for (const mirror of readMirrors(tables, namespaceOf(request))) {
+    const { name } = mirror.definition;
+    if (!canSee(rights, mirror) || (wanted.size > 0 && !wanted.has(name))) continue;
+    const verdict = mirrorVerdict(facts, mirror, revision, scanMax);
+    if (verdict === 'unselected') standby.push(name);
+    if (isSettled(verdict)) continue;
+    behind.push(name);
+    const environment = verdict === 'pending' ? undefined : firstWithVerdict(facts, mirror, verdict, scanMax);
+    const found = stuckOf(snapshot, mirror, verdict, environment);
+    if (found !== null) stuck.push(found);
+  }
+  return { behind, stuck, standby, header };
 }
 
 /** Resolves after the next applied entry and the minimum delay. */

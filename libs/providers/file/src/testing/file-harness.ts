@@ -221,6 +221,7 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     earlier: (...query) => reach(() => cluster.earlier(...query)),
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
+    record: (mirror, change) => cluster.record(mirror, change),
     propose: (...reports) => reach(() => cluster.propose(...reports)),
   };
 }

@@ -32,6 +32,7 @@ import { hasSealedUpdates } from '../../../calls/writes/sealed-updates.ts';
 import type { Writes } from '../../../calls/writes/writes.ts';
 import type { Member } from '../../../member/member.ts';
 import { awaitedOf, awaitMirrors } from '../../mirrors/await-mirrors.ts';
+import type { OtherRegions } from '../../mirrors/other-regions.ts';
 import type { OutboxView } from '../../mirrors/outbox-view.ts';
 import { selectionOfBatch, selectionOfOne } from '../read-selections.ts';
 import { respondToBatchGet, responseBytesMax, respondToGet } from '../responses.ts';
@@ -55,6 +56,7 @@ export interface PipelineServices {
   readonly reads: Reads;
   readonly writes: Writes;
   readonly mirrorWorker: OutboxView;
+  readonly otherRegions: OtherRegions;
   readonly observer: CallObserver;
   /** Admits the calls of one message. */
   readonly admit: () => CallContext;

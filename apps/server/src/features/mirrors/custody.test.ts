@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { moveHome, removePlacement, setPlacement } from '@env-cli/federation';
+import { allPlaced, type Holding } from '@env-cli/regions';
+import { until } from '@env-cli/support/testing';
+import { AlarmKind, Cluster, DeliveryState, Environments, FileFormat, Mirrors, RegionPolicy, StuckReason } from '@env-cli/wire';
+import { afterEach, expect, test } from '@jest/globals';
+
+import type { Log } from '../../base/observability/log.ts';
+import { noAudit } from '../../calls/audit/audit.ts';
+import { internalProposal } from '../../calls/requests/internal-proposal.ts';
+import { plainSecrets } from '../../calls/secrets/secrets.ts';
+import { PROVIDER_SETTINGS } from '../../base/options/provider-settings.ts';
+import { FakeMember } from '../../testing/fake-member.ts';
+import { childOperations, grantOperation } from '../../testing/link-operations.ts';
+import { setOperation } from '../../testing/operations.ts';
+import { type TestRegion, TestRegions } from '../../testing/test-regions.ts';
+import { MemberOutbox } from './outbox.ts';
+
+const scope = { namespace: 'default', prefix: 'p/' };
+const files = { name: 'files' };
+const log = { debug: () => undefined, warn: () => undefined, error: () => undefined } as unknown as Log;
+const settled = { mirrorsBehind: [], mirrorsStuck: [] };
+const stuckBy = (reason: StuckReason) => ({ mirrorsBehind: ['files'], mirrorsStuck: [{ mirror: 'files', reason }] });
+
+let regions: TestRegions;
+let eu: TestRegion;
+let us: TestRegion;
+let directory: string;
+let outbox: MemberOutbox;
+const faults: unknown[] = [];
+
+const write = ({ client }: TestRegion, value: string, name = 'p/a') =>
+  client.call(Environments, 'write', { operations: [setOperation(name, { A: value })], awaitMirrors: {} });
+const atTarget = (): string => (JSON.parse(readFileSync(join(directory, 'p/a.json'), 'utf8')) as { A: string }).A;
+const alarms = async () => (await eu.client.call(Cluster, 'alarms', {})).alarms.map(({ kind }) => kind);
+const holds = (region: TestRegion, kind: Holding['kind']) =>
+  region.until((federation) =>
+    allPlaced(federation).some(({ holding }) => holding.kind === kind && (holding.kind !== 'copy' || holding.fill === null)),
+  );
+
+function define({ client }: TestRegion, method: 'create' | 'update', policy: RegionPolicy): Promise<unknown> {
+  const target = { provider: { case: 'file', value: { directory, format: FileFormat.JSON } } } as const;
+  return client.call(Mirrors, method, { mirror: { ...files, prefix: 'p/a', target, regions: policy } });
+}
+
+/** Starts two regions. `eu` is the home of `p/`, and has a running mirror worker. */
+async function start(level = 5): Promise<void> {
+  directory = mkdtempSync(join(tmpdir(), 'env-cli-custody-'));
+  regions = await TestRegions.federated(['eu', 'us'], (name) => ({
+    secrets: plainSecrets,
+    member: FakeMember.alone({}, level, new Uint8Array(16).fill(name.charCodeAt(0))),
+  }));
+  [eu, us] = [regions.get('eu'), regions.get('us')];
+  const providerSettings = eu.server.modules.get(PROVIDER_SETTINGS);
+  const options = {
+    slots: { count: 8, shortage: null },
+    scanIntervalMs: 100,
+    providerSettings,
+    secrets: plainSecrets,
+    audit: noAudit,
+    tracer: null,
+  };
+  outbox = await MemberOutbox.on(eu.member, options, log, (error) => faults.push(error));
+  await setPlacement(eu.operation, { ...scope, force: false });
+  await holds(us, 'copy');
+}
+
+async function startDelivered(level = 5): Promise<void> {
+  await start(level);
+  await define(eu, 'create', RegionPolicy.HOME);
+  expect(await write(eu, 'one')).toMatchObject(settled);
+}
+
+async function startMoved(level = 5): Promise<void> {
+  await startDelivered(level);
+  await moveHome(eu.operation, scope, 'us');
+}
+
+afterEach(async () => {
+  await outbox.stop();
+  await regions.close();
+  rmSync(directory, { recursive: true });
+  assert.deepEqual(faults, []);
+});
+
+test('all reports show the objects that a move has abandoned, whichever region gets the write', async () => {
+  await startMoved();
+  for (const region of [eu, us]) expect(await write(region, region.name)).toMatchObject(stuckBy(StuckReason.ABANDONED));
+  expect(atTarget()).toBe('one');
+  expect(await eu.client.call(Mirrors, 'wait', {})).toMatchObject({
+    stuck: [{ reason: StuckReason.ABANDONED, environment: 'p/a' }],
+  });
+  expect(await eu.client.call(Mirrors, 'status', files)).toMatchObject({
+    mirror: { abandonedCount: 1n },
+    deliveredRevision: 0n,
+    environments: [{ environment: 'p/a', state: DeliveryState.BLOCKED_BY_POLICY }],
+  });
+  expect(await alarms()).toEqual([AlarmKind.MIRROR_ABANDONED]);
+  expect(await outbox.figures()).toMatchObject({ 'alarms{kind="mirror-abandoned"}': 1 });
+
+  expect(await write(us, '1', 'p/base')).toMatchObject(settled);
+  await us.client.call(Environments, 'write', {
+    operations: [grantOperation('p/base', 'p/'), ...childOperations('p/a', 'p/base')],
+  });
+  expect(await write(us, '2', 'p/base')).toMatchObject(stuckBy(StuckReason.ABANDONED));
+});
+
+test.each([
+  ['the return of the home', () => moveHome(us.operation, scope, 'eu'), 'two'],
+  ['a change to copies', () => define(eu, 'update', RegionPolicy.COPIES), 'two'],
+  ['forgetting them', () => eu.client.call(Mirrors, 'retry', { ...files, forgetAbandoned: true }), 'one'],
+  ['the deletion of the mirror', () => eu.client.call(Mirrors, 'delete', files), 'one'],
+])('abandoned objects are no longer reported after %s', async (_, end, value) => {
+  await startMoved();
+  await end();
+  expect(await write(eu, 'two')).toMatchObject(settled);
+  expect([atTarget(), await alarms()]).toEqual([value, []]);
+});
+
+test('a forwarded write waits for the mirrors of copies in the called region', async () => {
+  await startMoved();
+  await define(eu, 'update', RegionPolicy.COPIES);
+  await eu.client.call(Mirrors, 'pause', files);
+  expect(await write(eu, 'two')).toMatchObject(stuckBy(StuckReason.PAUSED));
+});
+
+test('objects stay abandoned after the removal of their placement', async () => {
+  await startMoved();
+  await removePlacement(us.operation, scope);
+  await holds(eu, 'ended');
+  expect((await eu.client.call(Mirrors, 'wait', {})).stuck).toMatchObject([{ reason: StuckReason.ABANDONED }]);
+  expect(atTarget()).toBe('one');
+});
+
+test('a write warns of an earlier home that does not respond', async () => {
+  await startMoved();
+  regions.cut('eu');
+  expect(await write(us, 'two')).toMatchObject({ mirrorsBehind: [], mirrorsStuck: [{ reason: StuckReason.UNCHECKED }] });
+});
+
+test('at feature level 4 a move stores nothing new and writes warn, and at level 5 a scan finds the objects', async () => {
+  await startMoved(4);
+  expect((await eu.client.call(Mirrors, 'status', files)).environments).toEqual([]);
+  expect((await write(eu, 'two')).mirrorsStuck).toMatchObject([{ reason: StuckReason.UNCHECKED }]);
+  await expect(eu.client.call(Mirrors, 'retry', { ...files, takeBack: true })).rejects.toThrow(/feature level/);
+  await eu.member.propose(internalProposal({ kind: 'raise-level', level: 5 }, { principal: 'test' }), Infinity);
+  await until(async () => (await alarms()).length > 0);
+  expect(await write(us, 'three')).toMatchObject(stuckBy(StuckReason.ABANDONED));
+});
+
+test('a mirror that follows the home counts as abandoned until the home has it too', async () => {
+  await start();
+  await define(eu, 'create', RegionPolicy.FOLLOW_HOME);
+  await moveHome(eu.operation, scope, 'us');
+  expect(await write(eu, 'two')).toMatchObject(stuckBy(StuckReason.ABANDONED));
+  expect((await eu.client.call(Mirrors, 'wait', {})).standby).toEqual(['files']);
+  await define(us, 'create', RegionPolicy.FOLLOW_HOME);
+  await us.client.call(Mirrors, 'pause', files);
+  expect(await write(eu, 'three')).toMatchObject(stuckBy(StuckReason.PAUSED));
+});
+
+test('a fenced mirror ends waits and has an alarm, until it takes its target back from any epoch', async () => {
+  await startDelivered();
+  const change = { kind: 'fence', epoch: 2 ** 52 } as const;
+  await eu.member.propose(internalProposal({ kind: 'change-custody', mirror: 'files', change }, { principal: 'test' }), Infinity);
+  expect(await write(eu, 'one')).toMatchObject(stuckBy(StuckReason.FENCED));
+  expect(await alarms()).toEqual([AlarmKind.MIRROR_FENCED]);
+  await eu.client.call(Mirrors, 'retry', { ...files, takeBack: true });
+  expect(await write(eu, 'two')).toMatchObject(settled);
+  expect([atTarget(), await alarms()]).toEqual(['two', []]);
+});
