@@ -67,6 +67,8 @@ export interface MoveOptions extends CallOptions {
 export interface PlacementAnswer {
   readonly header: Header;
   readonly placement: Placement;
+  /** Only after a planned move: the mirrors of the earlier home whose targets get no more changes. Absent if there are none. */
+  readonly stoppedMirrors?: readonly string[];
 }
 
 const { method } = Service;

@@ -30,10 +30,18 @@ describe('the feature level of a command', () => {
   test('commands of the first published build have feature level 1, and later ones a higher level', () => {
     const levels = bodyKinds
       .filter((kind) => kind !== 'write')
-      .map((kind) => commandLevel({ kind, definition: { options: [] }, edits: [] } as unknown as CommandBody));
+      .map((kind) =>
+        commandLevel({
+          kind,
+          definition: { options: [] },
+          edits: [],
+          changes: [],
+          event: { kind: '' },
+        } as unknown as CommandBody),
+      );
     expect(levels.slice(0, kindsOfLevel1)).toEqual(Array.from({ length: kindsOfLevel1 }, () => 1));
     for (const level of levels.slice(kindsOfLevel1)) expect(level).toBeGreaterThan(1);
-    expect([Math.max(...levels), featureLevelMax]).toEqual([4, 5]);
+    expect([Math.max(...levels), featureLevelMax]).toEqual([5, 5]);
   });
 
   test('a mirror that writes env files needs feature level 3', () => {

@@ -12,6 +12,14 @@ export function formatStuckMirrors(stuck: readonly StuckMirror[]): string {
   return stuck.map(formatStuckMirror).join(' ');
 }
 
+/** The warning of a planned move. */
+export function formatStoppedMirrors(names: readonly string[]): string {
+  return (
+    `Warning: these mirrors of the earlier home have stopped, and their targets keep the present values: ${names.join(', ')}. ` +
+    "To continue, run 'env-cli mirror update NAME --copies' there. If a mirror has --follow-home, create it in the new home too."
+  );
+}
+
 function formatStuckMirror({ mirror, reason, environment, state, error }: StuckMirror): string {
   if (mirror === hiddenMirror) return `A mirror that you cannot see needs an operator (${reason}). Ask an administrator.`;
   switch (reason) {

@@ -147,7 +147,7 @@ test('at feature level 4 a move stores nothing new and writes warn, and at level
   expect((await eu.client.call(Mirrors, 'status', files)).environments).toEqual([]);
   expect((await write(eu, 'two')).mirrorsStuck).toMatchObject([{ reason: StuckReason.UNCHECKED }]);
   await expect(eu.client.call(Mirrors, 'retry', { ...files, takeBack: true })).rejects.toThrow(/feature level/);
-  await eu.member.propose(internalProposal({ kind: 'raise-level', level: 5 }, { principal: 'test' }), Infinity);
+  await eu.member.propose(internalProposal({ kind: 'raise-level', featureLevel: 5 }, { principal: 'test' }), Infinity);
   await until(async () => (await alarms()).length > 0);
   expect(await write(us, 'three')).toMatchObject(stuckBy(StuckReason.ABANDONED));
 });
