@@ -30,6 +30,7 @@ import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { introductionIn } from './introduction-metadata.ts';
 import { Link } from './link.ts';
 import { locationIn, withLocation } from './location-metadata.ts';
+import { withMasterKeys } from './master-key-metadata.ts';
 import { MessageLink } from './message-link.ts';
 import { readPeerMessage } from './peer-message.ts';
 import { ByteRateLimiter } from './byte-rate-limiter.ts';
@@ -94,6 +95,8 @@ export interface GrpcPeersOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** The location that this member announces. Defaults to none. */
   readonly location?: MemberLocation;
+  /** The names of the master keys that this member announces in replies to hellos. Defaults to no announcement. */
+  readonly masterKeys?: (() => readonly string[]) | undefined;
   /** How members authenticate each other. Defaults to {@link noSecurity}. */
   readonly security?: PeerSecurity;
   /** A monotonic clock in milliseconds, also used for the deadlines of batches. */
@@ -300,7 +303,7 @@ export class GrpcPeers implements Peers {
   async hello(
     member: { readonly memberId: number; readonly address: string },
     withinMs: number,
-    onLocation?: (location: MemberLocation) => void,
+    onAnnounced?: (location: MemberLocation, masterKeys: readonly string[] | null) => void,
   ): Promise<HelloReply> {
     const { memberId, address } = member;
     return exchangeHello({
@@ -308,7 +311,7 @@ export class GrpcPeers implements Peers {
       hello: this.#host.hello(memberId),
       credentials: this.#security.dial(memberId),
       withinMs,
-      onLocation,
+      onAnnounced,
     });
   }
 
@@ -508,7 +511,7 @@ export class GrpcPeers implements Peers {
       const refusal = this.#refuseCaller(hello, call);
       const decided = refusal === null ? this.#host.replyToHello(hello) : { refusal };
       if ('refusal' in decided) this.#report(call.getPeer(), `${call.getPeer()} was refused: ${decided.refusal.message}`);
-      else call.sendMetadata(withLocation(new Metadata(), this.#options.location));
+      else call.sendMetadata(withMasterKeys(withLocation(new Metadata(), this.#options.location), this.#options.masterKeys?.()));
       respond(null, encodeHelloReply(decided));
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error;

@@ -4,6 +4,7 @@ import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { locationIn } from './location-metadata.ts';
+import { masterKeysIn } from './master-key-metadata.ts';
 import { dialClient, peersService } from './peers-service.ts';
 
 export interface UnaryHello {
@@ -12,15 +13,15 @@ export interface UnaryHello {
   readonly credentials: ChannelCredentials;
   /** Milliseconds within which the other member must reply. */
   readonly withinMs: number;
-  /** Receives the location of the other member before its reply. */
-  readonly onLocation?: ((location: MemberLocation) => void) | undefined;
+  /** Receives the location and the names of the master keys of the other member before its reply. */
+  readonly onAnnounced?: ((location: MemberLocation, masterKeys: readonly string[] | null) => void) | undefined;
 }
 
 /**
  * Exchanges one hello with a member over a temporary connection. Used for members that are still starting or that have no
  * permanent link. Rejects if there is no reply in time, and with `MalformedBytes` if the reply is malformed.
  */
-export async function exchangeHello({ address, hello, credentials, withinMs, onLocation }: UnaryHello): Promise<HelloReply> {
+export async function exchangeHello({ address, hello, credentials, withinMs, onAnnounced }: UnaryHello): Promise<HelloReply> {
   const client = dialClient(address, credentials);
   const { path, requestSerialize, responseDeserialize } = peersService.Hello;
   try {
@@ -39,7 +40,7 @@ export async function exchangeHello({ address, hello, credentials, withinMs, onL
           else reject(new Error(lookup ?? 'no reply'));
         },
       );
-      call.on('metadata', (metadata: Metadata) => onLocation?.(locationIn(metadata)));
+      call.on('metadata', (metadata: Metadata) => onAnnounced?.(locationIn(metadata), masterKeysIn(metadata)));
     });
     return decodeHelloReply(reply);
   } finally {

@@ -616,13 +616,13 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'Some members do not have the new master key or do not respond. After the rotation, they could not start.',
-    next: 'Copy the new master key to the members that the message names, or force the rotation with --force.',
+    next: 'Copy the new master key to the members that the message names and restart them, or force the rotation with --force.',
   },
   MASTER_KEY_SAME: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The newest master key of the member is already in use.',
-    next: 'Add the new master key as the last line of the key file on every member, and try again.',
+    next: 'Add the new master key as the last line of the key file on every member, restart members that read a copy of it (systemd), and try again.',
   },
   MASTER_KEY_UNUSABLE: {
     code: 'FAILED_PRECONDITION',

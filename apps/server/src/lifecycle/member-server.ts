@@ -6,6 +6,7 @@ import { NestFactory } from '@nestjs/core';
 import type { AsyncMicroserviceOptions } from '@nestjs/microservices';
 import { readRepaired } from '@env-cli/store-lmdb';
 
+import { drillProblem } from '../base/drill.ts';
 import { LOG, type Log } from '../base/observability/log.ts';
 import { NestLog } from '../base/observability/nest-log.ts';
 import { StartRefused } from '../base/options/exit-codes.ts';
@@ -107,6 +108,7 @@ export class MemberServer {
     const member = await services.start(memberService(options, log, services.stopping, times));
     this.#watchForFailure(member);
     member.onApplied((revision) => (this.#revision = revision));
+    if (member.isDrill) log.warn(drillProblem);
     recommendClusterId(member, options, log);
     await refuseMemberWithAlarm(member, readRepaired(dataDir));
     await checkRunsAlone(member, options);

@@ -4,6 +4,7 @@ import { showAddress } from '../base/options/kinds.ts';
 import type { OptionValues } from '../base/options/table.ts';
 import type { Service } from '../base/services.ts';
 import { tlsPathsOf } from '../base/tls/tls-options.ts';
+import { announcedKeysOf } from '../calls/secrets/announced-keys.ts';
 import { ownLocation } from '../features/cluster/locations/own-location.ts';
 import { knownClusterOf } from '../member/bootstrap/known-cluster.ts';
 import type { Member } from '../member/member.ts';
@@ -42,6 +43,7 @@ async function start(options: OptionValues, log: Log, signal: AbortSignal, times
         location: ownLocation(options),
         bootstrap: options['server.bootstrap'] ? { members } : null,
         join: options['server.join'] ? { members } : null,
+        masterKeys: () => announcedKeysOf(options),
         knownCluster: knownClusterOf(options['server.cluster_id']),
         tickMs: options['distributed.heartbeat_interval'],
         electionTicks: options['distributed.election_ticks'],

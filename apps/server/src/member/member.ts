@@ -113,6 +113,9 @@ export interface Member {
   /** The cluster, the epoch and the id of this member. They do not change while the process runs. */
   readonly identity: { readonly clusterId: Uint8Array; readonly epoch: number; readonly memberId: number };
 
+  /** Whether `restore --drill` created the cluster. It must never call a mirror target, a region, a backup directory or an audit receiver. */
+  readonly isDrill: boolean;
+
   /** Returns the current view of the cluster. */
   view(): MemberView;
 

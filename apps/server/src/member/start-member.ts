@@ -85,6 +85,8 @@ export interface MemberOptions {
   readonly writeBufferThresholdBytes?: number;
   /** The memory of `EntryTimes`. Defaults to null: the threads record no times. */
   readonly entryTimes?: SharedArrayBuffer | null;
+  /** The names of the master keys, which a joining member announces. Defaults to no announcement. */
+  readonly masterKeys?: () => readonly string[];
   /** Cancels the start. Otherwise the start waits without a limit for the other members of a new cluster. */
   readonly signal?: AbortSignal;
 }
@@ -177,7 +179,8 @@ async function obtainFirstEntry(
     },
   };
   const { join = null, knownCluster = null } = options;
-  if (join !== null && restored === null) return joinCluster({ ...common, members: join.members, knownCluster });
+  if (join !== null && restored === null)
+    return joinCluster({ ...common, members: join.members, knownCluster, masterKeys: options.masterKeys });
   const initialMembers = restored?.members ?? options.bootstrap?.members ?? [];
   return bootstrapCluster({ ...common, bootstrapId, restored, initialMembers, dataDir: directory.path, knownCluster });
 }
@@ -193,7 +196,7 @@ interface StartParts {
 
 async function startThreads({ directory, options, firstEntry, startNonce, log, stoppables }: StartParts): Promise<Member> {
   const isBootstrapped = directory.identity!.clusterId !== null;
-  const { clusterId, epoch } = readStoredFirstEntry(directory.path, firstEntry);
+  const { clusterId, epoch, isDrill } = readStoredFirstEntry(directory.path, firstEntry);
   options.knownCluster?.expect(clusterId, directory.path);
   options.knownCluster?.endBootstrap(directory.path);
   // Refuses a first entry that was copied from another cluster.
@@ -285,6 +288,7 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
   return ThreadedMember.create({
     identity,
     epoch,
+    isDrill,
     startNonce,
     state,
     directory,

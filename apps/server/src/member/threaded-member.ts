@@ -46,6 +46,7 @@ export interface ThreadedMemberParts {
   readonly identity: BootstrappedIdentity;
   /** The epoch in the first entry. The state contains it only after that entry is applied. */
   readonly epoch: number;
+  readonly isDrill: boolean;
   readonly startNonce: number;
   readonly state: StateReport;
   readonly directory: DataDirectory;
@@ -72,6 +73,7 @@ const sweepMs = 25;
  */
 export class ThreadedMember implements Member {
   readonly identity: Member['identity'];
+  readonly isDrill: boolean;
   readonly stopped: Promise<void>;
   readonly #parts: ThreadedMemberParts;
   readonly #pendingProposals = new PendingProposals();
@@ -111,6 +113,7 @@ export class ThreadedMember implements Member {
     this.#parts = parts;
     this.#view = view;
     this.identity = { clusterId: parts.identity.clusterId, memberId: parts.identity.memberId, epoch };
+    this.isDrill = parts.isDrill;
     this.#reader = openReader(parts, parts.state.path);
     this.#staged = new StagedBatches(parts.readSignal, () =>
       parts.applyPort.postMessage({ kind: 'publish' } satisfies ApiToApply),

@@ -44,6 +44,7 @@ interface Waiter {
  * let it lag.
  */
 export class FakeMember implements Member {
+  readonly isDrill = false;
   readonly identity: Member['identity'];
   readonly stopped = new Promise<void>(() => {});
   tables = new MemoryTables();

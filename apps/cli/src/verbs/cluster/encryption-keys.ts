@@ -33,7 +33,12 @@ export async function keys(invocation: Invocation): Promise<void> {
   if (keyHolders.length > 0)
     await printMessage(invocation.io, `These holders can decrypt the master key: ${keyHolders.join(', ')}.`);
   const newest = keyHolders.length === 0 ? masterKeysHere.at(-1) : undefined;
-  if (newest !== undefined && newest !== masterKey)
+  if (newest !== undefined && !masterKeysHere.includes(masterKey))
+    await printMessage(
+      invocation.io,
+      'This member lacks that key, and cannot start again. Copy the key file from another member.',
+    );
+  else if (newest !== undefined && newest !== masterKey)
     await printMessage(
       invocation.io,
       `A newer master key ${newest} is available. To use it, run 'env-cli cluster rotate-master-key'.`,
@@ -63,6 +68,6 @@ export async function rotateMasterKey(
   else
     await printMessage(
       invocation.io,
-      `All data keys are encrypted with the master key ${response.masterKey}. You can remove older master keys from the files.`,
+      `All data keys are encrypted with the master key ${response.masterKey}. New backups need it, so keep a copy outside the machines. Keep older master keys for older backups.`,
     );
 }

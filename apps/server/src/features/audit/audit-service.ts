@@ -69,14 +69,14 @@ export function auditAnchorService(
   };
 }
 
-/** Sends the audit log to the receiver that the options select. Null without one. */
+/** Sends the audit log to the receiver that the options select. Null without one, and in a drill. */
 export function auditExportService(
   member: Member,
   audit: AuditLog,
   options: OptionValues,
   log: Log,
 ): Service<AuditExport> | null {
-  const receiverOptions = receiverOptionsOf(options, signals.logs);
+  const receiverOptions = member.isDrill ? null : receiverOptionsOf(options, signals.logs);
   if (receiverOptions === null) return null;
   const { clusterId, memberId } = member.identity;
   return {

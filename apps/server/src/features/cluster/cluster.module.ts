@@ -116,7 +116,7 @@ function scheduledBackupService(
   storageBytes: () => number,
   log: Log,
 ): Service<ScheduledBackups> | null {
-  if (options['backup.directory'] === '') return null;
+  if (member.isDrill || options['backup.directory'] === '') return null;
   return {
     start: () =>
       new ScheduledBackups(member, {

@@ -10,6 +10,8 @@ import type { CallContext } from '../../calls/admission/call-context.ts';
 import { type ApiRefusal, Refused } from '../../calls/errors/refusal.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { defaultNamespace } from '../../calls/requests/requested-names.ts';
+import { requireAnnouncedKey } from '../../calls/secrets/announced-keys.ts';
+import { readLocalKeyring } from '../../calls/secrets/keyring-proposals.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member, MemberUnavailable, type MemberView } from '../../member/member.ts';
 import { loseQuorumConfirmation } from '../../member/membership/change-check.ts';
@@ -193,7 +195,11 @@ export class Membership {
   async #greet(context: CallContext, memberId: number, address: string): Promise<Greeting> {
     const withinMs = Math.max(1, Math.min(helloTimeoutMs, context.deadline - performance.now()));
     const reply = await this.member.request({ kind: 'send-hello', memberId, address, withinMs }, context.deadline);
-    if (reply.kind === 'hello-received') return { diskId: reply.diskId, location: reply.location };
+    if (reply.kind === 'hello-received') {
+      const keyring = await readLocalKeyring(this.member);
+      if (keyring !== null && reply.masterKeys !== null) requireAnnouncedKey(keyring, memberId, reply.masterKeys);
+      return { diskId: reply.diskId, location: reply.location };
+    }
     // The next attempt uses the result of this lookup.
     if (reply.kind === 'unreachable' && namesPendingLookup(reply.problem) && withinMs === helloTimeoutMs)
       return this.#greet(context, memberId, address);

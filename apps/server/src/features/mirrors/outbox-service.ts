@@ -1,8 +1,10 @@
 import { openFilesMax } from '@env-cli/http';
+import { statusOfAll } from '@env-cli/mirroring';
 import { NotDelivering, TargetError } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { BrokenInvariant } from '@env-cli/support';
 
+import { drillProblem } from '../../base/drill.ts';
 import type { Log } from '../../base/observability/log.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import type { Figures, Service } from '../../base/services.ts';
@@ -29,6 +31,13 @@ const disabledOutbox: Outbox = {
   stop: () => Promise.resolve(),
 };
 
+const drillOutbox: Outbox = {
+  ...disabledOutbox,
+  status: () => ({ status: statusOfAll('BLOCKED_BY_POLICY', drillProblem), attempts: 0, nextAttemptInMs: null }),
+  plan: () => Promise.reject(new TargetError('refused', drillProblem)),
+  withTarget: () => Promise.reject(new TargetError('refused', drillProblem)),
+};
+
 export interface OutboxParts {
   readonly options: OptionValues;
   readonly providerSettings: ProviderSettings;
@@ -43,6 +52,7 @@ export interface OutboxParts {
 
 /** Delivers to mirrors while the member is the leader. */
 export function outboxService(member: Member, parts: OutboxParts): Service<Outbox> {
+  if (member.isDrill) return { start: () => drillOutbox };
   const { options, providerSettings, secrets, audit, tracer, log, fail } = parts;
   const { 'mirrors.deliveries_max': deliveriesMax, 'mirrors.scan_interval': scanIntervalMs } = options;
   const slots = deliverySlotsOf({ deliveriesMax, openFilesMax: openFilesMax(), hasHttpApi: options['http.listen'] !== null });

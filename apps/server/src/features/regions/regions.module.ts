@@ -8,6 +8,7 @@ import { FAULTS } from '../../calls/errors/faults.ts';
 import { REGION, REGION_TRANSPORT, type RegionTransport } from '../../calls/regions/region.ts';
 import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { MEMBER } from '../../member/member.ts';
+import { drillTransport } from '../../transport/regions/drill-transport.ts';
 import { regionTransportService } from '../../transport/regions/region-transport.ts';
 import { RUNNING_REGION, RunningRegion } from './running-region.ts';
 
@@ -15,7 +16,9 @@ import { RUNNING_REGION, RunningRegion } from './running-region.ts';
 @Global()
 @Module({
   providers: [
-    service(REGION_TRANSPORT, [OPTIONS, LOG], regionTransportService),
+    service(REGION_TRANSPORT, [MEMBER, OPTIONS, LOG], (member, options, log) =>
+      member.isDrill ? { start: () => drillTransport(options) } : regionTransportService(options, log),
+    ),
     service(
       RUNNING_REGION,
       [REGION_TRANSPORT, MEMBER, SECRETS, OPTIONS, LOG, AUDIT, FAULTS],

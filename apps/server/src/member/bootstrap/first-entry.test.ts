@@ -16,7 +16,7 @@ const wallMs = 1_795_000_000_000;
 /** The first entry of a cluster that was restored from a backup. All restores happen in the same millisecond. */
 function restoredCluster(backupEpoch = 1) {
   const mark = { clusterId: id(7), epoch: backupEpoch, backupDigest: new Uint8Array(32), members };
-  return readFirstEntry(composeRestoreEntry(mark, { memberId: 1, startNonce: 1, wallMs }, members));
+  return readFirstEntry(composeRestoreEntry({ ...mark, isDrill: false }, { memberId: 1, startNonce: 1, wallMs }, members));
 }
 
 /** Returns the refusal of a token, or its content if it is accepted. */

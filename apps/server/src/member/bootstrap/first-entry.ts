@@ -11,7 +11,7 @@ import {
   encodeCommand,
   encodeEntryData,
 } from '@env-cli/environments';
-import type { MemberIdentity } from '@env-cli/keyspace';
+import { type MemberIdentity, toRevision } from '@env-cli/keyspace';
 import type { BootstrapStore, FirstEntry } from '@env-cli/replica';
 import { replaceFile } from '@env-cli/store-lmdb';
 import { assert, ByteWriter, MalformedBytes } from '@env-cli/support';
@@ -25,6 +25,16 @@ const firstEntryFile = 'founding';
 const coordinatorFile = 'founder';
 
 const idBytes = 16;
+
+/**
+ * The second command in the first entry of a drill. It changes nothing at any feature level. Each member has that entry before it
+ * starts, and versions without drills refuse a first entry with two commands.
+ */
+const drillMark: CommandBody = { kind: 'compact', revision: toRevision(0) };
+
+interface DecodedFirstEntry extends FirstEntry {
+  readonly isDrill: boolean;
+}
 
 /**
  * Identifies the members of a new cluster to one another until the cluster has an id.
@@ -60,21 +70,23 @@ export function composeBootstrapEntry(
 
 function encodeFirstEntry(
   coordinator: { readonly memberId: number; readonly startNonce: number; readonly wallMs: number },
-  body: CommandBody,
+  ...bodies: readonly CommandBody[]
 ): Uint8Array {
-  const command = encodeCommand({
-    level: commandLevel(body),
-    group: 1,
-    namespace: 'default',
-    principal: `member ${coordinator.memberId}`,
-    authorisationRevision: 0,
-    // Counter 0 belongs to no pending proposal.
-    requestId: { member: coordinator.memberId, startNonce: coordinator.startNonce, counter: 0 },
-    session: null,
-    reason: new Uint8Array(),
-    body,
-  });
-  return encodeEntryData({ stampMs: coordinator.wallMs, deltaMs: 0, commands: [command] });
+  const commands = bodies.map((body) =>
+    encodeCommand({
+      level: commandLevel(body),
+      group: 1,
+      namespace: 'default',
+      principal: `member ${coordinator.memberId}`,
+      authorisationRevision: 0,
+      // Counter 0 belongs to no pending proposal.
+      requestId: { member: coordinator.memberId, startNonce: coordinator.startNonce, counter: 0 },
+      session: null,
+      reason: new Uint8Array(),
+      body,
+    }),
+  );
+  return encodeEntryData({ stampMs: coordinator.wallMs, deltaMs: 0, commands });
 }
 
 /** Epochs per millisecond. With 2^53 as the limit, they last until the year 2109. */
@@ -98,28 +110,29 @@ export function epochOfRestore(backupEpoch: number, wallMs: number, randomPart: 
 
 /** Composes the data of the first entry of a cluster that is restored from a backup. */
 export function composeRestoreEntry(
-  { clusterId, epoch, backupDigest }: RestoredMark,
+  { clusterId, epoch, backupDigest, isDrill }: RestoredMark,
   coordinator: { readonly memberId: number; readonly startNonce: number; readonly wallMs: number },
   members: readonly MemberIdentity[],
 ): Uint8Array {
   const raised = epochOfRestore(epoch, coordinator.wallMs, randomInt(epochRandomRange));
-  return encodeFirstEntry(coordinator, { kind: 'restore', clusterId, epoch: raised, members, backupDigest });
+  const restore: CommandBody = { kind: 'restore', clusterId, epoch: raised, members, backupDigest };
+  return encodeFirstEntry(coordinator, restore, ...(isDrill ? [drillMark] : []));
 }
 
 /** Decodes the data of a first entry. Throws {@link MalformedBytes} if it is invalid. */
-export function readFirstEntry(bytes: Uint8Array): FirstEntry {
+export function readFirstEntry(bytes: Uint8Array): DecodedFirstEntry {
   const { commands } = decodeEntryData(bytes);
-  const [first, ...others] = commands;
-  if (first === undefined || others.length > 0)
-    throw new MalformedBytes('a first entry that does not contain exactly one command');
-  const { body } = decodeCommand(first);
-  if (body.kind === 'restore') return { clusterId: body.clusterId, epoch: body.epoch, members: body.members };
+  const [body, second] = commands.map((command) => decodeCommand(command).body);
+  const isDrill = body?.kind === 'restore' && second?.kind === drillMark.kind;
+  if (body === undefined || commands.length > (isDrill ? 2 : 1))
+    throw new MalformedBytes(`a first entry with ${commands.length} commands`);
+  if (body.kind === 'restore') return { clusterId: body.clusterId, epoch: body.epoch, members: body.members, isDrill };
   if (body.kind !== 'bootstrap') throw new MalformedBytes(`a first entry with a command of kind ${body.kind}`);
-  return { clusterId: body.clusterId, epoch: 1, members: body.members };
+  return { clusterId: body.clusterId, epoch: 1, members: body.members, isDrill };
 }
 
 /** Decodes the first entry from the data directory. Throws {@link MemberRefused} if it is invalid. */
-export function readStoredFirstEntry(dataDir: string, bytes: Uint8Array): FirstEntry {
+export function readStoredFirstEntry(dataDir: string, bytes: Uint8Array): DecodedFirstEntry {
   try {
     return readFirstEntry(bytes);
   } catch (error) {

@@ -75,6 +75,7 @@ export abstract class HelloOnlyAdmission implements PeersHost {
 export interface HelloListenerOptions {
   readonly memberId: number;
   readonly location: MemberLocation;
+  readonly masterKeys?: (() => readonly string[]) | undefined;
   readonly listen: { readonly host: string; readonly port: number };
   /** Null: connections between members are neither encrypted nor authenticated. */
   readonly tls: TlsPaths | null;
@@ -85,14 +86,14 @@ export interface HelloListenerOptions {
 
 /** Listens on the peer address until `work` settles. Rejects with the errors of {@link listenForPeers} and of `work`. */
 export async function listenForHellos<T>(
-  { memberId, location, listen, tls, log, onListening }: HelloListenerOptions,
+  { memberId, location, masterKeys, listen, tls, log, onListening }: HelloListenerOptions,
   admission: HelloOnlyAdmission,
   work: (peers: GrpcPeers) => Promise<T>,
 ): Promise<T> {
   const security = tls === null ? null : new TlsIdentity(tls, { memberId, log: (level, message) => log({ level, message }) });
   try {
     const peers = await listenForPeers(
-      { listen, location, ...(security === null ? {} : { security }), nowMs: processMs, random: Math.random },
+      { listen, location, masterKeys, ...(security === null ? {} : { security }), nowMs: processMs, random: Math.random },
       admission,
     );
     onListening(peers);

@@ -16,15 +16,18 @@ export interface RestoredMark {
   readonly backupDigest: Uint8Array;
   /** The members of the restored cluster. The list is the same on all of them. */
   readonly members: readonly { readonly memberId: number; readonly address: string }[];
+  readonly isDrill: boolean;
 }
 
 const kind = { magic: 'envcliRS', format: 1 };
 const digestBytes = 32;
 
-export function encodeRestoredMark({ clusterId, epoch, backupDigest, members }: RestoredMark): Uint8Array {
+export function encodeRestoredMark({ clusterId, epoch, backupDigest, members, isDrill }: RestoredMark): Uint8Array {
   return seal(kind, (writer) => {
     writer.raw(clusterId).u32OrU64(epoch).raw(backupDigest).varint(members.length);
     for (const { memberId, address } of members) writer.u32(memberId).text(address);
+    // Versions without drills refuse the file because of this byte.
+    if (isDrill) writer.u8(1);
   });
 }
 
@@ -37,6 +40,7 @@ export function readRestoredMark(directory: string): RestoredMark | null {
       epoch: reader.u32OrU64(),
       backupDigest: reader.raw(digestBytes).slice(),
       members: Array.from({ length: reader.varint() }, () => ({ memberId: reader.u32(), address: reader.text() })),
+      isDrill: reader.remaining > 0 && reader.u8() === 1,
     }));
   } catch (error) {
     if ((error as { readonly code?: unknown }).code === 'ENOENT') return null;

@@ -34,6 +34,7 @@ test('a hello to a waiting member returns its disk id', async () => {
     diskId: hello.diskId,
     apiAddress: 'd:7371',
     location: noLocation,
+    masterKeys: null,
   });
 });
 

@@ -66,9 +66,9 @@ export class MemberRequestHandler {
     { memberId, address, withinMs }: Extract<MemberRequest, { readonly kind: 'send-hello' }>,
     done: (reply: MemberReply) => void,
   ): Promise<void> {
-    let location = noLocation;
+    let announced = { location: noLocation, masterKeys: null as readonly string[] | null };
     const reply = await this.#peers
-      .hello({ memberId, address }, withinMs, (announced) => (location = announced))
+      .hello({ memberId, address }, withinMs, (location, masterKeys) => (announced = { location, masterKeys }))
       .catch(helloProblemOf);
     if (typeof reply === 'string') return done({ kind: 'unreachable', problem: reply });
     if ('refusal' in reply) return done({ kind: 'rejected', refusal: reply.refusal });
@@ -77,6 +77,6 @@ export class MemberRequestHandler {
     const refusal = refuseFeatureLevel(this.#featureLevel(), hello);
     if (refusal !== null) return done({ kind: 'rejected', refusal });
     const { diskId, apiAddress } = hello;
-    return done({ kind: 'hello-received', diskId, apiAddress, location });
+    return done({ kind: 'hello-received', diskId, apiAddress, ...announced });
   }
 }

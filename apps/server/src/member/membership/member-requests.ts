@@ -30,6 +30,8 @@ export type MemberReply =
       readonly diskId: Uint8Array;
       readonly apiAddress: string;
       readonly location: MemberLocation;
+      /** The names of its master keys. Null from versions before 0.5.0. */
+      readonly masterKeys: readonly string[] | null;
     }
   /** There is no response from the address. */
   | { readonly kind: 'unreachable'; readonly problem: string }

@@ -1,11 +1,14 @@
 import { createHash, randomBytes } from 'node:crypto';
 
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
+import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import type { RegionIdentity } from '@env-cli/regions';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
 import { restoreDirectory } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
 
+import type { HeldKeyring } from '../../calls/secrets/key-holders.ts';
+import { readHeldKeyring } from '../../calls/secrets/keyring-proposals.ts';
 import type { KnownCluster } from '../../member/bootstrap/known-cluster.ts';
 import { encodeRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
@@ -28,6 +31,10 @@ export interface RestoreMemberOptions {
   readonly access?: RestoredAccess | null;
   /** What the region certificate of this member proves. Required for a backup of a region. Defaults to null. */
   readonly region?: RegionIdentity | null;
+  /** See `Member.isDrill`. Defaults to false. */
+  readonly isDrill?: boolean;
+  /** Called if the backup has encryption keys. If it rejects, the restore is undone. */
+  readonly checkKeys?: (keyring: HeldKeyring, clusterId: Uint8Array) => Promise<void>;
   readonly mapBytes?: number;
   readonly progress?: (readBytes: number, sizeBytes: number) => void;
 }
@@ -41,6 +48,7 @@ export interface RestoreResult {
   readonly revision: number;
   /** The name of the restored region, which must rejoin its federation. Null if the cluster belongs to none. */
   readonly region: string | null;
+  readonly mirrors: readonly MirrorRow[];
 }
 
 /**
@@ -52,7 +60,7 @@ export interface RestoreResult {
  * `StoreFailed`.
  */
 export async function restoreMember(options: RestoreMemberOptions): Promise<RestoreResult> {
-  const { from, dataDir, memberId, members, mapBytes, progress } = options;
+  const { from, dataDir, memberId, members, mapBytes, progress, isDrill = false } = options;
   assert(
     members.some((member) => member.memberId === memberId),
     'the member list contains the restored member',
@@ -84,22 +92,26 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
         if (state.accessMode === 'on' && access === null) throw accessUnstated(from);
         const backup = reader.factsOf(found);
         refuseNewer(from, backup);
+        let keyring: HeldKeyring | null = null;
         transact((tables) => {
           for (const { key, value } of meta) tables.append('meta', key, value);
           for (const { key, value } of rules) tables.append('access', key, value);
-          restored = { backup, revision, region: checkRestoredRegion(from, tables, options.region ?? null) };
+          const region = checkRestoredRegion(from, tables, options.region ?? null);
+          restored = { backup, revision, region, mirrors: readMirrors(tables, null) };
+          keyring = reader.decodeRows(() => readHeldKeyring(tables));
         });
+        if (keyring !== null) await options.checkKeys?.(keyring, reader.clusterId);
       },
       claim: () => {
         const { backup } = restored!;
-        const backupDigest = digestOf(backup, access);
+        const backupDigest = digestOf(backup, access, isDrill);
         const identity = {
           bootstrapId: restoreBootstrapIdOf({ backupDigest, members }),
           clusterId: null,
           memberId,
           diskId: new Uint8Array(randomBytes(16)),
         };
-        const mark = { clusterId: reader.clusterId, epoch: backup.epoch, backupDigest, members };
+        const mark = { clusterId: reader.clusterId, epoch: backup.epoch, backupDigest, members, isDrill };
         return { identity, restored: encodeRestoredMark(mark) };
       },
     });
@@ -109,9 +121,9 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
   }
 }
 
-/** Members compare this digest, so that they all have the same rules. */
-function digestOf({ digest }: BackupFacts, access: RestoredAccess | null): Uint8Array {
-  const bytes = Buffer.from(digest, 'hex');
+/** Members compare this digest, so that they all have the same rules, and are all part of a drill or none is. */
+function digestOf({ digest }: BackupFacts, access: RestoredAccess | null, isDrill: boolean): Uint8Array {
+  const bytes = isDrill ? createHash('sha256').update(`drill ${digest}`).digest() : Buffer.from(digest, 'hex');
   if (access?.kind !== 'admin') return new Uint8Array(bytes);
   return new Uint8Array(createHash('sha256').update(bytes).update(`access-admin ${access.name}`).digest());
 }
