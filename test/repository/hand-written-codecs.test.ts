@@ -157,10 +157,20 @@ async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
       [wire.ListResponseSchema, await regions.call('us', 'list', {})],
       [wire.ListResponseSchema, await regions.call('us', 'list', { delimiter: '/' })],
       [wire.HistoryResponseSchema, await regions.call('us', 'history', { name: 'copied/a' })],
+      ...(await responsesDuringFill(regions)),
     ];
   } finally {
     await regions.close();
   }
+}
+
+async function responsesDuringFill(regions: PlacedRegions): Promise<[DescMessage, Message][]> {
+  await regions.holdInFill('us', 'copied/', '');
+  const options = { consistency: wire.Consistency.EVENTUAL };
+  return [
+    [wire.ListResponseSchema, await regions.call('us', 'list', { prefix: 'copied/', options })],
+    [wire.BatchGetResponseSchema, await regions.call('us', 'batchGet', { names: ['copied/a'], options })],
+  ];
 }
 
 function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {

@@ -107,6 +107,14 @@ export class PlacedRegions {
     this.all.network.beforeResponse = (method) => (method === 'feed' ? promise : Promise.resolve());
   }
 
+  /** Begins a later fill of the names after `after`, which ends after {@link heal}. */
+  async holdInFill(region: string, prefix: string, after: string): Promise<void> {
+    this.holdFeeds();
+    const { local } = this.all.get(region).region;
+    const { id } = placedAt((await local.federation('any'))!, 'default', prefix)!.placement;
+    await local.change({ kind: 'repair', id, range: { after, upTo: null } });
+  }
+
   heal(): void {
     this.all.network.beforeResponse = null;
     this.#release();

@@ -105,10 +105,7 @@ test('an eventual read says whether it can mix two states of the home', async ()
     (await regions.call('us', 'batchGet', { names: ['mixed/a', 'mixed/z'], options: eventual })).mixed,
     (await regions.call('us', 'list', { prefix: 'mixed/', options: eventual })).mixed,
   ];
-  regions.holdFeeds();
-  const { local } = regions.all.get('us').region;
-  const { id } = (await local.federation('any'))!.placements.find(({ prefix }) => prefix === 'mixed/')!;
-  await local.change({ kind: 'repair', id, range: { after: 'mixed/m', upTo: null } });
+  await regions.holdInFill('us', 'mixed/', 'mixed/m');
   expect(await flags()).toEqual([false, true, true]);
   regions.heal();
   await regions.value('us', 'mixed/z');
