@@ -12,7 +12,7 @@ import { pipelineResponse, resultOfWrite } from '../../apps/server/src/features/
 import { WatchIds } from '../../apps/server/src/features/environments/watch/watch-ids.ts';
 import { WatchWriter } from '../../apps/server/src/features/environments/watch/watch-writer.ts';
 import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
-import { child, grant, set } from '../../apps/server/src/testing/linked-api.ts';
+import { child, grant, revoke, set } from '../../apps/server/src/testing/linked-api.ts';
 import { PlacedRegions } from '../../apps/server/src/testing/placed-regions.ts';
 import { TestClient, TestServer } from '../../apps/server/src/testing/test-server.ts';
 import { encodeBatchGet, encodeGet, encodeWrite, writeAtHome } from '../../libs/client/src/encoding/request-codec.ts';
@@ -138,6 +138,7 @@ async function responsesWithLinks(client: TestClient): Promise<[DescMessage, Mes
   ];
   await client.call(Environments, 'write', { operations });
   await client.call(Environments, 'write', { operations: [set('base', { A: '2' })] });
+  await client.call(Environments, 'write', { operations: [revoke('base')] });
   return [
     [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'child', options: { view: wire.View.FULL } })],
     [wire.HistoryResponseSchema, await client.call(Environments, 'history', { name: 'child' })],

@@ -101,7 +101,8 @@ export class RangeDigest {
 
   #contentOf(environment: EnvironmentReader): string {
     const hash = createHash('sha256').update(environment.labelBytes).update(environment.description);
-    hash.update(JSON.stringify(linksOf(environment.properties) ?? null));
+    // A region below feature level 5 lacks this mark.
+    hash.update(JSON.stringify(linksOf(environment.properties.with('frozen', null)) ?? null));
     for (const cursor = environment.variables(); cursor.next();) {
       for (const part of partsOf(cursor.variable())) {
         const { name, secret, type, comment, details } = part;

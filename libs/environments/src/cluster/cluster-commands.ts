@@ -9,9 +9,10 @@ import {
 import { assert, equalBytes, unreachable } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
-import { featureLevelMax } from '../commands/feature-levels.ts';
+import { correctionsLevel, featureLevelMax } from '../commands/feature-levels.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { encodeLimitsRow } from '../limits/limits-codec.ts';
+import { scheduleFrozenMarks } from '../links/link-index.ts';
 import { UnsupportedVersion } from '../commands/unsupported-version.ts';
 import { refusalOfRevision } from '../reads/state-position.ts';
 import type { CommandResult } from '../results/command-result.ts';
@@ -78,6 +79,7 @@ export class ClusterCommands {
     assert(identity !== null, 'the feature level is raised after the bootstrap');
     if (featureLevel <= identity.featureLevel) return { kind: 'unchanged', revision };
     if (featureLevel > featureLevelMax) throw new UnsupportedVersion('level', featureLevel, featureLevelMax);
+    if (identity.featureLevel < correctionsLevel && featureLevel >= correctionsLevel) scheduleFrozenMarks(this.#transaction);
     this.#caches.identity = { ...identity, featureLevel };
     this.#transaction.putMeta('cluster', encodeClusterIdentity(this.#caches.identity));
     return { kind: 'applied', revision };

@@ -1,4 +1,4 @@
-import { type EnvironmentReader, partsOf, type VariableContent, type VariableCursor } from '@env-cli/keyspace';
+import { type EnvironmentReader, partsOf, type Template, type VariableContent, type VariableCursor } from '@env-cli/keyspace';
 
 import { type LinkGrant, linkGrantsOf, parentsOf } from './link-properties.ts';
 
@@ -34,4 +34,30 @@ export function definitionOf(environment: EnvironmentReader): Definition {
     }
   }
   return { name, parents: parentsOf(properties), grants: linkGrantsOf(properties), variables, inherited, partCount };
+}
+
+/**
+ * A definition that needs no source: the written variables, and what the row `frozen` has from its sources. A template has parts only if
+ * its references are unchanged. A restore must not bring back those of an earlier revision.
+ */
+export function frozenDefinitionOf(written: Definition, frozen: EnvironmentReader): Definition {
+  const variables = new Map<string, VariableContent>();
+  const templates = new Map<string, Template>();
+  for (const cursor = frozen.variables(); cursor.next();) {
+    if (isInherited(cursor, frozen.name)) variables.set(cursor.name, cursor.variable());
+    if (cursor.isTemplate) templates.set(cursor.name, cursor.details!.template!);
+  }
+  for (const [name, variable] of written.variables) {
+    const [details, earlier] = [variable.details!, templates.get(name)];
+    const template = details.template && {
+      ...details.template,
+      parts: earlier !== undefined && targetsOf(earlier) === targetsOf(details.template) ? earlier.parts : [],
+    };
+    variables.set(name, { ...variable, details: { ...details, template } });
+  }
+  return { ...written, parents: [], variables };
+}
+
+function targetsOf({ references }: Template): string {
+  return references.map(({ environment, variable }) => `${environment}:${variable}`).join();
 }

@@ -49,6 +49,12 @@ export class LinkBudget {
     this.#take(rows * stepsPerRow);
   }
 
+  /** Like {@link reserveRows}, but only `isExceeded` shows that the rows do not fit. */
+  tryReserveRows(rows: number): void {
+    this.#isExceeded ||= rows * stepsPerRow > this.#stepsLeft;
+    if (!this.#isExceeded) this.reserveRows(rows);
+  }
+
   #take(steps: number): void {
     this.#isExceeded ||= steps > this.#stepsLeft;
     if (this.#isExceeded) throw Unresolved.above('commandRowsMax', entryLimits.commandRowsMax);

@@ -1,18 +1,28 @@
 import type { StateTransaction, WriteStamp } from '@env-cli/keyspace';
-import { ByteReader, ByteWriter, equalBytes } from '@env-cli/support';
+import { ByteReader, ByteWriter, encodeUtf8, equalBytes } from '@env-cli/support';
 
 import { readStrings, writeStrings } from '../commands/operation-codec.ts';
 import { encodeIntegrity } from '../integrity/integrity-row.ts';
 import { readIntegrity } from '../integrity/integrity.ts';
 import { writeRefusal } from '../results/refusal-codec.ts';
 import type { LinkRefusal } from './link-failure.ts';
-import { allFrozen, decodeDue, type Due, dueKey, encodeDue, linkLists, readLinkList } from './link-rows.ts';
+import { allFrozen, decodeDue, type Due, dueKey, encodeDue, linkLists, readFrozenNamespaces, readLinkList } from './link-rows.ts';
 
 /** A new row of `links`. Null removes the row. */
 export type LinkEdit = readonly [key: string, value: Uint8Array | null];
 
 const present = Uint8Array.of(1);
 const writer = new ByteWriter();
+
+/** In further namespaces, a frozen environment gets its mark with the next change of a source. */
+const markedNamespacesMax = 1_000;
+
+/** Lets the leader mark the environments that were frozen below feature level 5. */
+export function scheduleFrozenMarks(transaction: StateTransaction): void {
+  transaction.links.flush();
+  for (const namespace of readFrozenNamespaces(transaction.tables, markedNamespacesMax))
+    new LinkIndex(transaction, namespace).schedule(linkLists.frozen(namespace), 'upgrade', encodeUtf8('feature level 5'));
+}
 
 /** The rows of `links` of one namespace during a transaction. */
 export class LinkIndex {

@@ -16,6 +16,9 @@ export const linkLimits = {
   /** Dependents that one command resolves. */
   dependentsMax: 100,
   policiesMax: 1_000,
+  /** From feature level 5 on, the last policies are kept for authors who have fewer than `policiesOfAuthorMax`. */
+  reservedPolicies: 200,
+  policiesOfAuthorMax: 20,
   policyBytesMax: 64 * 1024,
   /** All policies of a placement. A copy takes them in one command. */
   placedPolicyBytesMax: 512 * 1024,

@@ -33,6 +33,19 @@ export function readLinkList(tables: ReadTables, list: string, after: string, li
   return tables.range('links', { from, to: endOf(list), limit }).map(({ key }) => binaryString(key.subarray(start.length)));
 }
 
+/** The first namespaces that have a frozen environment. */
+export function readFrozenNamespaces(tables: ReadTables, limit: number): string[] {
+  const namespaces: string[] = [];
+  for (let from = bytesOfBinaryString(allFrozen); namespaces.length < limit;) {
+    const [row] = tables.range('links', { from, to: endOf(allFrozen), limit: 1 });
+    if (row === undefined) break;
+    const { namespace } = subjectOfList(binaryString(row.key));
+    namespaces.push(namespace);
+    from = endOf(linkLists.frozen(namespace));
+  }
+  return namespaces;
+}
+
 /** The sources whose values an environment has. */
 export function readSources(tables: ReadTables, namespace: string, name: string): string[] {
   const bytes = tables.get('links', bytesOfBinaryString(linkLists.linked(namespace, name)));

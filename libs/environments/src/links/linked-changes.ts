@@ -10,17 +10,18 @@ import {
 } from '@env-cli/keyspace';
 import { isHome, isSharedSoon, placedAt } from '@env-cli/regions';
 
+import { correctionsLevel } from '../commands/feature-levels.ts';
 import { rowsOfBytes } from '../limits/work-meter.ts';
 import { SchemaCheck } from '../policies/schema-check.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
 import { sourcesOfCopy } from '../regions/copied-sources.ts';
 import { excessOfChange, ownChangeOf } from '../writes/own-change.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
-import { type Definition, definitionOf } from './definition.ts';
+import { type Definition, definitionOf, frozenDefinitionOf } from './definition.ts';
 import { LinkBudget } from './link-budget.ts';
 import { type LinkFailureCode, type LinkRefusal, Unresolved } from './link-failure.ts';
 import { type LinkEdit, LinkIndex } from './link-index.ts';
-import { type Cause, hasLinkGrants, hasLinks, withCauses } from './link-properties.ts';
+import { type Cause, hasLinkGrants, hasLinks, isMarkedFrozen, parentsOf, withCauses, withFrozenMark } from './link-properties.ts';
 import { Resolution } from './resolution.ts';
 
 export interface LinkedCommand {
@@ -37,6 +38,7 @@ export interface LinkedCommand {
 
 /** The result of an attempt to resolve one environment. */
 export interface Attempt {
+  /** After the failure of a dependent, the change that marks it as frozen. */
   readonly change: NetChange | null;
   readonly failure: LinkRefusal | null;
   readonly edits: readonly LinkEdit[];
@@ -67,7 +69,11 @@ export class LinkedChanges {
 
   /** Completes the draft of an environment that the write names. Without `resolves`, its variables stay as they are. */
   named(draft: EnvironmentDraft, resolves: boolean): Attempt {
-    return this.#attempt(draft.name, false, (resolution) => {
+    // This attempt comes first and in any case, so that one preview finds the value checks of both.
+    const kept = resolves && this.#canStayFrozen(draft) ? this.#withoutSources(draft) : null;
+    const resolution = this.#resolutionOf(draft.name);
+    const attempt = this.#attempt(draft.name, () => {
+      if (resolves) draft.properties = withFrozenMark(draft.properties, false);
       if (resolves && hasLinks(draft.properties)) this.#resolve(draft, resolution);
       if (isLinked(draft) && !isLinked(draft.row?.live)) this.#requireUnshared(draft.name);
       const hadLinks = draft.row !== null && hasLinks(draft.row.properties);
@@ -75,24 +81,82 @@ export class LinkedChanges {
       const edits = resolves && (hadLinks || sources !== null) ? this.index.editsOf(draft.name, sources, null) : [];
       return { change: ownChangeOf(draft), edits };
     });
+    if (attempt.failure === null || kept === null) return attempt;
+    if (kept.failure !== null) return kept.failure.code === 'schema-violation' ? kept : attempt;
+    return { ...kept, edits: this.#frozen(attempt.failure, resolution).edits };
   }
 
   dependent(name: string, causes: readonly Cause[]): Attempt {
-    const { transaction, namespace, stamp, settings } = this.#command;
-    return this.#attempt(name, true, (resolution) => {
-      const placed = settings.federation && placedAt(settings.federation, namespace, name);
+    const { transaction, namespace, stamp, settings, rowsOf } = this.#command;
+    const resolution = this.#resolutionOf(name);
+    const attempt = this.#attempt(name, () => {
       // Only the home resolves. A copy gets the result with its feed.
-      if (placed !== null && !isHome(settings.federation!, placed)) return { change: null, edits: this.#thawed(name) };
+      if (!this.#isAtHome(name)) return { change: null, edits: this.#thawed(name) };
       const draft = transaction.draft(namespace, name, stamp);
       if (!hasLinks(draft.properties)) return { change: null, edits: this.index.editsOf(name, null, null) };
-      // The write can have changed its link grants.
-      const { properties } = this.#written.get(name) ?? draft;
-      draft.properties = withCauses(properties.get('origin') === null ? properties : properties.with('origin', null), causes);
+      const wasMarked = isMarkedFrozen(draft.properties);
+      this.#setProperties(draft, causes, false);
       this.#resolve(draft, resolution);
       const net = draft.net();
       const excess = net && excessOfChange(net, settings);
       if (excess !== null) throw Unresolved.above(excess.limit, settings.limits[excess.limit]);
-      return { change: net?.after.variables.changeCount ? net : null, edits: this.index.editsOf(name, resolution.sources, null) };
+      const change = wasMarked || net?.after.variables.changeCount ? net : null;
+      return { change, edits: this.index.editsOf(name, resolution.sources, null) };
+    });
+    if (attempt.failure === null) return attempt;
+    const frozen = this.#frozen(attempt.failure, resolution);
+    if (settings.featureLevel < correctionsLevel || !this.#isAtHome(name)) return frozen;
+    const draft = transaction.draft(namespace, name, stamp);
+    if (!hasLinks(draft.properties) || isMarkedFrozen(draft.properties)) return frozen;
+    this.#setProperties(draft, causes, true);
+    const change = draft.net()!;
+    this.budget.tryReserveRows(Math.max(0, rowsOf(change) - attempt.reservedRows));
+    return { ...frozen, change };
+  }
+
+  #isAtHome(name: string): boolean {
+    const { namespace, settings } = this.#command;
+    const placed = settings.federation && placedAt(settings.federation, namespace, name);
+    return placed === null || isHome(settings.federation!, placed);
+  }
+
+  #setProperties(dependent: EnvironmentDraft, causes: readonly Cause[], isFrozen: boolean): void {
+    // The write can have changed its link grants.
+    const { properties } = this.#written.get(dependent.name) ?? dependent;
+    const local = properties.get('origin') === null ? properties : properties.with('origin', null);
+    dependent.properties = withFrozenMark(withCauses(local, causes), isFrozen);
+  }
+
+  #frozen(cause: LinkRefusal, { sources }: Resolution): Attempt {
+    const failure = { ...cause, isDependent: true };
+    const edits = this.index.editsOf(failure.environment, sources, failure);
+    this.budget.spendRest(edits.length);
+    return { change: null, failure, edits };
+  }
+
+  /** A write that deletes the environment and creates it again has removed the mark. */
+  #canStayFrozen({ properties, row }: EnvironmentDraft): boolean {
+    return (
+      isMarkedFrozen(properties) && hasLinks(properties) && parentsOf(properties).join() === parentsOf(row!.properties).join()
+    );
+  }
+
+  /** Applies a write to a frozen environment. Its templates get the new own values, and all values of sources stay. */
+  #withoutSources({ name, row }: EnvironmentDraft): Attempt {
+    const { transaction, namespace, stamp } = this.#command;
+    return this.#attempt(name, () => {
+      const written = this.#written.get(name);
+      if (!written) return { change: null, edits: [] };
+      const definition = frozenDefinitionOf(this.#definitionOf(name)!, row!.live!);
+      const draft = transaction.draft(namespace, name, stamp);
+      draft.clearVariables();
+      for (const cursor = written.variables(); cursor.next();) if (cursor.origin === '') draft.setVariable(cursor.variable());
+      this.#setDerived(draft, this.#resolutionOf(name, true).variablesOf(definition));
+      draft.clearLabels();
+      for (const label of written.labels()) draft.setLabel(label);
+      draft.describe(written.description);
+      draft.properties = written.properties;
+      return { change: ownChangeOf(draft), edits: [] };
     });
   }
 
@@ -104,33 +168,39 @@ export class LinkedChanges {
     return this.index.editsOf(name, sourcesOfCopy(live), null);
   }
 
-  #attempt(name: string, isDependent: boolean, prepare: (resolution: Resolution) => Omit<Attempt, 'failure'>): Attempt {
-    const { budget } = this;
-    const { settings, rowsOf } = this.#command;
-    const resolution = new Resolution(name, {
-      sourceOf: (source) => this.#sourceOf(source, name),
-      limits: settings.limits,
-      budget,
-    });
+  #resolutionOf(name: string, keepsParts = false): Resolution {
+    const { limits } = this.#command.settings;
+    return new Resolution(name, { sourceOf: (source) => this.#sourceOf(source, name), limits, budget: this.budget, keepsParts });
+  }
+
+  #attempt(name: string, prepare: () => Omit<Attempt, 'failure'>): Attempt & { readonly reservedRows: number } {
+    let reservedRows = 0;
     try {
-      const { change, edits } = prepare(resolution);
-      budget.spendRows(edits.length);
-      // A violation keeps these rows. Otherwise apply would reach more dependents than the preview, and lack their value checks.
-      if (change !== null) budget.reserveRows(rowsOf(change));
-      if (change !== null) this.schemas.require(change);
-      return { change, failure: null, edits };
+      const { change, edits } = prepare();
+      this.budget.spendRows(edits.length);
+      if (change !== null) {
+        // A violation keeps these rows. Otherwise apply would reach more dependents than the preview, and lack their value checks.
+        reservedRows = this.#command.rowsOf(change);
+        this.budget.reserveRows(reservedRows);
+        this.schemas.require(change);
+      }
+      return { change, failure: null, edits, reservedRows };
     } catch (error) {
       if (!(error instanceof Unresolved)) throw error;
-      const failure: LinkRefusal = { ...error.failure, environment: name, isDependent };
-      const edits = isDependent ? this.index.editsOf(name, resolution.sources, failure) : [];
-      budget.spendRest(edits.length);
-      return { change: null, failure, edits };
+      return { change: null, failure: { ...error.failure, environment: name, isDependent: false }, edits: [], reservedRows };
     }
   }
 
   #resolve(draft: EnvironmentDraft, resolution: Resolution): void {
     const definition = this.#definitionOf(draft.name)!;
     const variables = resolution.variablesOf(definition);
+    const derivedCount = this.#setDerived(draft, variables);
+    for (const name of definition.inherited) if (!variables.has(name)) draft.removeVariable(name);
+    if (derivedCount === 0 && definition.parents.length === 0) draft.properties = draft.properties.with('parents', null);
+  }
+
+  /** Sets the inherited variables and the templates, and returns their number. */
+  #setDerived(draft: EnvironmentDraft, variables: ReadonlyMap<string, VariableContent>): number {
     let derivedCount = 0;
     for (const variable of variables.values()) {
       const { origin, template } = variable.details!;
@@ -141,8 +211,7 @@ export class LinkedChanges {
       if (encoded === undefined) this.#encoded.set(variable, draft.setVariable(variable));
       else draft.setEncoded(variable.name, encoded);
     }
-    for (const name of definition.inherited) if (!variables.has(name)) draft.removeVariable(name);
-    if (derivedCount === 0 && definition.parents.length === 0) draft.properties = draft.properties.with('parents', null);
+    return derivedCount;
   }
 
   #sourceOf(source: string, dependent: string): Definition | LinkFailureCode {

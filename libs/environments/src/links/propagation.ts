@@ -134,7 +134,8 @@ export class Propagation {
 
   #acceptDependent(name: string, attempt: Attempt): void {
     this.#accept(name, attempt);
-    if (attempt.change !== null) this.#counts.changed++;
+    if (attempt.change?.after.variables.changeCount) this.#counts.changed++;
+    this.#raisesAlarm ||= attempt.failure !== null && attempt.change !== null;
     if (attempt.failure !== null) this.#counts.frozen.push(name);
   }
 }

@@ -12,6 +12,8 @@ export interface ResolutionContext {
   readonly sourceOf: (name: string) => Definition | LinkFailureCode;
   readonly limits: Limits;
   readonly budget: LinkBudget;
+  /** A reference to another environment keeps the part that the template has. */
+  readonly keepsParts: boolean;
 }
 
 interface Source {
@@ -81,24 +83,29 @@ export class Resolution {
     const step = `${owner}:${variable.name}`;
     if (path.includes(step)) throw this.#failure('link-cycle', owner, variable.name);
     this.#requireAtMost('templateLevelsMax', path.length + 1);
-    const parts = template.references.map(({ environment, variable: name }) =>
-      this.#part(environment || owner, name, [...path, step]),
+    const parts = template.references.map(({ environment, variable: name }, at) =>
+      this.#part(environment || owner, name, [...path, step], template.parts[at]),
     );
     const secret = template.secret || parts.some((part) => part.secret);
     return { ...variable, secret, details: { ...details, template: { ...template, parts } } };
   }
 
-  #part(owner: string, name: string, path: readonly string[]): VariableContent {
+  #part(owner: string, name: string, path: readonly string[], stored: VariableContent | undefined): VariableContent {
     this.#requireAtMost('templatePartsMax', ++this.#partsOfVariable);
     this.#requireAtMost('environmentPartsMax', ++this.#partsOfEnvironment);
     this.#context.budget.spendSteps(stepsPerPart);
+    const variable = this.#context.keepsParts && owner !== this.#dependent ? stored : this.#find(owner, name);
+    if (variable === undefined) throw this.#failure('reference-missing', owner, name);
+    const { value, secret, hash, details } = this.#resolved(variable, owner, path);
+    return { name, value, secret, hash, type: null, comment: none, details: { ...details!, expireMs: 0 } };
+  }
+
+  #find(owner: string, name: string): VariableContent | undefined {
     for (const { variables } of this.#lineage(owner, name)) {
       const variable = variables.get(name);
-      if (variable === undefined) continue;
-      const { value, secret, hash, details } = this.#resolved(variable, owner, path);
-      return { name, value, secret, hash, type: null, comment: none, details: { ...details!, expireMs: 0 } };
+      if (variable !== undefined) return variable;
     }
-    throw this.#failure('reference-missing', owner, name);
+    return undefined;
   }
 
   /** An environment and its ancestors in the order of their precedence. Each must grant `wanted`, or all variables if it is empty. */

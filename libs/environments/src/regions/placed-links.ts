@@ -8,9 +8,11 @@ import {
   causesOf,
   hasLinkGrants,
   hasLinks,
+  isMarkedFrozen,
   linkGrantsOf,
   parentsOf,
   withCauses,
+  withFrozenMark,
   withLinkGrants,
   withParents,
 } from '../links/link-properties.ts';
@@ -24,14 +26,15 @@ export function linksOf(properties: PropertySection): TakenLinks | undefined {
     parents: hasLinks(properties) ? parentsOf(properties) : null,
     grants: linkGrantsOf(properties),
     causes: causesOf(properties),
+    ...(isMarkedFrozen(properties) && { frozen: true }),
   };
 }
 
 /** Reverses {@link linksOf}. */
 export function withLinks(properties: PropertySection, links: TakenLinks | undefined): PropertySection {
   if (links === undefined && linksOf(properties) === undefined) return properties;
-  const { parents = null, grants = [], causes = [] } = links ?? {};
-  const rest = withCauses(withLinkGrants(properties, grants), causes);
+  const { parents = null, grants = [], causes = [], frozen = false } = links ?? {};
+  const rest = withFrozenMark(withCauses(withLinkGrants(properties, grants), causes), frozen);
   return parents === null ? rest.with('parents', null) : withParents(rest, parents);
 }
 

@@ -104,15 +104,19 @@ function readMark(reader: ByteReader): Mark | null {
   return reader.u8() === 0 ? null : { region: reader.varint(), revision: reader.varint() };
 }
 
-function writeLinks(writer: ByteWriter, { parents, grants, causes }: TakenLinks): void {
-  writer.u8(Number(parents !== null));
+const linkStates = { none: 0, following: 1, frozen: 2 } as const;
+
+function writeLinks(writer: ByteWriter, { parents, grants, causes, frozen }: TakenLinks): void {
+  writer.u8(parents === null ? linkStates.none : frozen ? linkStates.frozen : linkStates.following);
   if (parents !== null) writeStrings(writer, parents);
   writeEach(writeLinkGrants(writer, grants), causes, ({ environment, revision }) => writer.text(environment).varint(revision));
 }
 
 function readLinks(reader: ByteReader): TakenLinks {
+  const state = reader.u8();
   return {
-    parents: reader.u8() === 0 ? null : readStrings(reader),
+    ...(state === linkStates.frozen && { frozen: true }),
+    parents: state === linkStates.none ? null : readStrings(reader),
     grants: reader.list(readLinkGrant),
     causes: reader.list(() => ({ environment: reader.text(), revision: reader.varint() })),
   };

@@ -1,6 +1,7 @@
 import type { EnvironmentDraft, NetChange } from '@env-cli/keyspace';
 
 import { undeclaredLevel } from '../commands/feature-levels.ts';
+import { isMarkedFrozen } from '../links/link-properties.ts';
 import { sealBytesMax } from '../validation/write-rules.ts';
 import type { WriteSettings } from './write-settings.ts';
 
@@ -14,9 +15,11 @@ export function ownChangeOf(draft: EnvironmentDraft): NetChange | null {
 
 /** The size limit that an environment exceeds after a change, or null. */
 export function excessOfChange(
-  { after, contentBytes }: NetChange,
+  { before, after, propertiesAfter, contentBytes }: NetChange,
   { limits, featureLevel }: WriteSettings,
 ): { readonly limit: 'variablesMax' | 'environmentBytesMax'; readonly actual: number } | null {
+  // A dependent at its size limit must not prevent a revocation.
+  if (isMarkedFrozen(propertiesAfter) && before !== null && !isMarkedFrozen(before.properties)) return null;
   const { count } = after.variables;
   if (count > limits.variablesMax) return { limit: 'variablesMax', actual: count };
   // Encryption must not reduce the capacity of an environment.

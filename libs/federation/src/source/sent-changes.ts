@@ -3,6 +3,7 @@ import {
   type ChangeReader,
   environmentKeyBytes,
   type EnvironmentReader,
+  propertyRules,
   type PropertySection,
   type ReadTables,
   type VariableContent,
@@ -39,11 +40,10 @@ const headBytes = 128;
 export function sentChange(sending: Sending, placement: KnownPlacement, change: ChangeReader): SentChange {
   const { federation, tables } = sending;
   const { kind, name, head, before, reason, descriptionAfter } = change;
-  requireLevel(sending, placement, change.propertiesAfter);
+  const links = sentLinks(sending, placement, change.propertiesAfter);
   const variables: SentVariable[] = [];
   const removed: string[] = [];
   let bytes = headBytes + name.length + reason.length + descriptionAfter.length + change.labelBytesAfter.length;
-  const links = linksOf(change.propertiesAfter);
   if (links !== undefined) bytes += change.propertiesAfter.lengthBytes;
   for (const { name: variable, after } of change.variableChanges()) {
     if (after !== null) variables.push(sentVariable(sending, placement, name, after.variable()));
@@ -76,8 +76,7 @@ export function sentChange(sending: Sending, placement: KnownPlacement, change: 
 /** Converts an environment for a fill. Throws {@link FeedStop}. */
 export function sentState(sending: Sending, placement: KnownPlacement, environment: EnvironmentReader): SentChange {
   const { name, lengthBytes } = environment;
-  requireLevel(sending, placement, environment.properties);
-  const links = linksOf(environment.properties);
+  const links = sentLinks(sending, placement, environment.properties);
   const variables: SentVariable[] = [];
   for (const cursor = environment.variables(); cursor.next();)
     variables.push(sentVariable(sending, placement, name, cursor.variable()));
@@ -100,8 +99,12 @@ export function sentState(sending: Sending, placement: KnownPlacement, environme
   };
 }
 
-function requireLevel({ receiver }: Sending, { id }: KnownPlacement, properties: PropertySection): void {
-  if (!properties.isEmpty && properties.level > receiver.featureLevel) throw new FeedStop(id, 'level');
+function sentLinks({ receiver }: Sending, { id }: KnownPlacement, properties: PropertySection): SentChange['links'] {
+  if (properties.isEmpty) return undefined;
+  // The mark changes no value, so it must not stop the feed of an earlier region.
+  const sent = receiver.featureLevel < propertyRules.frozen.level ? properties.with('frozen', null) : properties;
+  if (sent.level > receiver.featureLevel) throw new FeedStop(id, 'level');
+  return linksOf(sent);
 }
 
 /** Decrypts a value and its parts. Throws {@link FeedStop}. */

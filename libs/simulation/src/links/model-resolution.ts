@@ -21,11 +21,20 @@ export interface Value {
   readonly origin: string;
   /** The structure and the values of all parts. A schema checks a value again if this changes. */
   readonly digest: string;
+  /** What the origin has written, and the value of each of its references. */
+  readonly own: Own;
+  readonly parts: readonly Value[];
 }
 
 export type Content = ReadonlyMap<string, Value>;
 
 const token = /\$\$\{|\$\{(?:([^:}]+):)?(\w+)(\|url)?\}/g;
+
+type Written = Pick<Value, 'own' | 'origin' | 'parts'>;
+
+function targetsOf({ text }: Own): string {
+  return [...text.matchAll(token)].flatMap(([, other = '', name]) => (name === undefined ? [] : `${other}:${name}`)).join();
+}
 
 export function isLinked({ parents, own }: Definition): boolean {
   return parents.length > 0 || [...own.values()].some(({ form }) => form === 'template');
@@ -45,11 +54,18 @@ export class ModelResolution {
   readonly situations = new Set<string>();
   readonly #definitions: Definitions;
   readonly #dependent: string;
+  readonly #frozen: Content | null;
 
-  constructor(definitions: Definitions, dependent: string) {
+  /** With `frozen`, all values of sources come from that content. */
+  constructor(definitions: Definitions, dependent: string, frozen: Content | null = null) {
     this.#definitions = definitions;
     this.#dependent = dependent;
-    for (const variable of new Set(this.#names(dependent, []))) {
+    this.#frozen = frozen;
+    const names =
+      frozen === null
+        ? this.#names(dependent, [])
+        : [...definitions.get(dependent)!.own.keys(), ...frozen.keys()].filter((name) => this.#kept(name));
+    for (const variable of new Set(names)) {
       const value = this.#value(dependent, variable, []);
       if (value !== null) this.content.set(variable, value);
     }
@@ -62,19 +78,33 @@ export class ModelResolution {
     return [...definition.own.keys(), ...definition.parents.flatMap((parent) => this.#names(parent, [...children, environment]))];
   }
 
-  #value(environment: string, variable: string, needers: readonly string[]): Value | null {
+  #kept(variable: string): Written | undefined {
+    const [own, before] = [this.#definitions.get(this.#dependent)!.own.get(variable), this.#frozen!.get(variable)];
+    if (own === undefined) return before?.origin === this.#dependent ? undefined : before;
+    return { own, origin: this.#dependent, parts: before && targetsOf(before.own) === targetsOf(own) ? before.parts : [] };
+  }
+
+  #written(environment: string, variable: string, stored: Value | undefined): Written | undefined {
+    if (this.#frozen !== null) return environment === this.#dependent ? this.#kept(variable) : stored;
+    const origin = this.#origin(environment, variable, []);
+    return origin === null ? undefined : { origin, own: this.#definitions.get(origin)!.own.get(variable)!, parts: [] };
+  }
+
+  #value(environment: string, variable: string, needers: readonly string[], stored?: Value): Value | null {
     const place = `${environment}:${variable}`;
     if (needers.includes(place)) return this.#fail('link-cycle');
-    const origin = this.#origin(environment, variable, []);
-    if (origin === null) return this.#fail('reference-missing');
-    const own = this.#definitions.get(origin)!.own.get(variable)!;
+    const written = this.#written(environment, variable, stored);
+    if (written === undefined) return this.#fail('reference-missing');
+    const { own, origin } = written;
+    const parts: Value[] = [];
     let { secret } = own;
-    if (own.form !== 'template') return { text: own.text, secret, origin, digest: `${own.form} ${own.text}` };
+    if (own.form !== 'template') return { text: own.text, secret, origin, digest: `${own.form} ${own.text}`, own, parts };
     let digest = `sealed ${own.text.replaceAll(token, (found) => (found === '$${' ? '${' : '\0'))}`;
     const text = own.text.replaceAll(token, (_, other?: string, name?: string, url?: string) => {
       if (name === undefined) return '${';
-      const part = this.#value(other ?? environment, name, [...needers, place]);
+      const part = this.#value(other ?? environment, name, [...needers, place], written.parts[parts.length]);
       if (part === null) return '';
+      parts.push(part);
       if (part.secret && !secret) this.situations.add('secret through a part');
       if (needers.length > 0) this.situations.add('nested template');
       if (!other && origin !== environment && part.origin === environment)
@@ -83,7 +113,7 @@ export class ModelResolution {
       digest += `(${part.digest})${url ?? ''}`;
       return url === undefined ? part.text : encodeURIComponent(part.text);
     });
-    return { text, secret, origin, digest };
+    return { text, secret, origin, digest, own, parts };
   }
 
   #origin(environment: string, variable: string, children: readonly string[]): string | null {

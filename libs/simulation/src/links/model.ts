@@ -40,8 +40,8 @@ export class Model {
     return new Map([...this.environments].map(([name, { definition }]) => [name, definition]));
   }
 
-  attempt(definitions: Definitions, name: string, before: Content | null): ModelResolution {
-    const resolution = new ModelResolution(definitions, name);
+  attempt(definitions: Definitions, name: string, before: Content | null, staysFrozen = false): ModelResolution {
+    const resolution = new ModelResolution(definitions, name, staysFrozen ? before : null);
     const { failures, content } = resolution;
     for (const policy of this.policies.values())
       if (failures.size === 0 && addsViolation(policy, name, before, content)) failures.add('schema-violation');
@@ -59,11 +59,18 @@ export class Model {
       else definitions.set(name, { own: draft.own, parents: draft.parents, grants: draft.grants });
       if (write.edits.some(({ kind, environment }) => environment === name && kind !== 'link-grants')) resolved.set(name, draft);
     }
-    const own = [...resolved].flatMap(([name, draft]) =>
-      draft ? [...this.attempt(definitions, name, draft.before).failures] : [],
-    );
+    const own = [...resolved].flatMap(([name, draft]) => (draft ? this.#refusalsOf(definitions, name, draft) : []));
     if (own.length > 0) return refused(own);
     return { definitions, resolved, ...this.#judgeDependents(write, { definitions, resolved }) };
+  }
+
+  /** A frozen environment accepts a write that keeps its parents, and needs no further value of a source. */
+  #refusalsOf(definitions: Definitions, name: string, { before, parents }: Draft): string[] {
+    const failures = [...this.attempt(definitions, name, before).failures];
+    const present = before && this.environments.get(name)!;
+    if (failures.length === 0 || !present?.isFrozen || present.definition.parents.join() !== parents.join()) return failures;
+    const kept = [...this.attempt(definitions, name, before, true).failures];
+    return kept.length === 0 ? [] : [...failures, ...kept.filter((code) => code === 'schema-violation')];
   }
 
   #draftsOf({ edits }: Write): Map<string, Draft | null> | string {

@@ -14,6 +14,7 @@ const rare = [
   ...Object.keys(steps).map((step) => `${step} during a propagation`),
   'frozen by a propagation',
   'thawed by a propagation',
+  'written while frozen',
   'resolve: check-missing',
   'resolve: no-space',
   'stale resolve: unchanged',

@@ -1,3 +1,4 @@
+import { isMarkedFrozen } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 
 import { Violation } from '../checks.ts';
@@ -59,7 +60,10 @@ export class StateChecks {
     const [before, draft] = [this.#model.environments.get(name), verdict?.resolved.get(name)];
     const attempt = this.#model.attempt(definitions, name, draft ? draft.before : before!.content);
     const isFrozen = attempt.failures.size > 0;
-    const { content, sources } = isFrozen ? before! : attempt;
+    const kept = isFrozen && draft ? this.#model.attempt(definitions, name, draft.before, true) : null;
+    if (kept !== null) this.#count('written while frozen');
+    const { content, sources } = isFrozen ? { ...before!, ...(kept && { content: kept.content }) } : attempt;
+    requireEqual('readers see that an environment is frozen', name, isMarkedFrozen(row!.properties), links.frozen.has(name));
     const found = { view: viewOfRow(row!), isFrozen: links.frozen.has(name), indexed: links.sources.get(name) ?? [] };
     const expected = { definition, content, sources, isFrozen, indexed: indexOf(found.indexed, attempt, before) };
     const isAt = (state: ModelEnvironment): boolean =>
@@ -82,8 +86,7 @@ export class StateChecks {
     const cause = list !== null ? 'a propagation' : verdict?.resolved.has(name) ? 'its own write' : 'a source';
     this.#count(`${failures.size > 0 ? 'frozen' : 'thawed'} by ${cause}`);
     for (const code of failures) this.#count(`frozen: ${code}`);
-    if (failures.size > 0 && list !== null && !hasFrozenAlarm(tables))
-      throw new Violation('the alarm follows the frozen environments', name);
+    if (failures.size > 0 && !hasFrozenAlarm(tables)) throw new Violation('the alarm follows the frozen environments', name);
   }
 
   /** Whether a propagation contains the environment. It must arrive within the commands of one pass, however often the source changes. */

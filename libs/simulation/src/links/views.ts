@@ -56,6 +56,6 @@ export function viewOfProperties(properties: PropertySection): string {
   return viewOfLinks({ parents: parentsOf(properties), grants });
 }
 
-function lineOf(name: string, { text, secret, origin }: Omit<Value, 'digest'>): string {
+function lineOf(name: string, { text, secret, origin }: Pick<Value, 'text' | 'secret' | 'origin'>): string {
   return `${name}=${text} (${secret ? 'secret ' : ''}from ${origin})`;
 }

@@ -96,7 +96,8 @@ test('a revocation freezes the dependents, which stay listed as uses and get no 
   await root.write([set('db', { PASSWORD: 'later' }), grant('db', 'other')]);
   expect((await root.values('app/prod'))['URL']).toBe(resolvedUrl);
   expect(readLinkList(root.api.member.tables, linkLists.dependents('default', 'db'), '', 9)).toEqual(root.frozen);
-  expect(await root.refusalOf([set('app/prod', { A: '1' })])).toMatch(/^link-not-granted/);
+  await root.write([set('app/prod', { A: '1' })]);
+  expect(await root.values('app/prod')).toMatchObject({ A: '1', URL: resolvedUrl });
   expect((await root.write([grant('app/base', 'other')])).changed).toBe(true);
   await root.write([grant('db')]);
   expect([root.frozen, (await root.values('app/prod'))['URL']]).toEqual([[], expect.stringContaining(':later@')]);

@@ -1,4 +1,4 @@
-import { linkLists, readIntegrity } from '@env-cli/environments';
+import { isMarkedFrozen, linkLists, readIntegrity } from '@env-cli/environments';
 import { rejoin, removePlacement } from '@env-cli/federation';
 import { expect, test } from '@jest/globals';
 
@@ -6,11 +6,15 @@ import { namespace, setOf } from '../commands.ts';
 import { damage } from '../damage.ts';
 import { pay } from '../scenario.ts';
 import { liveIn } from '../write-record.ts';
-import { grantOf, linkedScenario, type LinkedWorld } from './linked-world.ts';
+import { grantOf, linkedScenario, LinkedWorld } from './linked-world.ts';
 
 const frozen = linkLists.frozen(namespace);
 const children = Array.from({ length: 105 }, (_, at) => `pay/c${100 + at}`);
 const shop = { prefix: 'shop/' };
+
+function marks(world: LinkedWorld): boolean[] {
+  return ['eu', 'us', 'ap'].map((region) => isMarkedFrozen(liveIn(world.cluster(region), 'pay/a')!.properties));
+}
 
 /** Each returns the new home. */
 const moves: Record<string, (world: LinkedWorld) => Promise<string>> = {
@@ -60,9 +64,12 @@ test(
       await world.move(from, to);
       await world.rest();
       expect([state(from), state(to), world.value(to, 'pay/a')]).toEqual([[], ['pay/a', 'frozen'], 'db://1']);
+      expect(marks(world)).toEqual([true, true, true]);
     }
     world.write('ap', [grantOf('pay/base')]);
     expect(world.value('ap', 'pay/a')).toBe('db://2');
+    await world.rest();
+    expect(marks(world)).toEqual([false, false, false]);
   }),
 );
 
@@ -135,3 +142,20 @@ test(
     }
   }),
 );
+
+test('a region at feature level 4 copies a frozen environment without its mark', async () => {
+  const world = new LinkedWorld(1);
+  world.levelOf = (region) => (region === 'ap' ? 4 : 5);
+  const steps = async (): Promise<void> => {
+    await world.federate(['eu', 'us', 'ap']);
+    world.createBase('eu', 'pay/base');
+    world.inherit('eu', 'pay/a', 'pay/base');
+    await world.place('eu');
+    await world.rest();
+    world.write('eu', [grantOf('pay/base', [])]);
+    world.setKey('eu', 'pay/a', '2');
+    await world.scheduler.sleep(60_000);
+    expect([marks(world), world.value('ap', 'pay/a')]).toEqual([[true, true, false], 'db://2']);
+  };
+  await world.scheduler.run(steps());
+});
