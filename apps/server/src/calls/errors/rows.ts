@@ -12,7 +12,7 @@ export interface RefusalRow<R> {
   /** What is wrong, and where. Never contains the value of a variable. */
   readonly problem: (refusal: R) => string;
   /** `problem` ends with a next step that is more specific than that of the reason. */
-  readonly namesNextStep?: true;
+  readonly namesNextStep?: true | ((refusal: R) => boolean);
   /** `ErrorInfo.metadata`, for programs. */
   readonly metadata?: (refusal: R) => Readonly<Record<string, string | number | boolean>>;
   /** The invalid field of the request. */
@@ -32,6 +32,12 @@ const failureRow = { problem: problemOfFailure, metadata: metadataOfFailure };
  *
  * Only refusals of requests that were certainly not proposed have the status UNAVAILABLE, so that every client can retry them.
  */
+/** A smaller request does not help against these limits. */
+const nextStepByLimit: Readonly<Record<string, string>> = {
+  policiesMax: '. The cluster has no space for another schema. Delete one, or ask an administrator to do so',
+  policiesOfAuthorMax: '. The remaining space is kept for authors with fewer schemas. Delete or combine some of yours',
+};
+
 export const refusalRows: Rows = {
   invalid: {
     reason: 'INVALID_FIELD',
@@ -41,11 +47,13 @@ export const refusalRows: Rows = {
   },
   'too-large': {
     reason: 'TOO_LARGE',
-    problem: ({ field, limit, max, actual }) => `${field}: ${actual ?? 'the result'} exceeds the limit ${limit} of ${max}`,
+    problem: ({ field, limit, max, actual }) =>
+      `${field}: ${actual ?? 'the result'} exceeds the limit ${limit} of ${max}${nextStepByLimit[limit] ?? ''}`,
+    namesNextStep: ({ limit }) => limit in nextStepByLimit,
     metadata: ({ limit, max, actual }) => ({ limit, max, ...(actual === null ? {} : { actual }) }),
     field: ({ field, limit, max, actual }) => ({
       field,
-      description: `${actual ?? 'the result'} exceeds the limit ${limit} of ${max}`,
+      description: `${actual ?? 'the result'} exceeds the limit ${limit} of ${max}${nextStepByLimit[limit] ?? ''}`,
     }),
   },
   'not-found': {

@@ -61,7 +61,7 @@ function codeOf({ reason }: RefusalRow<ApiRefusal>): status {
 function messageOf(refusal: ApiRefusal): string {
   const row = rowOf(refusal);
   const problem = row.problem(refusal);
-  if (row.namesNextStep === true) return cut(problem);
+  if (row.namesNextStep === true || row.namesNextStep?.(refusal)) return cut(problem);
   const next = `. ${clusterReasons[row.reason].next}`;
   return cut(problem, detailCharactersMax - next.length) + next;
 }

@@ -61,6 +61,8 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     const environment = writtenName(operation.environment, `operations[${at}].environment`);
     const verb = action.case === 'delete' ? 'delete' : action.case === 'linkGrants' ? 'grant' : 'write';
     demands.push(forOne(verb, namespace, environment));
+    // Such a deletion ends link grants that are in use, like a revocation.
+    if (action.case === 'delete' && request.freezeDependents === true) demands.push(forOne('grant', namespace, environment));
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
     if (selects || readsKeptValue(operation) || movesValues(operation)) demands.push(forOne('reveal', namespace, environment));
   }

@@ -1,10 +1,9 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { getEnvironment, isInherited, isInScope, linkGrantsOf, linkLimits, parentsOf, readFrozen } from '@env-cli/environments';
+import { getEnvironment, isInherited, isInScope, linkGrantsOf, linkLimits, parentsOf } from '@env-cli/environments';
 import { type Revision, toRevision, type VariableContent } from '@env-cli/keyspace';
 import { type ExplainedPartSchema, type ExplainRequest, ExplainResponseSchema } from '@env-cli/wire';
 
-import { problemOfFailure } from '../../calls/errors/link-problems.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -12,6 +11,7 @@ import { type StoredVariable, timeMsOf, ValueHistory } from '../../calls/reads/v
 import { environmentName, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { frozenFinding } from '../policies/link-findings.ts';
 
 type Part = MessageInitShape<typeof ExplainedPartSchema>;
 
@@ -24,10 +24,9 @@ export function respondToExplain(snapshot: Snapshot, request: ExplainRequest, re
   if (found.kind === 'absent') throw new Refused({ code: 'not-found', field: 'name', environment: name });
   const variable = found.environment.variable(variableName(request.variable, 'variable'));
   if (variable === null) throw invalid('variable', `does not exist in ${name}`);
-  const failure = readFrozen(snapshot.tables, namespace, name);
   return responseOf(ExplainResponseSchema, snapshot.header, {
     parts: new Explanation(snapshot, namespace, { environment: name, variable }, revision).partsOf(variable, name, 0),
-    frozen: failure === null ? '' : problemOfFailure(failure),
+    frozen: frozenFinding(snapshot.tables, namespace, name)?.problem ?? '',
   });
 }
 

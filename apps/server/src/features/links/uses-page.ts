@@ -10,6 +10,7 @@ import { pageSize } from '../../calls/requests/integers.ts';
 import { environmentName, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { seesDependents } from '../../calls/rights/shown-refusal.ts';
 import { openPosition, sealPosition } from './sealed-position.ts';
 import { UseFinder } from './use-finder.ts';
 
@@ -38,6 +39,7 @@ export function respondToUses(snapshot: Snapshot, request: UsesRequest, issuer: 
   const finder = new UseFinder(snapshot, { namespace, source, variable, copies }, work);
   const linked = new Set(dependents);
   const uses = pageToken === '' ? finder.ofSource() : [];
+  const seesAll = seesDependents(rights, { namespace, name: source });
   let [hidden, next] = [0, end];
   for (const name of names) {
     if (uses.length >= size || work.isUsedUp) {
@@ -45,7 +47,7 @@ export function respondToUses(snapshot: Snapshot, request: UsesRequest, issuer: 
       break;
     }
     const found = finder.of(name, linked.has(name));
-    if (rights.allows('list', { namespace, name })) uses.push(...found);
+    if (seesAll || rights.allows('list', { namespace, name })) uses.push(...found);
     else hidden += found.length;
     after = name;
   }

@@ -27,7 +27,7 @@ import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
 import { AccessControl } from '../../calls/rights/access-control.ts';
 import { forScope, isFolder } from '../../calls/rights/demand.ts';
-import { requirePolicyControl } from '../../calls/rights/policy-demands.ts';
+import { requireFreePolicyName, requirePolicyControl } from '../../calls/rights/policy-demands.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { respondToCheck } from './check-page.ts';
@@ -129,7 +129,8 @@ export class PoliciesController implements OnModuleInit {
     );
     // A region without a copy does not know which policy of the placement the change replaces.
     const replaced = remote !== null && remote.holding.kind !== 'copy' ? remote.placement.prefix : scopeBefore;
-    const check = (): void => requirePolicyControl(this.access.rightsOf(context.identity), namespace, replaced);
+    const requireRight = policy !== null && replaced === scopeBefore ? requireFreePolicyName : requirePolicyControl;
+    const check = (): void => requireRight(this.access.rightsOf(context.identity), namespace, replaced);
     check();
     if (remote !== null) {
       const { changed } = fromBinary(
