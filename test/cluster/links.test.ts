@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
@@ -316,4 +317,93 @@ test.each([
   ['create wrong --parents Base', '--parents'],
 ])('the refusal of %s names the argument', async (line, argument) => {
   expect((await cli(line)).output).toContain(`env-cli: ${argument}: must be`);
+});
+
+test('each verb that reads a frozen environment names it on standard error, and succeeds', async () => {
+  await createFamily('cold');
+  await ok('link revoke cold/base cold/');
+  const file = join(cluster.directory, 'cold.env');
+  for (const line of [
+    'get cold/app',
+    'get cold/app A',
+    'export cold/app --reveal',
+    'list cold/ --reveal -o jsonl',
+    'link show cold/app',
+    'run cold/app -- true',
+    `agent cold/app --once --file dotenv:${file}`,
+  ]) {
+    const env = { ENV_CLI_ENDPOINT: cluster.addresses, XDG_CONFIG_HOME: cluster.directory, PATH: process.env['PATH']! };
+    expect({ line, ...(await run(line.split(' '), { env })) }).toEqual({
+      line,
+      exitCode: 0,
+      stdout: expect.not.stringContaining('is frozen'),
+      stderr: expect.stringContaining('cold/app is frozen'),
+    });
+  }
+});
+
+test('running followers learn of the start and the end of a freeze, and no command restarts', async () => {
+  await createFamily('thaw');
+  const { directory, addresses } = cluster;
+  const env = { ENV_CLI_ENDPOINT: addresses, XDG_CONFIG_HOME: directory, PATH: process.env['PATH']! };
+  save('cache.key', 'k'.repeat(32));
+  chmodSync(join(directory, 'cache.key'), 0o600);
+  const cache = ['--cache-dir', join(directory, 'cache'), '--cache-key-file', join(directory, 'cache.key')];
+  const marks = ['plain', 'cached'].map((name) => join(directory, name));
+  const command = ['--', 'sh', '-c', 'touch "$0"; while test -e "$0"; do sleep 0.1; done'];
+  const [logs, stop] = [['', '', '', ''], new AbortController()];
+  const runs = [
+    ['run', 'thaw/app', '--watch', ...command, marks[0]!],
+    ['run', 'thaw/app', '--watch', ...cache, ...command, marks[1]!],
+    ['agent', 'thaw/app', '--listen', '127.0.0.1:0'],
+    ['agent', 'thaw/', '--listen', '127.0.0.1:0'],
+  ].map((words, at) => run(words, { env, interrupted: stop.signal, onMessage: (text) => (logs[at] = text) }));
+  const live = await client.live('thaw/app').ready;
+  try {
+    await until(() => marks.every((mark) => existsSync(mark)) && logs.slice(2).every((log) => log.includes('serving')));
+    await ok('link revoke thaw/base thaw/');
+    await until(() => live.status.frozen && logs.every((log) => log.includes('is frozen')));
+    await ok('link grant thaw/base thaw/');
+    await until(() => !live.status.frozen && logs.every((log) => /(no longer frozen\.|from the cluster)\n$/.test(log)));
+  } finally {
+    for (const mark of marks) rmSync(mark, { force: true });
+    stop.abort();
+    await live.close();
+    const success = { exitCode: 0, stderr: expect.not.stringContaining('restarting') };
+    expect(await Promise.all(runs)).toEqual(runs.map(() => ({ ...success, stdout: '' })));
+  }
+});
+
+test('the rollback of a deletion lists the lost link grants', async () => {
+  const revision = await createFamily('undo');
+  await ok('delete undo/base --freeze');
+  expect(await ok(`rollback undo/base ${revision}`)).toMatch(/has the definition.*'env-cli link grant undo\/base undo\/'/s);
+  await ok('link grant undo/base undo/');
+  expect(await ok('check undo/')).toContain('0 problems');
+});
+
+test('the link grant of a template names all parts that lack one', async () => {
+  await ok('create parts/db HOST=db USER=shop --generate PASSWORD --template URL=${USER}:${PASSWORD|url}@${HOST}');
+  const next = 'link grant parts/db parts/dev --only USER,PASSWORD,HOST';
+  expect(await ok('link grant parts/db parts/dev --only URL')).toMatch(new RegExp(`URL is a template.*'env-cli ${next}'`));
+  expect(await ok(`${next},URL`)).not.toContain('Warning');
+  await ok('create parts/dev --template DB_URL=${parts/db:URL}');
+});
+
+test('two parents with one base give a warning that names the lost overrides', async () => {
+  for (const [name, rest] of [
+    ['base', 'DEBUG=true DB_HOST=localhost REGION=none'],
+    ['prod', 'DEBUG=false DB_HOST=db.prod --parents two/base'],
+    ['eu', 'REGION=eu --parents two/base'],
+  ]) {
+    await ok(`create two/${name} ${rest}`);
+    await ok(`link grant two/${name} two/`);
+  }
+  expect(await ok('create two/app --parents two/prod,two/eu')).toContain(
+    'DB_HOST, DEBUG from two/base, and not the overrides of two/prod',
+  );
+  expect(await ok('get two/app DEBUG')).toBe('true\n');
+  expect(await ok('link parents two/app two/eu two/prod')).toContain('gets REGION from two/base');
+  await ok('link parents two/eu --none');
+  expect(await ok('link parents two/app two/prod two/eu')).not.toContain('Warning');
 });

@@ -23,6 +23,8 @@ export interface RunOptions {
   readonly now?: () => Date;
   /** Called with the whole standard output after each write. If it throws, the write fails. */
   readonly onOutput?: (stdout: string) => void;
+  /** Called with the whole standard error after each write. */
+  readonly onMessage?: (stderr: string) => void;
 }
 
 /** Runs the program in this process, and records its output. */
@@ -49,6 +51,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
       isTTY: options.stderrIsTerminal ?? false,
       write: (text, done) => {
         stderr += text;
+        options.onMessage?.(stderr);
         done(null);
         return true;
       },

@@ -122,11 +122,11 @@ export class LiveFollower {
       } catch (caught) {
         if (this.#signal.aborted) return;
         const error = asError(caught);
-        this.#onFailure(error);
+        const isWithdrawn = this.#onFailure(error);
         failures = this.#confirmations === confirmationsBefore ? failures + 1 : 1;
         // The newest state can be read at once. After repeated failures, the follower waits.
         if (mustReadAgain(error) && failures === 1) continue;
-        if (error.reason === 'ACCESS_DENIED') {
+        if (isWithdrawn) {
           await this.#pause(this.#services.backoff.maxMs * deniedPauses);
           continue;
         }
@@ -135,8 +135,8 @@ export class LiveFollower {
     }
   }
 
-  /** Throws the error if it ends the follower. */
-  #onFailure(error: EnvCliError): void {
+  /** Throws the error if it ends the follower. Returns whether the client counts as revoked. */
+  #onFailure(error: EnvCliError): boolean {
     if (error.reason === 'CLIENT_CLOSED') throw error;
     const hasValues = this.#listener.hasValues();
     // A token of another cluster is an error of the caller.
@@ -144,8 +144,10 @@ export class LiveFollower {
     if (historyResetReasons.has(error.reason)) this.#resetHistory();
     // The same revision can show more or less than before.
     if (error.reason === 'RIGHTS_CHANGED') this.#lastRevision = 0;
-    if (isRevoked(error) && !this.#mayPass(error)) this.#deleted(0);
+    const isWithdrawn = isRevoked(error) && !this.#mayPass(error);
+    if (isWithdrawn) this.#deleted(0);
     this.#listener.onUnavailable(error);
+    return isWithdrawn;
   }
 
   #mayPass({ reason }: EnvCliError): boolean {

@@ -75,6 +75,11 @@ export interface LiveStatus {
    * TOKEN_REJECTED or IDENTITY_BLOCKED). The last values stay available.
    */
   readonly deleted: boolean;
+  /**
+   * Whether the environment does not follow its sources, so that its values can be outdated even while `following`. The start and
+   * the end are each a change of the kind `values`. Needs feature level 5.
+   */
+  readonly frozen: boolean;
   /** The cause of the state `away`, or the reason why the newest state was not accepted. Null if there is no problem. */
   readonly problem: EnvCliError | null;
   /** Null without a cache. */

@@ -110,6 +110,7 @@ describe('a live environment has the current values', () => {
       ageMs: 0,
       revision: 2,
       deleted: false,
+      frozen: false,
       problem: null,
       cache: null,
     });

@@ -120,6 +120,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
       ageMs: current === null ? null : this.#ageMs(current),
       revision: current?.environment.modifyRevision ?? 0,
       deleted: this.#deleted,
+      frozen: current?.environment.links?.frozen === true,
       problem: this.#problem,
       cache: this.#cache?.status ?? null,
     };
@@ -277,8 +278,8 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     const revision = environment.modifyRevision;
     const changed = changedNames(before?.environment ?? null, environment);
     // Two regions can have the same revision for different states.
-    if (!wasDeleted && before?.source === source && before.environment.modifyRevision === revision && changed.length === 0)
-      return;
+    const isSame = changed.length === 0 && before?.environment.links?.frozen === environment.links?.frozen;
+    if (!wasDeleted && before?.source === source && before.environment.modifyRevision === revision && isSame) return;
     this.#notify({ kind: 'values', values, changed, source, revision, environment });
   }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { LivePrefix, TrafficRouter } from '@env-cli/client';
 
 import { refusedError } from '../../errors/cli-error.ts';
+import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { UpdateNotices } from '../run/update-notices.ts';
 import type { AgentOptions } from './agent-options.ts';
 import { expired, valuesOf, waiting, type NoValues, type Served, type ServedPrefix } from './served.ts';
@@ -15,11 +16,14 @@ export class FollowedPrefix implements ServedPrefix {
   readonly prefix: string;
   readonly #options: AgentOptions;
   readonly #notices: UpdateNotices;
+  readonly #frozen: FrozenNotices;
+  #notedSource: LivePrefix['status']['source'] = null;
   #live: LivePrefix | null = null;
 
   constructor(prefix: string, options: AgentOptions, log: (line: string) => void) {
     this.prefix = prefix;
     this.#options = options;
+    this.#frozen = new FrozenNotices(log);
     this.#notices = new UpdateNotices((line) => log(`${prefix}: ${line}`));
   }
 
@@ -60,11 +64,26 @@ export class FollowedPrefix implements ServedPrefix {
         const problem = this.#live?.status.problem ?? null;
         if (problem === null) this.#notices.resumed();
         else if (this.lack === null) this.#notices.stopped(problem);
+        this.#noteFrozen(names);
         onChange(names);
       },
     });
     this.#live = live;
+    this.#noteFrozen([]);
     const error = signal.aborted ? null : await Promise.race([live.ended, once(signal, 'abort').then(() => null)]);
     if (error !== null) throw refusedError(`cannot follow ${JSON.stringify(this.prefix)}: ${error.message}`);
+  }
+
+  #noteFrozen(changed: readonly string[]): void {
+    if (this.#live === null) return;
+    const { environments, status } = this.#live;
+    // A start from the cache reports no names.
+    const names = status.source === this.#notedSource ? changed : [...changed, ...environments.keys()];
+    this.#notedSource = status.source;
+    for (const name of names) {
+      const environment = environments.get(name);
+      if (environment === undefined) this.#frozen.forget(name);
+      else this.#frozen.update(environment);
+    }
   }
 }

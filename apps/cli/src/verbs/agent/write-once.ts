@@ -3,6 +3,7 @@ import type { RevealedVariable } from '@env-cli/formats';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { Invocation } from '../../invocation.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import type { AgentOptions } from './agent-options.ts';
@@ -49,7 +50,8 @@ export async function writeOnce(
     for (const warning of [...(await file.replace(text)), ...warnings]) lines.push(`${file.options.path}: ${warning}`);
   }
   for (const line of lines) await print(line);
-  for (const { name, status } of environments) {
+  for (const { name, status, environment } of environments) {
+    await noteIfFrozen(invocation.io, environment);
     const problem = status.cache?.problem ?? null;
     await print(
       `Wrote revision ${status.revision} of ${name} from the ${status.source}${problem === null ? '' : `; ${problem}`}.`,

@@ -18,6 +18,7 @@ export function changeSummary(change: Change, style: Style): string {
   if (formatLabels(change.labelsBefore) !== formatLabels(change.labelsAfter) && change.kind !== 'deleted') shown.push('labels');
   if (change.description !== null) shown.push('description');
   if (change.kind !== 'deleted' && linkLines(change, style) !== '') shown.push('links');
+  if (change.linksAfter?.frozen) shown.push('(frozen)');
   if (change.causes !== undefined) shown.push(oneLine(formatCauses(change)));
   return shown.join(' ');
 }
@@ -43,6 +44,7 @@ function linkLines({ linksBefore, linksAfter }: Pick<Change, 'linksBefore' | 'li
   const [before = [], after = []] = [linksBefore, linksAfter].map((links) => links?.grants.map(formatLinkGrant).map(oneLine));
   return [
     from === to ? '' : `${style.yellow('~ parents')}: ${from} → ${to}\n`,
+    linksBefore?.frozen === linksAfter?.frozen ? '' : `${style.yellow(linksAfter?.frozen ? '~ frozen' : '~ no longer frozen')}\n`,
     ...before.filter((grant) => !after.includes(grant)).map((grant) => `${style.red('- link grant')} ${grant}\n`),
     ...after.filter((grant) => !before.includes(grant)).map((grant) => `${style.green('+ link grant')} ${grant}\n`),
   ].join('');

@@ -2,6 +2,7 @@ import { type ExportFormat, exportWarnings, formatExport, type RevealedVariable 
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import type { CodeVariableFlags } from '../run/code-variable-options.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
@@ -12,6 +13,7 @@ export async function exportEnvironment(invocation: Invocation, environment: str
   const { environment: found } = await withClient(invocation, (client) =>
     client.environments.get(environment, readOptions(invocation)),
   );
+  await noteIfFrozen(invocation.io, found);
   await printExport(invocation, environment, requireRevealed(environment, found.variables), flags);
 }
 

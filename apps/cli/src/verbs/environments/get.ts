@@ -5,6 +5,7 @@ import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { columnsOf, printData, printMessage } from '../../output/io.ts';
 import { formatData } from '../../output/data-output.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { formatOrigin } from '../../output/link-text.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatValue, width } from '../../output/text.ts';
@@ -27,6 +28,7 @@ export async function get(invocation: Invocation, environment: string, names: re
   const response = await withClient(invocation, (client) =>
     client.environments.get(environment, { ...readOptions(invocation), variables: names }),
   );
+  await noteIfFrozen(invocation.io, response.environment);
   const { variables } = response.environment;
   const missing = names.filter((name) => !variables.some((variable) => variable.name === name));
   const data = await formatData(invocation.output, response);

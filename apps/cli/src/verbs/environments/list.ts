@@ -2,6 +2,7 @@ import type { ListPage } from '@env-cli/client';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatJsonLine } from '../../output/json.ts';
 import { PagedData } from '../../output/paged-data.ts';
@@ -55,6 +56,7 @@ export async function list(
           ? page.items.map((environment) => formatJsonLine(environment)).join('')
           : ((await data?.formatPage({ revision: page.revision }, page.items)) ?? formatPage(table, page, namesOnly));
       await printData(invocation.io, text);
+      for (const environment of reveal ? page.items : []) await noteIfFrozen(invocation.io, environment);
       if (reveal)
         revealed ??= new RevealedList(client, {
           ...query,

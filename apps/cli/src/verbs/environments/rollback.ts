@@ -1,9 +1,12 @@
-import type { DiffAnswer, EnvCliError, Environments, WriteAnswer } from '@env-cli/client';
+import type { DiffAnswer, EnvCliError, Environment, Environments, LinkGrant, WriteAnswer } from '@env-cli/client';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
+import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
@@ -33,16 +36,24 @@ export async function rollback(
       { reason, ...writeModeOf(flags) },
     );
   if (dryRun) return await showRollback(invocation, { environment, revision, ifRevision }, write);
-  const { response, unmarked, differing } = await withClient(invocation, async ({ environments }) => {
+  const { response, unmarked, differing, past, present } = await withClient(invocation, async ({ environments }) => {
     const written = await write(environments);
     // The rollback is done, so an error in the hint does not matter.
+    const read = (at: number): Promise<Environment | null> =>
+      environments.get(environment, { revision: at }).then(
+        (found) => found.environment,
+        () => null,
+      );
     return {
+      past: await read(revision),
+      present: await read(0),
       response: written,
       differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
       unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
     };
   });
-  const restored = differing.length === 0 ? 'state' : 'definition';
+  const lost = present === null ? [] : (past?.links?.grants ?? []).filter((grant) => !hasGrant(present, grant));
+  const restored = differing.length === 0 && lost.length === 0 ? 'state' : 'definition';
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
@@ -55,6 +66,15 @@ export async function rollback(
       invocation.io,
       `Because sources have changed, these variables still differ from revision ${revision}: ${differing.join(', ')}.`,
     );
+  for (const { scope, variables } of lost) {
+    const only = variables.length === 0 ? [] : ['--only', variables.join()];
+    const command = proposedCommand(invocation.settings.namespace, 'link', 'grant', environment, formatLinkScope(scope), ...only);
+    await printMessage(
+      invocation.io,
+      `A rollback restores no link grant. To give that of revision ${revision} again, run ${command}.`,
+    );
+  }
+  if (present !== null) await noteIfFrozen(invocation.io, present);
   if (unmarked.length > 0) {
     const problem = `The rollback removed the secret mark of ${unmarked.join(', ')}, so every viewer can read the value.`;
     await printMessage(invocation.io, `${problem} ${markAdvice(invocation, environment, unmarked)}`);
@@ -106,6 +126,11 @@ async function skipPreview({ io }: Invocation, error: EnvCliError): Promise<null
   if (error.code !== 'PERMISSION_DENIED') throw error;
   await printMessage(io, 'Without the rights write and reveal, this dry run checks neither schemas nor dependents.');
   return null;
+}
+
+function hasGrant({ links }: Environment, { scope, variables }: Required<LinkGrant>): boolean {
+  const granted = links?.grants.find((each) => each.scope === scope)?.variables;
+  return granted?.length === 0 || (variables.length > 0 && variables.every((name) => granted?.includes(name)));
 }
 
 function derivedNamesOf({ variables }: DiffAnswer): readonly string[] {

@@ -15,6 +15,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { printDryRun } from './dry-run.ts';
 import { generatedValues } from './generated-values.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
@@ -112,8 +113,15 @@ export async function create(
       reason,
       ...writeModeOf(flags),
     });
-    await confirm(invocation, response, flags, `${environment} was created at revision ${writtenRevision(response)}`, () =>
-      hint.print(client),
+    await confirm(
+      invocation,
+      response,
+      flags,
+      `${environment} was created at revision ${writtenRevision(response)}`,
+      async () => {
+        await hint.print(client);
+        await warnOfLostOverrides(invocation, client, environment, parents);
+      },
     );
   });
 }

@@ -2,12 +2,15 @@ import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-
 import { proposedCommand } from '../../errors/link-advice.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
+import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatLinkGrant, formatLinkScope } from '../../output/link-text.ts';
 import { cell, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { assertOnlyNames, confirm, setOptions, type WriteFlags } from '../environments/write.ts';
+import { warnOfLostOverrides } from './lost-overrides.ts';
+import { warnOfUngrantedParts } from './ungranted-parts.ts';
 
 export interface GrantFlags extends WriteFlags {
   readonly only?: readonly string[];
@@ -23,7 +26,8 @@ export async function grant(invocation: Invocation, source: string, scope: strin
     ifRevision,
     fields: { link_grants: only.length === 0 ? `'${scope}'` : 'the scope or --only' },
   };
-  await withClient(invocation, async ({ environments, links }) => {
+  await withClient(invocation, async (client) => {
+    const { environments, links } = client;
     const present = only.length === 0 || replace ? null : (await environments.get(source)).environment;
     const earlier = present?.links?.grants.find((each) => each.scope === scope)?.variables;
     if (earlier?.length === 0)
@@ -39,6 +43,7 @@ export async function grant(invocation: Invocation, source: string, scope: strin
       response,
       flags,
       `${source} is granted to ${formatLinkGrant(given)}, at revision ${writtenRevision(response)}`,
+      () => warnOfUngrantedParts(invocation, client, source, { scope, variables: only }),
     );
   });
 }
@@ -65,8 +70,12 @@ export async function setParents(
   if ((parents.length === 0) !== (flags.none === true)) throw usageError('link parents needs either the parents or --none');
   invocation.attempt = { environment, ifRevision: flags.ifRevision, fields: { parents: 'the parents' } };
   const names = parents.flatMap((each) => each.split(','));
-  const response = await withClient(invocation, ({ links }) => links.setParents(environment, names, setOptions(flags)));
-  await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`);
+  await withClient(invocation, async (client) => {
+    const response = await client.links.setParents(environment, names, setOptions(flags));
+    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`, () =>
+      warnOfLostOverrides(invocation, client, environment, names),
+    );
+  });
 }
 
 /** `env-cli link detach ENVIRONMENT`. */
@@ -82,11 +91,12 @@ export async function show(invocation: Invocation, name: string): Promise<void> 
   const { header, environment } = await withClient(invocation, ({ environments }) =>
     environments.get(name, readOptions(invocation)),
   );
-  const { parents = [], grants = [] } = environment.links ?? {};
+  await noteIfFrozen(invocation.io, environment);
+  const { parents = [], grants = [], frozen } = environment.links ?? {};
   const templates = environment.variables.flatMap(({ name: variable, origin, template }) =>
     template && origin === undefined ? [{ variable, ...template }] : [],
   );
-  if (await printAsData(invocation, { header, parents, templates, grants })) return;
+  if (await printAsData(invocation, { header, parents, templates, grants, ...(frozen && { frozen }) })) return;
   const rows = [
     ...parents.map((parent) => ['parent', parent, '']),
     ...templates.map(({ variable, text, sources }) => [

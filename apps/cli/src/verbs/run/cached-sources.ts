@@ -5,6 +5,7 @@ import type { Live, LiveCacheOptions } from '@env-cli/client';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
+import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { formatAge } from '../../output/text.ts';
 import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { readLogins } from '../../settings/logins.ts';
@@ -51,6 +52,11 @@ export async function withCachedSources<T>(
         io,
         `using revision ${status.revision} of ${name} from the cache, confirmed ${age}: ${status.problem?.message ?? 'the cluster was slow'}`,
       );
+    }
+    const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
+    for (const live of environments) {
+      frozen.update(live.environment);
+      live.onChange(() => frozen.update(live.environment));
     }
     const result = await work(environments.map(sourceOf));
     for (const live of environments) {

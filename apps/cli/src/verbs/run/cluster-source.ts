@@ -5,10 +5,15 @@ import type { RevealedVariable } from '@env-cli/formats';
 
 import { requireRevealed } from '../../formats/require-revealed.ts';
 import { readOptions, type Invocation } from '../../invocation.ts';
+import { FrozenNotices } from '../../output/frozen-notices.ts';
+import { withdrawalOf } from '../agent/served.ts';
 import type { Source, SourceListener } from './source.ts';
+import { printNotice } from './update-notices.ts';
 
 /** Delay before the next attempt after a failed watch or read, in milliseconds. */
 const retryDelayMs = 1000;
+/** The delay doubles up to this time while the cluster refuses the client, because each attempt counts as a denial. */
+const deniedDelayMsMax = 30_000;
 
 /** After these errors, the known revision belongs to the history before a restore. */
 const restoreReasons: ReadonlySet<Reason> = new Set(['EPOCH_CHANGED', 'REVISION_IN_FUTURE']);
@@ -26,7 +31,10 @@ export class ClusterSource implements Source {
   readonly #client: Client | TrafficRouter;
   /** Updates arrive only while both work. */
   readonly #works = { watch: true, read: true };
+  readonly #frozen = new FrozenNotices((sentence) => void printNotice(this.#invocation.io, sentence));
   #listener!: SourceListener;
+  #isDenied = false;
+  #deniedPauses = 0;
 
   private constructor(invocation: Invocation, client: Client | TrafficRouter, name: string) {
     this.#invocation = invocation;
@@ -110,6 +118,7 @@ export class ClusterSource implements Source {
     const reader = 'environments' in this.#client ? this.#client.environments : this.#client;
     const { environment, header } = await reader.get(this.name, readOptions(this.#invocation, 'full'));
     this.variables = requireRevealed(this.name, environment.variables);
+    this.#frozen.update(environment);
     this.revision = Math.max(this.revision, header.revision);
   }
 
@@ -133,16 +142,21 @@ export class ClusterSource implements Source {
 
   #onFailure(part: 'watch' | 'read', error: unknown): void {
     this.#works[part] = false;
+    this.#isDenied = withdrawalOf(error as EnvCliError)?.kind === 'denied';
     if (!this.#listener.signal.aborted) this.#listener.onStopped(error);
   }
 
   #onSuccess(part: 'watch' | 'read'): void {
     this.#works[part] = true;
-    if (this.#works.watch && this.#works.read) this.#listener.onResumed();
+    if (!this.#works.watch || !this.#works.read) return;
+    this.#isDenied = false;
+    this.#deniedPauses = 0;
+    this.#listener.onResumed();
   }
 
   /** Rejects when the command has ended. */
   #pause(): Promise<void> {
-    return setTimeout(retryDelayMs, undefined, { signal: this.#listener.signal });
+    const delayMs = this.#isDenied ? Math.min(retryDelayMs * 2 ** this.#deniedPauses++, deniedDelayMsMax) : retryDelayMs;
+    return setTimeout(delayMs, undefined, { signal: this.#listener.signal });
   }
 }
