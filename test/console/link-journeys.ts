@@ -65,6 +65,24 @@ export function linkJourneys(stage: Stage): void {
     expect(await stage.defined('edit/prod')).toEqual({ HOST: 'two', SITE: 'template:api.${HOST}', URL: `template:${url}/shop` });
   });
 
+  test('the review and the receipt of a source include the mirror of its dependent', async () => {
+    const { mirrors } = stage.admin;
+    await family('reach');
+    const directory = join(stage.site.cluster.directory, 'reach');
+    await mirrors.create({ name: 'prod-json', prefix: 'reach/prod', target: { provider: 'file', format: 'json', directory } });
+    await mirrors.wait({ names: ['prod-json'] });
+    await mirrors.pause('prod-json');
+    const visitor = await stage.holder('developer', 'reach/');
+    await visitor.visit('/environments/reach/base');
+    await visitor.edit('HOST', 'two');
+    await visitor.sees('Mirrors: prod-json');
+    await visitor.save();
+    const line = visitor.page.getByLabel('Last save').locator('p', { hasText: 'prod-json · 1 dependent' });
+    await line.getByText('Paused').waitFor();
+    await mirrors.resume('prod-json');
+    await line.getByText('Delivered').waitFor();
+  });
+
   test('an import, a mark, a copy, a conflict and a rollback keep links', async () => {
     const { environments } = stage.admin;
     const revision = await family('keep');

@@ -7,6 +7,7 @@ import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
+import { DependentDeliveries } from '../mirrors/dependent-mirrors.tsx';
 import { savedDependents, savedNames } from './pending.ts';
 
 const onClose = (): void => savedNames.set([]);
@@ -37,6 +38,7 @@ export function Receipt(): ReactNode {
       {data.map((each) => (
         <Deliveries key={each.name} environment={each} isNamed={names.length > 1} />
       ))}
+      {(dependents || data.some(({ grants }) => grants.length > 0)) && <DependentDeliveries sources={data} />}
     </aside>
   );
 }

@@ -16,6 +16,7 @@ import { Dialog, Modal, openDialog } from '../controls/dialog.tsx';
 import { Input } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Failure } from '../controls/states.tsx';
+import { useMirrorsOfDependents } from '../mirrors/dependent-mirrors.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { ChangeList } from './change-list.tsx';
 import { stateOf } from './change-state.ts';
@@ -31,7 +32,6 @@ export function ReviewPanel(): ReactNode {
   const names = environmentsOf(changes).toSorted(compareStages);
   const reads = useEachEnvironment(names);
   const present = new Map(reads.flatMap(({ data = [] }) => data).map((each) => [each.name, each]));
-  const mirrors = useMirrorsOf([...present.values()]);
   const [reason, setReason] = useState('');
   const [isOpen, setOpen] = useState(false);
   const reasonField = useRef<HTMLInputElement>(null);
@@ -39,6 +39,10 @@ export function ReviewPanel(): ReactNode {
     (change) => present.has(change.environment) && !isConflict(change, present.get(change.environment)!),
   );
   const preview = usePendingPreview(byKey, [...present.values()], isReady && identity.data!.hasLeader && !identity.isError);
+  const mirrors = new Set([
+    ...useMirrorsOf([...present.values()]).map(({ name }) => name),
+    ...useMirrorsOfDependents([...present.values()], preview.result),
+  ]);
   const isPreviewed = (saved: readonly string[]): boolean => saved.join() === preview.names.join();
   const write = useMutation({
     mutationFn: (environments: readonly Shown[]): Promise<void> =>
@@ -149,9 +153,7 @@ export function ReviewPanel(): ReactNode {
         />
         <p className="line note">
           <CloudUpload />
-          <span className="grow">
-            One revision. {mirrors.length > 0 && `Mirrors: ${mirrors.map(({ name }) => name).join(', ')}`}
-          </span>
+          <span className="grow">One revision. {mirrors.size > 0 && `Mirrors: ${[...mirrors].join(', ')}`}</span>
         </p>
         <Button look="filled" aria-live="polite" blocked={blocked} onClick={saveAll}>
           {blocked ?? `Save ${counted(changes.length, 'change')}`}

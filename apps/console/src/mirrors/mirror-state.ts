@@ -13,11 +13,13 @@ const urgency: readonly Tone[] = ['bad', 'warn', 'accent', 'neutral', 'good'];
 export const byUrgency = (one: Health, other: Health): number => urgency.indexOf(one.tone) - urgency.indexOf(other.tone);
 
 export function mirrorHealth(mirror: Mirror): Health {
-  if (mirror.missingRight !== '') return { tone: 'bad', children: 'Stopped' };
+  if (mirror.missingRight !== '' || mirror.fenced) return { tone: 'bad', children: 'Stopped' };
+  if (mirror.abandonedCount > 0n) return { tone: 'bad', children: `${formatNumber(mirror.abandonedCount)} abandoned` };
   if (mirror.failedCount > 0n) return { tone: 'bad', children: `${formatNumber(mirror.failedCount)} failed` };
   if (mirror.paused) return { tone: 'warn', children: 'Paused' };
   if (mirror.deleting || mirror.standby) return { tone: 'neutral', children: mirror.deleting ? 'Deleting' : 'Standby' };
   if (mirror.pendingCount > 0n) return { tone: 'accent', children: `${formatNumber(mirror.pendingCount)} pending` };
+  if (mirror.behind) return { tone: 'warn', children: 'Behind' };
   return { tone: 'good', children: 'Delivered' };
 }
 
