@@ -105,6 +105,7 @@ function Members({ status }: { readonly status: ClusterStatusResponse }): ReactN
           ),
         }}
       />
+      {status.drill && <Callout tone="warn">This cluster is a restore drill. It calls no mirror target and no region.</Callout>}
       {(alarms.length > 0 || status.missingVoters > 0) && (
         <Section title="Alarms">
           {alarms.map(({ kind, memberId, raisedTime, description, nextStep }) => (

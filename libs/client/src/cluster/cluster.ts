@@ -96,6 +96,8 @@ export interface ClusterStatus {
   readonly survival: readonly Survival[];
   /** The number of voters that a single cluster lacks for `distributed.replication_factor`. */
   readonly missingVoters: number;
+  /** Set if `restore --drill` created the cluster. */
+  readonly drill?: true;
   /** The present and the recommended number of readers. Null unless the member is a leader with `autoscaling.enabled`. */
   readonly readers: { readonly count: number; readonly recommended: number } | null;
 }
@@ -597,6 +599,7 @@ function statusOf(response: ClusterStatusResponse): ClusterStatus {
     featureLevelMax: response.featureLevelMax,
     survival: survivalOf(response.survival),
     missingVoters: response.missingVoters,
+    ...(response.drill && { drill: true }),
     readers: response.readers === undefined ? null : { count: response.readers.count, recommended: response.readers.recommended },
   };
 }

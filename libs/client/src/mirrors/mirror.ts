@@ -119,7 +119,8 @@ export interface StuckMirror {
    * `mirrors.update` to become the owner. `abandoned`, `fenced`, `frozen`: see `error`. `unchecked`: only a warning that an
    * earlier home did not report its mirrors. `unknown`: a reason that this client does not know.
    */
-  readonly reason: 'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'unknown';
+  readonly reason:
+    'dead-letter' | 'paused' | 'owner-lacks-right' | 'abandoned' | 'fenced' | 'frozen' | 'unchecked' | 'drill' | 'unknown';
   /** The first failed environment by name. If it is empty, `mirrors.status` lists the failed environments. */
   readonly environment: string;
   /** The delivery state of that environment; `unknown` if `environment` is empty. */
@@ -259,6 +260,7 @@ const stuckReasons: Readonly<Record<number, StuckMirror['reason']>> = {
   [WireStuckReason.PAUSED]: 'paused',
   [WireStuckReason.OWNER_LACKS_RIGHT]: 'owner-lacks-right',
   [WireStuckReason.ABANDONED]: 'abandoned',
+  [WireStuckReason.DRILL]: 'drill',
   [WireStuckReason.FENCED]: 'fenced',
   [WireStuckReason.FROZEN]: 'frozen',
   [WireStuckReason.UNCHECKED]: 'unchecked',

@@ -70,6 +70,11 @@ export async function status(invocation: Invocation): Promise<number> {
       first.compactedRevision === 0 ? 'the history is complete' : `the history starts at revision ${first.compactedRevision}`;
     const common = `, feature level ${first.featureLevel}${differing.term ? '' : `, term ${first.term}`}${differing.version ? '' : `, version ${oneLine(first.version)}`}`;
     await printMessage(invocation.io, `Cluster ${first.clusterId}, epoch ${first.epoch}${common}; ${historyRange}.`);
+    if (first.drill)
+      await printMessage(
+        invocation.io,
+        'This cluster is a restore drill. It calls no mirror target, region, backup directory or audit receiver.',
+      );
     await printMessage(invocation.io, formatQuota(first));
     for (const sentence of [...formatSurvival(statuses), ...formatSizeAdvice(statuses)])
       await printMessage(invocation.io, sentence);

@@ -35,6 +35,7 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
     case 'owner-lacks-right':
       return `Mirror ${mirror} delivers nothing, because ${cell(error)}. Give the owner this right, or run 'env-cli mirror update ${shellWord(mirror)} --own' to become the owner.`;
     case 'abandoned':
+    case 'drill':
     case 'fenced':
     case 'frozen':
       return `Mirror ${mirror} does not update ${environment || 'its target'}: ${oneLine(error)}.`;

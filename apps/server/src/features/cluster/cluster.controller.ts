@@ -116,6 +116,7 @@ export class ClusterController {
       stateBytes: BigInt(position.stateBytes),
       quotaBytes: BigInt(quotaBytes),
       featureLevelMax,
+      drill: member.isDrill,
       missingVoters: missingVoters(member, this.options),
       ...(readers && { readers }),
       survival: survivalOf(view.members).map(({ scope, survives, needed }) => ({

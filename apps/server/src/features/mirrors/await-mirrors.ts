@@ -18,7 +18,7 @@ import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { DependentDeliveries } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
-import { hiddenMirror, stuckOf } from './stuck.ts';
+import { hiddenMirror, stuckInDrill, stuckOf } from './stuck.ts';
 import { isOver, pollUntil, type WaitServices } from './wait.ts';
 
 /** Maximum time that a write waits for mirrors, in milliseconds. */
@@ -78,7 +78,7 @@ export async function awaitMirrors(
       services,
       waiting,
       { untilMs, appliedIndex, canContinue: () => dependents.canContinue },
-      (snapshot) => waitOutcomeOf(snapshot, wait),
+      (snapshot) => stuckInDrill(services.member.isDrill, waitOutcomeOf(snapshot, wait)),
       (outcome) => isOver(outcome) && (isForwarded || dependents.isResolved || outcome.stuck.length > 0),
     ),
     done.mirrorsStuck ?? services.otherRegions.abandonedAtEarlierHomes(read, wait, untilMs),

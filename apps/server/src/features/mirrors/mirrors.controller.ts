@@ -86,9 +86,10 @@ export class MirrorsController {
     const { access } = this;
     const check = await this.#checked(() => requireDefinition(access.rightsOf(context.identity), frame.namespace, definition));
     await this.#requirePlacement(context, frame.namespace, definition, null);
-    await targetAdapters.check(definition, this.providerSettings).catch((error: unknown) => {
-      throw refusalOf(error);
-    });
+    if (!this.member.isDrill)
+      await targetAdapters.check(definition, this.providerSettings).catch((error: unknown) => {
+        throw refusalOf(error);
+      });
     const done = await this.writes
       .propose(context, { kind: 'create-mirror', definition }, frame, check)
       .catch((error: unknown) => {

@@ -1,6 +1,7 @@
 import { decodeStatus, type MirrorRow, type Obstacle, readDelivery } from '@env-cli/mirroring';
 import { StuckReason } from '@env-cli/wire';
 
+import { drillProblem } from '../../base/drill.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import { canSee, missingRightOfOwner, seesTarget } from './mirror-rights.ts';
@@ -39,4 +40,13 @@ export function stuckOf(
   if (!isShown) return stuck;
   const { state, reason } = decodeStatus(readDelivery(tables, mirror.id, environment)!.failed!.detail);
   return { ...stuck, environment, state: wireStateOf(state), error: seesTarget(rights, mirror) ? reason : '' };
+}
+
+/** In a restore drill, each mirror that is behind stays behind. */
+export function stuckInDrill<Outcome extends { readonly behind: readonly string[] }>(
+  isDrill: boolean,
+  outcome: Outcome,
+): Outcome {
+  if (!isDrill) return outcome;
+  return { ...outcome, stuck: outcome.behind.map((mirror) => ({ mirror, reason: StuckReason.DRILL, error: drillProblem })) };
 }

@@ -19,7 +19,7 @@ import { canSee } from './mirror-rights.ts';
 import type { OtherRegions } from './other-regions.ts';
 import type { OutboxView } from './outbox-view.ts';
 import { mirrorOf } from './status.ts';
-import { stuckOf } from './stuck.ts';
+import { stuckInDrill, stuckOf } from './stuck.ts';
 
 /** Maximum number of rows per mirror that are read. */
 const scanMax = 1_000;
@@ -61,7 +61,7 @@ export async function waitForMirrors(
     if (requested > revision) throw new Refused({ code: 'future-revision', asked: toRevision(requested), newest: revision });
     for (const name of request.names) mirrorOf(snapshot, { namespace: request.namespace, name });
     const read = outcomesOf(request, requested || revision);
-    return { read, outcome: read(snapshot) };
+    return { read, outcome: stuckInDrill(services.member.isDrill, read(snapshot)) };
   });
   if (isOver(first.outcome)) return first.outcome;
   return pollUntil(services, context, { untilMs: until, appliedIndex: 0 }, first.read, isOver);
