@@ -13,6 +13,9 @@ import { encodeUtf8 } from '@env-cli/support';
 
 export const namespace = 'default';
 
+/** The prefix of the shared placement of a run. Its writes have their own record. */
+export const sharedPrefix = 'team/';
+
 const members = [{ memberId: 1, diskId: new Uint8Array(16).fill(1), address: 'member:7381' }];
 
 export function commandBytes(body: CommandBody, principal: string): Uint8Array {

@@ -171,8 +171,27 @@ export function anySpread(random: Random): Pick<PlacementRequest, 'copyCount' | 
   return { copyCount: random.between(1, 3), isHomeHashed: random.chance(0.7) };
 }
 
-/** A further fault for runs with a spread placement. */
-export function respread(target: Target): Promise<string> {
+/** Faults that only some kinds of runs have. */
+export const furtherFaults: typeof faults = {
+  'new spread': respread,
+  'home lost during a fill': async (target) => {
+    const { world, home, other, scope } = target;
+    await faults['away longer than the log']!(target);
+    const isHalfFilled = ({ cluster }: Applied): boolean => {
+      const copy = cluster === other ? findPlacement(other.federation!, scope)?.holding : undefined;
+      return copy?.kind === 'copy' && (copy.fill?.takenCount ?? 0) > 0;
+    };
+    if (!(await next(target, isHalfFilled))) return;
+    // The batches that are on their way must not complete the fill.
+    other.isFull = true;
+    const heal = world.links.isolate(target.random.pick([home, other]).name);
+    await force(target, other);
+    other.isFull = false;
+    await later(target, heal);
+  },
+};
+
+function respread(target: Target): Promise<string> {
   const head = findPlacement(target.home.federation!, target.scope)?.placement;
   const manager = head === undefined ? target.home : target.world.cluster(head.tenure.homeName);
   return place(target, manager, { slotCount: head?.slot?.count ?? 3, ...anySpread(target.random) });

@@ -13,6 +13,7 @@ import { Violation } from '../checks.ts';
 import type { Applied, Cluster } from './cluster.ts';
 import { eventsOf } from './commands.ts';
 import { ConflictChecks } from './conflict-checks.ts';
+import { HomeStates } from './home-states.ts';
 import { isAllowed } from './residency-checks.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SlotChecks } from './spread/slot-checks.ts';
@@ -29,6 +30,7 @@ export class Invariants {
   /** `ID REGION` for each placement that a region has stored. */
   readonly holders = new Set<string>();
   readonly #conflicts: ConflictChecks;
+  readonly #states: HomeStates;
   readonly #slots: SlotChecks;
   readonly #scheduler: Scheduler;
   readonly #record: WriteRecord;
@@ -40,6 +42,7 @@ export class Invariants {
   constructor(scheduler: Scheduler, record: WriteRecord) {
     this.#scheduler = scheduler;
     this.#record = record;
+    this.#states = new HomeStates(record);
     this.#slots = new SlotChecks(scheduler, record);
     this.#conflicts = new ConflictChecks(scheduler, record);
   }
@@ -60,14 +63,17 @@ export class Invariants {
     }
     for (const placed of allPlaced(federation)) {
       const { placement, holding } = placed;
+      if (placement.settings.merge !== null) continue;
       const earlier = before?.holdings.get(placement.id);
       const own = steps.filter(({ name }) => selects(placement, name));
       const epochBefore = (before && placedById(before, placement.id))?.placement.tenure.epoch ?? 0;
       demand(event === 'join' || placement.tenure.epoch >= epochBefore, 'an epoch never falls', where(cluster, placement));
       if (earlier !== undefined && earlier.kind !== holding.kind) this.#scheduler.count(`${earlier.kind} to ${holding.kind}`);
-      if (earlier?.kind === 'dropping') for (const step of own) if (step.before !== null) step.before.isDropped = true;
+      if (earlier?.kind === 'dropping')
+        for (const step of own) if (step.before !== null) (step.before.definition ?? step.before).isDropped = true;
       if (holding.kind === 'home' || holding.kind === 'copy') this.holders.add(`${placement.id} ${cluster.name}`);
       this.#checkHome(applied, placed, earlier, own);
+      this.#states.check(applied, placed, earlier, own);
       if (holding.kind !== 'copy') continue;
       if (own.length > 0)
         demand(isAllowed(placement.settings, cluster.identity), 'an excluded region stores nothing', where(cluster, placement));
@@ -86,8 +92,7 @@ export class Invariants {
         (holding.kind === 'home' ? federation!.restoredRevision !== null : !isLocal(holding)) &&
         body.operations.some(({ environment }) => selects(placement, environment));
       demand(allPlaced(federation!).some(isForeign), 'a region serves its own environments', cluster.name);
-    } else
-      demand(code === 'regions-changed' || code === 'no-space', 'commands are valid', `${body.kind} in ${cluster.name}: ${code}`);
+    } else demand(expectedRefusals(body).includes(code), 'commands are valid', `${body.kind} in ${cluster.name}: ${code}`);
   }
 
   #checkHome(
@@ -110,7 +115,7 @@ export class Invariants {
       for (const name of source === null ? [] : [...source.names(placement), ...own.names(placement)])
         demand(own.at(name) === source!.at(name, previous!.to), 'a move loses no write before its end', `${what}: ${name}`);
     }
-    if (body.kind !== 'write' || steps.length === 0 || isLocal(holding)) return;
+    if ((body.kind !== 'write' && body.kind !== 'resolve') || steps.length === 0 || isLocal(holding)) return;
     const known = this.#tenures.get(key);
     demand(known?.home === cluster && !known.hasEnded, 'one region writes in an epoch', what);
   }
@@ -188,6 +193,13 @@ export class Invariants {
       );
     }
   }
+}
+
+function expectedRefusals(body: Applied['body']): readonly string[] {
+  if (body.kind === 'set-policy') return ['not-home'];
+  if (body.kind === 'write' && body.options !== undefined)
+    return ['not-found', 'link-not-granted', 'reference-missing', 'source-in-use', 'schema-violation', 'inherited'];
+  return ['regions-changed', 'no-space'];
 }
 
 function isLocal({ kind }: Holding): boolean {

@@ -57,6 +57,26 @@ export const regionMutants: readonly RegionMutant[] = [
   bug('a slot keeps its old residency', 'federation slotSettings', 'isInside(wanted, own)', 'false'),
   bug('a watch of a slot continues at a revision of the wrong log', 'regions withExit', 'copy.position', 'revision'),
   bug('a restored region keeps its number', 'regions rejoined', 'region.number', 'federation.number'),
+  {
+    name: 'a forced move takes a half-filled copy',
+    edits: [
+      { library: 'federation', function: 'gapOf', find: 'isExact(holding)', replace: 'containedIn(holding) !== null' },
+      { library: 'regions', function: 'placementAfter', find: '!isExact(copy)', replace: 'false' },
+    ],
+  },
+  bug(
+    'a fill hides no value that was marked meanwhile',
+    'environments followsGap',
+    "propertiesAfter.get('origin') === null",
+    'true',
+  ),
+  bug(
+    'a mirror of an earlier home reports success',
+    'mirroring deliveryVerdict',
+    "isTracked ? 'abandoned' : 'unselected'",
+    "'unselected'",
+  ),
+  bug('a fill gives each environment its own revision', 'environments takeStates', 'context.isCorrected', 'false'),
   bug('shared: a stamp is not above the replaced one', 'regions withWrite', 'write.stamp + 1', 'write.stamp'),
   bug('shared: tombstones are dropped by time', 'regions stableWrites', 'partnersOf(federation, placement)', '[]'),
   bug('shared: a dropped row leaves no trace', 'environments forget', 'unionOf(shared.progress.forgotten, state.seen)', '[]'),

@@ -1,3 +1,4 @@
+import { PolicySet } from '@env-cli/environments';
 import { regionStateOf } from '@env-cli/federation';
 import { readChangesAfter, toRevision } from '@env-cli/keyspace';
 import { allPlaced, isInEffect, overlaps, type Placed, placedById, type Placement, selects, standingOf } from '@env-cli/regions';
@@ -29,7 +30,7 @@ export function checkNoLoss(clusters: readonly Cluster[], record: WriteRecord): 
   const kept = new Set(clusters.flatMap((cluster) => record.keptIn(cluster)).map(({ name, content }) => name + content));
   for (const write of record.writes.values()) {
     const isDestroyed = write.destroyed === 'all' || (write.destroyed === 'some' && write.isDropped);
-    if (!write.isSeen && !kept.has(write.name + write.content) && !isDestroyed)
+    if (write.definition === null && !write.isSeen && !kept.has(write.name + write.content) && !isDestroyed)
       throw new Violation('no write is lost silently', `${write.name} by ${write.principal}`);
   }
 }
@@ -51,7 +52,7 @@ function disagreementOf({ id, settings, tenure }: Placement, clusters: readonly 
   return null;
 }
 
-function problemOf(cluster: Cluster, placed: Placed, clusters: readonly Cluster[], record: WriteRecord): string | null {
+export function problemOf(cluster: Cluster, placed: Placed, clusters: readonly Cluster[], record: WriteRecord): string | null {
   const { placement, holding } = placed;
   const { id, settings, tenure } = placement;
   if (settings.isRemoved) return holding.kind === 'ended' ? null : 'has not ended';
@@ -61,7 +62,8 @@ function problemOf(cluster: Cluster, placed: Placed, clusters: readonly Cluster[
     const isOverlapped = allPlaced(cluster.federation!).some(
       (other) => isInEffect(other.holding) && overlaps(other.placement, placement),
     );
-    return isOverlapped || own.live(placement).length > 0 ? null : 'is blocked without a cause';
+    const hasSchemas = new PolicySet(cluster.first.tables).overlapping(placement).length > 0;
+    return isOverlapped || hasSchemas || own.live(placement).length > 0 ? null : 'is blocked without a cause';
   }
   if (home?.federation!.holdings.get(id)?.kind !== 'home') return 'has no home';
   if (home === cluster) return imbalanceOf(cluster.federation!, placement, clusters);

@@ -1,16 +1,17 @@
 import { setImmediate } from 'node:timers/promises';
 
+import { featureLevelMax, regionsLevel } from '@env-cli/environments';
 import { findPlacement, setPlacement } from '@env-cli/federation';
 import { allPlaced, isHead } from '@env-cli/regions';
 
 import { Violation } from '../checks.ts';
 import type { Cluster } from './cluster.ts';
+import { CombinedWorld } from './combined/combined-world.ts';
 import { idleMirrors, namespace } from './commands.ts';
 import { damage } from './damage.ts';
-import { anySpread, faults, respread } from './faults.ts';
-import { recover } from './operators.ts';
-import { playShared } from './shared/play-shared.ts';
-import { SharedWorld } from './shared/shared-world.ts';
+import { anySpread, faults, furtherFaults } from './faults.ts';
+import { isManager, playShared, recoverShared, sharedFaults } from './shared/play-shared.ts';
+import { sharedScope, SharedWorld } from './shared/shared-world.ts';
 import { World } from './world.ts';
 import { isHomeOf, prefixes, Writers } from './writers.ts';
 
@@ -23,8 +24,12 @@ const writesDuringComparison = 200;
 
 /** In one of this many runs, the first placement is spread. */
 const spreadEvery = 5;
-/** One seed of this many has shared placements. */
+/** One seed of this many has only a shared placement. */
 const sharedEvery = 4;
+/** One of this many other seeds has only plain writes, in regions with different feature levels. */
+const plainEvery = 3;
+
+const shared = { ...sharedScope, merge: 'variable' } as const;
 
 export interface RegionSeeds {
   runs: number;
@@ -48,10 +53,10 @@ export async function runRegionSeeds(
   const seeds: RegionSeeds = { runs: 0, events: 0, virtualMs: 0, counts: {}, failed: null };
   while (seeds.failed === null && goesOn(seeds.runs)) {
     const seed = firstSeed + seeds.runs++;
-    const world = isSharedSeed(seed) ? new SharedWorld(seed, trace) : new World(seed, trace);
+    const world = worldOf(seed, trace);
     const { scheduler } = world;
     try {
-      await scheduler.run(world instanceof SharedWorld ? playShared(world) : play(world, seed));
+      await scheduler.run(world instanceof SharedWorld && isSharedSeed(seed) ? playShared(world) : play(world, seed));
     } catch (error) {
       seeds.failed = {
         seed,
@@ -67,9 +72,21 @@ export async function runRegionSeeds(
   return seeds;
 }
 
+function worldOf(seed: number, trace?: (line: string) => void): World {
+  if (isSharedSeed(seed)) return new SharedWorld(seed, trace);
+  if ((seed + 1) % plainEvery !== 0) return new CombinedWorld(seed, trace);
+  const world = new World(seed, trace);
+  world.levelOf = (name) => (name.startsWith('eu') ? regionsLevel : featureLevelMax);
+  return world;
+}
+
 async function play(world: World, seed: number): Promise<void> {
   const { scheduler } = world;
   const writers = new Writers(world);
+  const work = (): void => {
+    writers.writeAny();
+    if (world instanceof CombinedWorld) world.work();
+  };
   const isSpread = seed % spreadEvery === 0;
   await prepare(world, writers, isSpread);
   const state = { hasFaults: true };
@@ -79,19 +96,19 @@ async function play(world: World, seed: number): Promise<void> {
     state.hasFaults;
     await scheduler.sleep(scheduler.random.below(pauseMsMax))
   )
-    writers.writeAny();
-  await world.rest(() => recover(world));
+    work();
+  await world.rest(() => recoverShared(world));
   // The copies must also follow afterwards.
   const hasDamage = scheduler.random.chance(0.1);
   if (hasDamage) damageCopies(world);
-  for (let left = 20; left > 0; left--) writers.writeAny();
+  for (let left = 20; left > 0; left--) work();
   if (!hasDamage && scheduler.random.chance(0.06)) {
     for (let left = writesDuringComparison; left > 0; left--) {
       await scheduler.sleep(350);
       writers.writeAny();
     }
   }
-  await world.rest(() => recover(world));
+  await world.rest(() => recoverShared(world));
 }
 
 async function prepare(world: World, writers: Writers, isSpread: boolean): Promise<void> {
@@ -105,7 +122,7 @@ async function prepare(world: World, writers: Writers, isSpread: boolean): Promi
   for (const prefix of prefixes.slice(0, 2)) {
     const home = random.pick(world.clusters);
     writers.writeAll(home, prefix);
-    if (random.chance(0.08)) writers.writeLarge(home, prefix);
+    if (random.chance(world instanceof CombinedWorld ? 0.25 : 0.08)) writers.writeLarge(home, prefix);
     await setPlacement(world.admin(home.name), {
       namespace,
       prefix,
@@ -113,6 +130,9 @@ async function prepare(world: World, writers: Writers, isSpread: boolean): Promi
       ...(isSpread && prefix === prefixes[0] && { slotCount: random.between(1, 6), ...anySpread(random) }),
     });
   }
+  if (!(world instanceof CombinedWorld)) return;
+  await setPlacement(world.admin(random.pick(world.clusters).name), { ...shared, force: false });
+  for (const cluster of world.clusters) world.mirrors.create(cluster);
 }
 
 /** Each run has only some kinds of faults, so that these meet each other often. */
@@ -121,6 +141,7 @@ async function injectFaults(world: World, isSpread: boolean): Promise<void> {
   const { random } = scheduler;
   const kinds = Array.from({ length: random.between(2, 12) }, () => random.pick(Object.keys(faults)));
   if (random.chance(0.5)) kinds.push(...faultsOfHomes.filter(() => random.chance(0.7)));
+  if (world instanceof CombinedWorld && random.chance(0.5)) kinds.push('away longer than the log', 'home lost during a fill');
   if (isSpread) kinds.push('new spread', 'new spread', 'removed region');
   const pauseMsMax = random.pick([500, 1_500, 4_000]);
   const running: Promise<unknown>[] = [];
@@ -135,7 +156,9 @@ async function injectFaults(world: World, isSpread: boolean): Promise<void> {
     const kind = random.pick(kinds);
     scheduler.count(`fault ${kind}`);
     scheduler.trace?.(`fault ${kind}: ${prefix} home ${home.name}, other ${other.name}, any ${any.name}`);
-    running.push(Promise.resolve((faults[kind] ?? respread)({ world, random, scope: { namespace, prefix }, home, other, any })));
+    const isShared = world instanceof CombinedWorld && sharedFaults.has(kind) && isManager(home) && random.chance(0.25);
+    const target = { world, random, scope: isShared ? shared : { namespace, prefix }, home, other, any };
+    running.push(Promise.resolve((faults[kind] ?? furtherFaults[kind]!)(target)));
     scheduler.spawn(running.at(-1)!);
   }
   await Promise.all(running);

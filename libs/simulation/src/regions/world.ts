@@ -1,4 +1,4 @@
-import { type CommandResult, featureLevelMax, type Operation as WriteOperation } from '@env-cli/environments';
+import { type CommandResult, featureLevelMax, type Operation as WriteOperation, type WriteBody } from '@env-cli/environments';
 import { addRegion, type Operation, RegionError, type RegionEvent, type RegionPorts } from '@env-cli/federation';
 import { MemoryTables, readClusterIdentity } from '@env-cli/keyspace';
 import type { RegionIdentity } from '@env-cli/regions';
@@ -10,7 +10,7 @@ import { Invariants } from './invariants.ts';
 import { addressOf, Links, type Sent } from './links.ts';
 import type { Member } from './member.ts';
 import { leakIn } from './residency-checks.ts';
-import { checkNoLoss, unrestOf } from './rest-checks.ts';
+import { checkNoLoss, problemOf, unrestOf } from './rest-checks.ts';
 import { Scheduler } from './scheduler.ts';
 import { traceOf } from './trace.ts';
 import { ClusterHistory, WriteRecord } from './write-record.ts';
@@ -73,8 +73,11 @@ export class World {
     return { local, propose, signal: new AbortController().signal };
   }
 
-  write(name: string, operations: readonly WriteOperation[]): CommandResult {
-    return this.cluster(name).commit({ kind: 'write', conditions: [], operations }, `w${++this.#writeCount}`);
+  write(name: string, operations: readonly WriteOperation[], options?: WriteBody['options']): CommandResult {
+    return this.cluster(name).commit(
+      { kind: 'write', conditions: [], operations, ...(options && { options }) },
+      `w${++this.#writeCount}`,
+    );
   }
 
   compact(name: string): void {
@@ -108,8 +111,8 @@ export class World {
   }
 
   /** Returns what the regions still have to do, or null. */
-  protected checkRest(): string | null {
-    const unrest = unrestOf(this.clusters, this.record);
+  protected checkRest(problemIn = problemOf): string | null {
+    const unrest = unrestOf(this.clusters, this.record, problemIn);
     if (unrest === null) checkNoLoss(this.clusters, this.record);
     return unrest;
   }
@@ -121,7 +124,10 @@ export class World {
     // Other regions rely on the conflicts of this one.
     for (const write of record.keptIn(lost))
       if (write.destroyed !== 'all')
-        write.destroyed = kept.has(write) && record.of(lost).at(write.name) === write ? 'some' : 'all';
+        write.destroyed =
+          kept.has(write) && (record.of(lost).at(write.name)?.definition ?? record.of(lost).at(write.name)) === write
+            ? 'some'
+            : 'all';
   }
 
   #start(identity: RegionIdentity, tables: MemoryTables, history: ClusterHistory): Cluster {

@@ -1,15 +1,28 @@
 import { hash } from 'node:crypto';
 
-import { environmentKeyBytes, type EnvironmentReader, readChangesAfter, readLive, toRevision } from '@env-cli/keyspace';
+import { getEnvironment, linksOf } from '@env-cli/environments';
+import {
+  environmentKeyBytes,
+  type EnvironmentReader,
+  partsOf,
+  readChangesAfter,
+  readLive,
+  toRevision,
+  type VariableContent,
+} from '@env-cli/keyspace';
 import { type Conflict, conflictsIn, type Scope, selects } from '@env-cli/regions';
 import { decodeUtf8 } from '@env-cli/support';
 
 import { Violation } from '../checks.ts';
 import type { Applied, Cluster } from './cluster.ts';
-import { namespace } from './commands.ts';
+import { namespace, sharedPrefix } from './commands.ts';
 
 /** An acknowledged state of one environment. Each write has a principal of its own, so the record needs no marks. */
 export interface Write {
+  readonly id: number;
+  readonly command: Applied['body'];
+  /** For the resolution of a dependent: the write that defined it. Only a lost definition must become a conflict. */
+  readonly definition: Write | null;
   readonly name: string;
   readonly principal: string;
   /** With the version and the decrypted values. */
@@ -78,31 +91,35 @@ export class WriteRecord {
     const newest = cluster.progress.revision;
     const { changes } = readChangesAfter(tables, toRevision(history.revision), newest, { rowsMax: Infinity, bytesMax: Infinity });
     history.revision = newest;
-    return changes.map(({ name, revision, kind, head: { modifiedBy: principal } }) => {
-      const before = history.at(name);
-      const live = liveIn(cluster, name);
-      if (body.kind === 'write' && before !== null) before.isSeen = true;
-      if (body.kind === 'write' && live !== null) {
-        const fate = { isSeen: false, destroyed: 'none', isDropped: false } as const;
-        this.writes.set(`${name} ${principal}`, {
-          name,
-          principal,
-          content: contentOf(cluster, live),
-          replaced: before,
-          ...fate,
-        });
-      } else if (live?.modifyRevision === revision && !this.damaged.has(cluster)) this.writeOf(cluster, live);
-      const write = kind === 'deleted' ? null : (this.writes.get(`${name} ${principal}`) ?? null);
-      const step = { name, revision, write, before, isOwn: body.kind === 'write', wallMs: cluster.progress.peopleTimeMs };
-      history.steps.set(name, [...(history.steps.get(name) ?? []), step]);
-      return step;
-    });
+    const isOwn = body.kind === 'write' || body.kind === 'resolve';
+    return changes
+      .filter(({ name }) => !name.startsWith(sharedPrefix))
+      .map(({ name, revision, head: { modifiedBy: principal } }) => {
+        const before = history.at(name);
+        const state = stateAt(cluster, name, revision);
+        const isDefined = body.kind === 'write' && body.operations.some(({ environment }) => environment === name);
+        const definition = before?.definition ?? before;
+        if (isDefined && definition !== null) definition.isSeen = true;
+        if (isOwn && state !== null) {
+          const content = contentOf(cluster, state);
+          // A resolution has no principal of its own.
+          const key = isDefined ? `${name} ${principal}` : `${name} ${principal} ${content}`;
+          const fate = { isSeen: false, destroyed: 'none', isDropped: false } as const;
+          const origin = { id: this.writes.size, command: body, replaced: before, definition: isDefined ? null : definition };
+          if (!this.writes.has(key)) this.writes.set(key, { name, principal, content, ...origin, ...fate });
+        }
+        const write =
+          state && (this.damaged.has(cluster) ? this.#find(state, contentOf(cluster, state)) : this.writeOf(cluster, state));
+        const step = { name, revision, write, before, isOwn, wallMs: cluster.progress.peopleTimeMs };
+        history.steps.set(name, [...(history.steps.get(name) ?? []), step]);
+        return step;
+      });
   }
 
   /** Throws unless a write had exactly this result. */
   writeOf(cluster: Cluster, environment: EnvironmentReader): Write {
-    const write = this.writes.get(`${environment.name} ${environment.modifiedBy}`);
     const content = contentOf(cluster, environment);
+    const write = this.#find(environment, content);
     if (write?.content === content) return write;
     throw new Violation(
       'a copied state is the result of a write',
@@ -112,8 +129,14 @@ export class WriteRecord {
 
   /** The writes that a cluster has as values or as conflicts. */
   keptIn(cluster: Cluster): Write[] {
-    const listed = conflictsOf(cluster).flatMap(({ environment }) => (environment ? [this.writeOf(cluster, environment)] : []));
-    return [...this.of(cluster).live(''), ...listed];
+    const listed = conflictsOf(cluster).flatMap(({ name, environment }) =>
+      environment && !name.startsWith(sharedPrefix) ? [this.writeOf(cluster, environment)] : [],
+    );
+    return [...this.of(cluster).live(''), ...listed].map((write) => write.definition ?? write);
+  }
+
+  #find({ name, modifiedBy }: EnvironmentReader, content: string): Write | null {
+    return this.writes.get(`${name} ${modifiedBy} ${content}`) ?? this.writes.get(`${name} ${modifiedBy}`) ?? null;
   }
 }
 
@@ -126,12 +149,25 @@ export function liveIn(cluster: Cluster, name: string): EnvironmentReader | null
   return row === undefined ? null : readLive(namespace, name, row);
 }
 
-export function contentOf({ keys }: Cluster, environment: EnvironmentReader): string {
-  const parts: unknown[] = [environment.version, environment.labels(), decodeUtf8(environment.description)];
+export function stateAt({ first }: Cluster, name: string, revision: number): EnvironmentReader | null {
+  const result = getEnvironment(first.tables, { namespace, name, revision: toRevision(revision) });
+  return result.kind === 'found' ? result.environment : null;
+}
+
+/** The decrypted value of a variable, and those of its parts. A long one is a hash. */
+export function textsOf({ keys }: Cluster, environment: string, variable: VariableContent): string[] {
+  return partsOf(variable).map((part) => {
+    const value = keys.open({ namespace, environment: part.details?.origin || environment, variable: part.name }, part);
+    return value.length > 64 ? hash('sha1', value) : decodeUtf8(value);
+  });
+}
+
+export function contentOf(cluster: Cluster, environment: EnvironmentReader): string {
+  const { parents, grants } = linksOf(environment.properties) ?? {};
+  const parts: unknown[] = [environment.version, environment.labels(), decodeUtf8(environment.description), parents, grants];
   for (const cursor = environment.variables(); cursor.next();) {
     const { name, secret, sealed, type, comment } = cursor;
-    const value = keys.open({ namespace, environment: environment.name, variable: name }, cursor);
-    parts.push([name, value.length > 64 ? hash('sha1', value) : decodeUtf8(value), secret, sealed, type, decodeUtf8(comment)]);
+    parts.push([name, textsOf(cluster, environment.name, cursor.variable()), secret, sealed, type, decodeUtf8(comment)]);
   }
   return JSON.stringify(parts);
 }

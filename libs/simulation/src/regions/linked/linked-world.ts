@@ -13,6 +13,7 @@ import type { VariableContent } from '@env-cli/keyspace';
 import { lacksPolicies, placedAt } from '@env-cli/regions';
 import { assert, decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
+import type { Cluster } from '../cluster.ts';
 import { namespace, setOf } from '../commands.ts';
 import { unrestOf } from '../rest-checks.ts';
 import { Scenario } from '../scenario.ts';
@@ -28,11 +29,8 @@ export class LinkedWorld extends Scenario {
 
   /** Creates a source for all environments, with the secret `KEY` and the template `URL`. */
   createBase(region: string, environment: string): void {
-    const template = parseTemplate('db://${KEY}');
-    assert('literal' in template, 'the template is valid');
-    const sealed = this.cluster(region).keys.seal({ namespace, environment, variable: 'URL' }, template.literal);
     this.setKey(region, environment, '1');
-    this.write(region, [setOf(environment, 'URL', '', { ...sealed, references: template.references }), grantOf(environment)]);
+    this.write(region, [templateOf(this.cluster(region), environment, 'db://${KEY}'), grantOf(environment)]);
   }
 
   inherit(region: string, environment: string, parent: string): CommandResult {
@@ -70,14 +68,11 @@ export class LinkedWorld extends Scenario {
     return found ? decodeUtf8(open(found)) : undefined;
   }
 
-  /** One step of the due worker. Returns false if nothing is pending. */
   resolve(region: string): boolean {
-    const due = nextDue(this.cluster(region).first.tables);
-    if (due !== null) this.cluster(region).commit({ kind: 'resolve', list: due.list, after: due.after, checks: [] });
-    return due !== null;
+    return resolveNext(this.cluster(region));
   }
 
-  /** The record of writes knows no changes of dependents. */
+  /** Each test states its own rules. */
   protected override check(): void {}
 
   protected override checkRest(): string | null {
@@ -95,6 +90,21 @@ export class LinkedWorld extends Scenario {
     }
     return unrestOf(this.clusters, this.record) ?? (contents.size > 1 ? 'linked environments differ' : null);
   }
+}
+
+/** One step of the due worker. Returns false if nothing is pending. */
+export function resolveNext(cluster: Cluster): boolean {
+  const due = nextDue(cluster.first.tables);
+  if (due !== null) cluster.commit({ kind: 'resolve', list: due.list, after: due.after, checks: [] });
+  return due !== null;
+}
+
+/** Sets the template `URL`. */
+export function templateOf({ keys }: Cluster, environment: string, text: string): Operation {
+  const template = parseTemplate(text);
+  assert('literal' in template, 'the template is valid');
+  const sealed = keys.seal({ namespace, environment, variable: 'URL' }, template.literal);
+  return setOf(environment, 'URL', '', { ...sealed, references: template.references });
 }
 
 /** Replaces the link grants of a source. */

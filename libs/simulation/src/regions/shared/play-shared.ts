@@ -6,6 +6,7 @@ import { idleMirrors, setOf } from '../commands.ts';
 import { faults } from '../faults.ts';
 import { recover, request } from '../operators.ts';
 import { isAllowed, isWithin } from '../residency-checks.ts';
+import type { World } from '../world.ts';
 import { sharedEnvironments, sharedScope, type SharedWorld } from './shared-world.ts';
 import { SharedWriters } from './shared-writers.ts';
 
@@ -38,7 +39,9 @@ const changes = [
   'forced moves on two sides',
 ];
 
-/** One run with a shared placement. */
+export const sharedFaults: ReadonlySet<string> = new Set([...outages, ...changes]);
+
+/** One run with only a shared placement. */
 export async function playShared(world: SharedWorld): Promise<void> {
   const { scheduler } = world;
   const { random } = scheduler;
@@ -96,7 +99,7 @@ async function injectFaults(world: SharedWorld, merge: MergeUnit): Promise<void>
 }
 
 /** Also follows the alarms for a home that its settings exclude, and for one that no region can fill. */
-async function recoverShared(world: SharedWorld): Promise<void> {
+export async function recoverShared(world: World): Promise<void> {
   await recover(world);
   for (const cluster of world.clusters) {
     const placed = findPlacement(cluster.federation!, sharedScope);
@@ -116,7 +119,7 @@ async function recoverShared(world: SharedWorld): Promise<void> {
   }
 }
 
-function isManager({ federation }: Cluster): boolean {
+export function isManager({ federation }: Cluster): boolean {
   const placed = findPlacement(federation!, sharedScope);
   return placed !== null && manages(federation!, placed);
 }

@@ -2,17 +2,16 @@ import { type Placed, sharedNames, valuesOf } from '@env-cli/regions';
 
 import { Violation } from '../../checks.ts';
 import type { Applied, Cluster } from '../cluster.ts';
-import { namespace } from '../commands.ts';
+import { namespace, sharedPrefix } from '../commands.ts';
 import { isAllowed, isWithin } from '../residency-checks.ts';
-import { isErased, unrestOf } from '../rest-checks.ts';
+import { isErased, problemOf } from '../rest-checks.ts';
 import { World } from '../world.ts';
 import { liveIn } from '../write-record.ts';
 import { conflictsOfName, keptIn, SharedRecord, textsOf } from './shared-record.ts';
 
-/** The only placement. */
-export const sharedScope = { namespace, prefix: 'pay/' } as const;
+export const sharedScope = { namespace, prefix: sharedPrefix } as const;
 export const sharedEnvironments: readonly string[] = ['a', 'a1', 'b', 'b/c', ...'cdefghijklmn'.split('')].map(
-  (suffix) => `pay/${suffix}`,
+  (suffix) => sharedPrefix + suffix,
 );
 
 /** Regions with a shared placement, and its rules. */
@@ -21,13 +20,10 @@ export class SharedWorld extends World {
   /** A region has left the placement, or was restored. */
   #hasOtherWriters = false;
 
-  protected override check({ cluster, body, result, before }: Applied): void {
-    if (result.kind === 'refused') {
-      const { code } = result.refusal;
-      if (!['regions-changed', 'no-space', 'not-home'].includes(code))
-        throw new Violation('commands are valid', `${body.kind}: ${code}`);
-      return this.scheduler.count(`${body.kind} refused: ${code}`);
-    }
+  protected override check(applied: Applied): void {
+    super.check(applied);
+    const { cluster, body, result, before } = applied;
+    if (result.kind === 'refused') return;
     // Settings that exclude a region can be replaced before it learns of them.
     this.#hasOtherWriters ||= body.kind === 'change-regions' && body.event.kind === 'configure';
     this.#hasOtherWriters ||= cluster.federation?.regions.some(({ isRemoved }) => isRemoved) ?? false;
@@ -43,20 +39,23 @@ export class SharedWorld extends World {
   }
 
   protected override checkRest(): string | null {
-    const unrest = unrestOf(this.clusters, this.record, problemOf);
+    const unrest = super.checkRest((cluster, placed, ...rest) =>
+      (placed.placement.settings.merge === null ? problemOf : problemOfShared)(cluster, placed, ...rest),
+    );
     if (unrest === null) this.shared.checkNoLoss(this.clusters, !this.#hasOtherWriters);
     return unrest;
   }
 
   /** A region that leaves relies on the home, so each value of a lost cluster can have been the last one. */
   protected override noteLoss(lost: Cluster): void {
+    super.noteLoss(lost);
     const had = new Set(sharedEnvironments.flatMap((name) => keptIn(lost, name)));
     this.shared.settle(({ text }) => text !== null && had.has(text));
     this.#hasOtherWriters = true;
   }
 }
 
-function problemOf(cluster: Cluster, placed: Placed, clusters: readonly Cluster[]): string | null {
+function problemOfShared(cluster: Cluster, placed: Placed, clusters: readonly Cluster[]): string | null {
   const { placement, holding } = placed;
   const { id, settings, tenure } = placement;
   const { tables } = cluster.first;
