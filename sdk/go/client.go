@@ -42,6 +42,7 @@ func (c *Client) Load(ctx context.Context, name string) (Values, error) {
 	if problem != nil {
 		return Values{}, problem
 	}
+	values.warnIfFrozen(name)
 	return values, nil
 }
 

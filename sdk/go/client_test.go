@@ -34,6 +34,20 @@ func TestRejectedTokenOfAnIssuerIsRevokedAfterFiveMinutes(t *testing.T) {
 	}
 }
 
+func TestUnconfirmedValuesAreAway(t *testing.T) {
+	for _, c := range []struct {
+		ageAtAgent, silence, wantAge time.Duration
+		want                         State
+	}{{0, 59, 0, Following}, {0, 60, 60, Away}, {1, 2, 3, Away}} {
+		s := snapshotOf(t, `{}`)
+		s.status.Age = c.ageAtAgent * time.Second
+		got := s.statusAt(s.confirmedAt.Add(c.silence * time.Second))
+		if got.State != c.want || got.Age != c.wantAge*time.Second || (got.Problem == nil) != (c.want == Following) {
+			t.Errorf("%v: got %v", c, got)
+		}
+	}
+}
+
 func TestSlowLoopGetsTheNewestStateWithAllChangedNames(t *testing.T) {
 	live := &Live{snapshot: snapshotOf(t, `{"A":"1","B":"","C":"1"}`), replaced: make(chan struct{})}
 	for change := range live.Changes(context.Background()) {

@@ -49,6 +49,7 @@ func (e *Error) isTemporary() bool {
 	return e.Status == http.StatusServiceUnavailable || e.Reason == "TOO_BUSY"
 }
 
+// Agents before 0.5.0 send no reason.
 var reasonByAgentCode = map[string]string{
 	"denied":          "ACCESS_DENIED",
 	"missing":         "ENVIRONMENT_NOT_FOUND",

@@ -45,9 +45,10 @@ func (c *Client) Live(ctx context.Context, name string) (*Live, error) {
 	if problem != nil {
 		return nil, problem
 	}
+	first.values.warnIfFrozen(name)
 	following, cancel := context.WithCancel(context.Background())
 	live := &Live{cancel: cancel, done: make(chan struct{}), snapshot: first, replaced: make(chan struct{})}
-	go live.follow(following, c.members(), target)
+	go live.follow(following, c.members(), name, target)
 	return live, nil
 }
 
@@ -108,7 +109,7 @@ func (l *Live) publish(s snapshot) {
 	l.snapshot, l.replaced = s, make(chan struct{})
 }
 
-func (l *Live) follow(ctx context.Context, m *members, target string) {
+func (l *Live) follow(ctx context.Context, m *members, name, target string) {
 	defer close(l.done)
 	s, _ := l.read()
 	for failures := 0; ; {
@@ -128,6 +129,9 @@ func (l *Live) follow(ctx context.Context, m *members, target string) {
 		}
 		if problem == nil {
 			failures = 0
+			if !l.Current().frozen {
+				s.values.warnIfFrozen(name)
+			}
 			l.publish(s)
 			time.Sleep(requestIntervalMin - time.Since(began))
 			continue

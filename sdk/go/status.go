@@ -9,6 +9,9 @@ import (
 // A member also rejects a good token of an issuer while it lacks a new signing key.
 const rejectionTimeMax = 5 * time.Minute
 
+// Twice the longest wait. A paused process sends no requests, and gets no error.
+const silenceTimeMax = 2 * waitMax
+
 // State is the state of a [Live]. The last values stay available in all states.
 type State string
 
@@ -24,12 +27,14 @@ const (
 // Status describes how current the values of a [Live] are.
 type Status struct {
 	State State
-	// Age is the time since the cluster confirmed the values. It is 0 while following a member.
+	// Age is the time since the cluster confirmed the values. It is 0 while following.
 	Age time.Duration
 	// Address sent the last confirmation.
 	Address string
 	// Problem is the last error, or nil while following.
 	Problem error
+	// Frozen is [Values.Frozen] of the last values.
+	Frozen bool
 }
 
 // A snapshot is the result of all responses so far.
@@ -77,8 +82,19 @@ func (s snapshot) failed(problem *Error, hasIssuedToken bool, now time.Time) sna
 }
 
 func (s snapshot) statusAt(now time.Time) Status {
-	if s.status.State != Following || s.status.Age > 0 {
-		s.status.Age += now.Sub(s.confirmedAt)
+	status, silence := s.status, now.Sub(s.confirmedAt)
+	status.Frozen = s.values.frozen
+	if status.State == Following {
+		switch {
+		case status.Age > 0:
+			status.Problem = errorf("UNREACHABLE", "the agent at %s gets no updates from the cluster. Check its log", status.Address)
+		case silence >= silenceTimeMax:
+			status.Problem = errorf("UNREACHABLE", "no request has ended for %v. Check the network, and whether the process was paused", silenceTimeMax)
+		default:
+			return status
+		}
+		status.State = Away
 	}
-	return s.status
+	status.Age += silence
+	return status
 }

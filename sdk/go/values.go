@@ -3,6 +3,7 @@ package envcli
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ type Values struct {
 	// A function, because fmt prints the content of unexported fields without calling their methods.
 	content  func() map[string]string
 	revision int64
+	frozen   bool
 }
 
 func valuesOf(r *response) (Values, *Error) {
@@ -21,7 +23,7 @@ func valuesOf(r *response) (Values, *Error) {
 		return Values{}, malformed(r)
 	}
 	revision, _ := strconv.ParseInt(r.header.Get("X-Env-Cli-Revision"), 10, 64)
-	return Values{func() map[string]string { return content }, revision}, nil
+	return Values{func() map[string]string { return content }, revision, r.header.Get("X-Env-Cli-Frozen") == "true"}, nil
 }
 
 func (v Values) all() map[string]string {
@@ -48,6 +50,16 @@ func (v Values) Map() map[string]string { return maps.Clone(v.all()) }
 
 // Revision returns the revision of the last change, or 0 if an agent does not know it.
 func (v Values) Revision() int64 { return v.revision }
+
+// Frozen reports whether the environment does not follow its sources, so that inherited values and templates can be outdated.
+func (v Values) Frozen() bool { return v.frozen }
+
+// warnIfFrozen does not quote the name, because a valid one has no special characters of a shell.
+func (v Values) warnIfFrozen(name string) {
+	if v.frozen {
+		slog.Warn(name + " is frozen: it does not follow its sources, so its values can be outdated. To see why, run: env-cli check " + name)
+	}
+}
 
 func (v Values) String() string {
 	return fmt.Sprintf("Values(revision=%d, names=%v)", v.revision, v.Names())

@@ -23,6 +23,7 @@ export interface Line {
   readonly changed?: readonly string[];
   readonly address?: string;
   readonly isAged?: boolean;
+  readonly frozen?: boolean;
   readonly reason?: string;
   readonly message?: string;
   readonly response?: unknown;
@@ -63,6 +64,10 @@ export class Driver {
     const driver = new Driver(sdk, options);
     await driver.close();
     return driver.next('result');
+  }
+
+  get log(): string {
+    return this.#log;
   }
 
   linesOf(event: Line['event']): readonly Line[] {

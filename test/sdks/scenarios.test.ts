@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { HttpUser } from '../http/requests.ts';
 import { describeWhere } from '../support/capability.ts';
-import { keyHash } from './driver.ts';
+import { type Env, keyHash } from './driver.ts';
 import { Scene } from './scene.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 import { buildDrivers, type Sdk, sdksMissing } from './tools.ts';
@@ -17,6 +17,22 @@ let cluster: SecuredCluster;
 
 const tokenOf = ({ name }: Scene): string => readFileSync(cluster.tokenFile(name), 'utf8').trim();
 const remove = ({ name }: Scene) => cluster.admin.environments.write({ operations: [{ kind: 'delete', environment: name }] });
+
+async function freezeAndResume(scene: Scene, env: Env): Promise<void> {
+  const { links } = cluster.admin;
+  const base = `base/${scene.name}`;
+  await cluster.set(base, '0');
+  await links.grant(base, { scope: scene.name });
+  await links.setParents(scene.name, [base]);
+  await scene.follow({ env });
+  await links.revoke(base, scene.name);
+  await scene.reports({ state: 'following', frozen: true });
+  await scene.returns({ level: '0', frozen: true }, { env });
+  await links.grant(base, { scope: scene.name });
+  await scene.reports({ state: 'following', frozen: false });
+  await scene.delivers('1');
+  for (const { log } of scene.drivers) expect(log.match(/\S+ is frozen/g)).toEqual([expect.stringContaining(scene.name)]);
+}
 
 const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Promise<void>>> = {
   'a program starts with a token file, a token or a certificate': async (scene) => {
@@ -113,6 +129,20 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
     await scene.delivers('2');
     await cluster.allow(scene.name, false);
     await scene.changes({ state: 'revoked', level: '2' });
+  },
+
+  'running programs learn of a freeze and its end from a member, and warn once': (scene) => freezeAndResume(scene, {}),
+
+  'running programs learn of a freeze and its end from an agent, and warn once': async (scene) =>
+    freezeAndResume(scene, await scene.startAgent()),
+
+  'programs are away while their agent has no cluster': async (scene) => {
+    await scene.follow({ env: await scene.startAgent(), timeoutSeconds: 2 });
+    await cluster.kill(1, 2, 3);
+    await scene.reports({ state: 'away', reason: 'UNREACHABLE', isAged: true, level: '0' });
+    await cluster.startStopped();
+    await scene.reports({ state: 'following', isAged: false });
+    await scene.delivers('1');
   },
 
   'programs leave a member that hangs': async (scene) => {

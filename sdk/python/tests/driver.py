@@ -33,7 +33,11 @@ def follow(live: env_cli.Live) -> None:
                 live.close()
         status = live.status
         fields: dict[str, object] = {"state": status.state, "address": status.address, "isAged": status.age_seconds > 0}
-        fields |= {"reason": status.problem.reason if status.problem else "", "message": str(status.problem)}
+        fields |= {
+            "reason": status.problem.reason if status.problem else "",
+            "message": str(status.problem),
+            "frozen": status.frozen,
+        }
         if fields != last:
             logging.info("%r %r", live, status)
             report("status", live.current, **(last := fields))
@@ -47,7 +51,8 @@ def main(seconds: str, verb: str, name: str, request: str = "") -> None:
     try:
         client = env_cli.Client(timeout=float(seconds))
         if verb == "load":
-            report("result", client.load(name))
+            values = client.load(name)
+            report("result", values, frozen=values.frozen)
         elif verb == "call":
             report("result", response=client.call(name, json.loads(request)))
         else:

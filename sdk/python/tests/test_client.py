@@ -32,5 +32,10 @@ class ClientTest(unittest.TestCase):
         snapshot = Snapshot(Status("following", 0, ""), Values({}), "", 0)
         self.assertEqual([snapshot.status_at(now, is_closed=False).age_seconds for now in (59, 60)], [0, 60])
 
+    def test_unconfirmed_values_are_away(self) -> None:
+        for age_at_agent, now, state in [(0, 59, "following"), (0, 60, "away"), (1, 0, "away")]:
+            status = Snapshot(Status("following", age_at_agent, ""), Values({}), "", 0).status_at(now, is_closed=False)
+            self.assertEqual((status.state, status.problem is None), (state, state == "following"))
+
     def test_port_above_65535_is_refused(self) -> None:
         self.assertRaisesRegex(EnvCliError, "INVALID_FIELD", Client, "https://127.0.0.1:73910")

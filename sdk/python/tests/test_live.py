@@ -84,6 +84,20 @@ class LiveTest(unittest.TestCase):
         self.members.written.set()
         self.assertEqual(counts.get(timeout=WAIT_SECONDS_MAX), 0)
 
+    def test_fork_without_hooks_is_away_until_the_next_response(self) -> None:
+        changes: SimpleQueue[str] = SimpleQueue()
+        self.live.on_change(lambda change: changes.put(change.values["V"]))
+        with patch("env_cli._live._pid", 0):
+            self.assertEqual(self.live.status.state, "away")
+        self.members.written.set()
+        self.assertEqual([changes.get(timeout=WAIT_SECONDS_MAX) for _ in range(2)], ["0", "1"])
+        self.assertEqual(self.live.status.state, "following")
+
+    def test_close_after_a_fork_without_hooks_leaves_the_connection_of_the_parent(self) -> None:
+        with patch("env_cli._live._pid", 0), patch.object(self.live._connection, "end") as end:
+            self.live.close()
+        self.assertEqual((end.called, self.live.status.state), (False, "closed"))
+
     def test_fork_and_start_of_tls_exclude_each_other(self) -> None:
         connection = self.live._connection
         if (pid := os.fork()) == 0:

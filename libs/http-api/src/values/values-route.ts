@@ -6,7 +6,7 @@ import { refusal } from '../failure.ts';
 import type { Route } from '../listener/exchange.ts';
 import { EnvironmentReader } from './environment-reader.ts';
 import { Turns } from './turns.ts';
-import { valuesPath } from './values-contract.ts';
+import { frozenHeader, valuesPath } from './values-contract.ts';
 import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
 
 export interface ValuesOptions {
@@ -42,7 +42,11 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
         reading = await reader.read();
       }
       const { environment, etag, revision, bytes } = reading;
-      const headers = { etag, 'x-env-cli-revision': String(revision) };
+      const headers = {
+        etag,
+        'x-env-cli-revision': String(revision),
+        ...(environment?.links?.frozen === true && { [frozenHeader]: 'true' }),
+      };
       if (environment === undefined) return exchange.respond(304, headers);
       const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
       // Escapes can make the text six times as long.

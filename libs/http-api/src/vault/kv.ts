@@ -1,5 +1,5 @@
 import { shellWord } from '@env-cli/support';
-import { View } from '@env-cli/wire';
+import { type Environment, View } from '@env-cli/wire';
 
 import { refusal } from '../failure.ts';
 import { folderKeys } from './folder-keys.ts';
@@ -10,28 +10,36 @@ const notDeleted = { deletion_time: '', destroyed: false } as const;
 
 /** `/v1/secret/SECTION/NAME`. The backend checks the name. */
 export async function serveKv(request: VaultRequest, section: string, name: string): Promise<void> {
-  if (request.method === 'GET' && section === 'data') return request.respond({ data: await dataOf(request, name) });
-  if (request.method === 'GET' && section === 'metadata') return request.respond({ data: await metadataOf(request, name) });
+  if (request.method === 'GET' && section === 'data') return serveData(request, name);
+  if (request.method === 'GET' && section === 'metadata') return serveMetadata(request, name);
   request.exchange.response.setHeader('allow', 'GET');
   throw refusal('REQUEST_UNSUPPORTED', `clients of Vault can only read. Use: ${commandFor(request, section, name)}`, 405);
 }
 
-async function dataOf(request: VaultRequest, name: string): Promise<object> {
+async function serveData(request: VaultRequest, name: string): Promise<void> {
   const wanted = BigInt(onlyParameter(request, /^\?version=(\d{1,15})$/, 'version=NUMBER') ?? 0);
-  const { variables, version, labels } = await (wanted === 0n
-    ? request.environment(name, View.FULL)
-    : stateAtVersion(request, name, wanted));
-  return {
+  const environment = await (wanted === 0n ? request.environment(name, View.FULL) : stateAtVersion(request, name, wanted));
+  const { variables, version, labels } = environment;
+  const data = {
     data: Object.fromEntries(variables.map((variable) => [variable.name, variable.value])),
     metadata: { version: Number(version), custom_metadata: labels, ...notDeleted },
   };
+  return request.respond({ data, ...warningsOf(request, environment) });
 }
 
-async function metadataOf(request: VaultRequest, name: string): Promise<object> {
+async function serveMetadata(request: VaultRequest, name: string): Promise<void> {
   if (onlyParameter(request, /^\?list=(true|1)$/i, 'list=true') !== null)
-    return { keys: await folderKeys(request, name === '' ? '' : `${name}/`) };
-  const { version, labels } = await request.environment(name, View.MASKED);
-  return { current_version: Number(version), custom_metadata: labels, versions: { [String(version)]: notDeleted } };
+    return request.respond({ data: { keys: await folderKeys(request, name === '' ? '' : `${name}/`) } });
+  const environment = await request.environment(name, View.MASKED);
+  const { version, labels } = environment;
+  const data = { current_version: Number(version), custom_metadata: labels, versions: { [String(version)]: notDeleted } };
+  return request.respond({ data, ...warningsOf(request, environment) });
+}
+
+function warningsOf({ namespace }: VaultRequest, { name, links }: Environment): { readonly warnings?: string[] } {
+  if (links?.frozen !== true) return {};
+  const next = `To see why, run: ${programFor(namespace)} check ${shellWord(name)}`;
+  return { warnings: [`${name} is frozen: it does not follow its sources, so its values can be outdated. ${next}`] };
 }
 
 /** Refuses other parameters: a misspelt request for a version must not return the newest one. */
@@ -44,13 +52,17 @@ function onlyParameter({ exchange: { query } }: VaultRequest, pattern: RegExp, f
 
 /** The equivalent of a write. */
 function commandFor({ method, namespace }: VaultRequest, section: string, name: string): string {
-  const program = namespace === '' ? 'env-cli' : `env-cli --namespace ${nameOr(namespace, 'NAMESPACE')}`;
+  const program = programFor(namespace);
   const environment = nameOr(name, 'ENVIRONMENT');
   if (method === 'DELETE') return `${program} delete ${environment}`;
   if (section === 'data') return `${program} set ${environment} NAME=VALUE, with --secret for secrets`;
   if (section === 'metadata') return `${program} apply -f FILE, with the labels in a manifest`;
   // The other sections concern single versions, so the deletion of the environment would be too much.
   return `${program} rollback ${environment} REVISION`;
+}
+
+function programFor(namespace: string): string {
+  return namespace === '' ? 'env-cli' : `env-cli --namespace ${nameOr(namespace, 'NAMESPACE')}`;
 }
 
 /** An error quotes only words that can be names. */

@@ -33,6 +33,7 @@ func reportStatuses(live *envcli.Live) {
 	for last := ""; ; time.Sleep(20 * time.Millisecond) {
 		s := live.Status()
 		line := fields{"state": s.State, "address": s.Address, "isAged": s.Age > 0, "reason": envcli.Reason(s.Problem), "message": fmt.Sprint(s.Problem)}
+		line["frozen"] = s.Frozen
 		if text := fmt.Sprint(line); text != last {
 			last = text
 			reportValues("status", live.Current(), line)
@@ -73,7 +74,7 @@ func run(ctx context.Context, seconds, verb, name string) error {
 		if err != nil {
 			return err
 		}
-		reportValues("result", values, fields{})
+		reportValues("result", values, fields{"frozen": values.Frozen()})
 	case "call":
 		var response fields
 		if err := client.Call(ctx, name, json.RawMessage(os.Args[4]), &response); err != nil {

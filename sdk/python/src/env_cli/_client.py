@@ -11,7 +11,7 @@ from ._error import EnvCliError, invalid
 from ._live import Live
 from ._members import Members
 from ._response import Response
-from ._values import Values
+from ._values import Values, warn_if_frozen
 
 
 class Client:
@@ -55,7 +55,9 @@ class Client:
 
     def load(self, name: str) -> Values:
         """Returns the newest values of an environment, with its secrets."""
-        return self._send(Request(self._target(name))).values()
+        values = self._send(Request(self._target(name))).values()
+        warn_if_frozen(name, values)
+        return values
 
     def live(self, name: str) -> Live:
         """Loads an environment, and follows it until `close`."""

@@ -1,6 +1,7 @@
 import inspect
 import logging
 import os
+import sys
 import threading
 import time
 import traceback
@@ -13,7 +14,7 @@ from ._connection import Connection, Request
 from ._error import EnvCliError, invalid
 from ._members import RETRY_BACKOFF, REVOKED_BACKOFF, Members
 from ._status import Snapshot, Status
-from ._values import Values
+from ._values import Values, warn_if_frozen
 
 # Most proxies end a request after a minute.
 WAIT_SECONDS_MAX = 30
@@ -63,9 +64,9 @@ class _Listener:
         finally:
             self.last, self.running = change, None
 
-    def continue_in_child(self) -> None:
+    def continue_in_child(self, forking_thread: int | None) -> None:
         """A fork interrupts the call of another thread, so the child repeats it. A call that has itself forked continues."""
-        if self.running and self.running[0] == threading.get_ident():
+        if self.running and self.running[0] == forking_thread:
             self.last = self.running[1]
         self.running = None
 
@@ -74,6 +75,7 @@ class Live:
     """Follows one environment in a daemon thread, also in a forked child. `Client.live` creates it."""
 
     def __init__(self, members: Members, name: str, target: str) -> None:
+        _notice_fork()
         self._members = members
         self._name = name
         self._target = target
@@ -84,16 +86,19 @@ class Live:
         except BaseException:
             connection.close()
             raise
+        warn_if_frozen(name, self._snapshot.values)
         self._start(connection)
         _open.add(self)
 
     @property
     def current(self) -> Values:
         """The last values, without a request. They stay available in all states."""
+        _notice_fork()
         return self._snapshot.values
 
     @property
     def status(self) -> Status:
+        _notice_fork()
         return self._snapshot.status_at(time.monotonic(), is_closed=self._connection.ended.is_set())
 
     def on_change(self, callback: Callback) -> Callback:
@@ -103,6 +108,7 @@ class Live:
         """
         if inspect.iscoroutinefunction(callback):
             raise invalid("an async callback would never run. Pass a plain function that calls asyncio.run_coroutine_threadsafe")
+        _notice_fork()
         listener = _Listener(callback)
         with self._notifying:
             self._listeners.append(listener)
@@ -111,6 +117,7 @@ class Live:
 
     def close(self) -> None:
         """Stops following. It does not wait for a running callback."""
+        _notice_fork()
         _open.discard(self)
         self._connection.end()
 
@@ -160,6 +167,8 @@ class Live:
 
     def _publish(self, snapshot: Snapshot) -> None:
         status, before = snapshot.status, self._snapshot.status
+        if not self._snapshot.values.frozen:
+            warn_if_frozen(self._name, snapshot.values)
         self._snapshot = snapshot
         if status.state != before.state:
             level = logging.WARNING if status.problem else logging.INFO
@@ -172,6 +181,10 @@ class Live:
 
 _open: set[Live] = set()
 _forking = threading.local()
+# The process in which the threads of `_open` run.
+_pid = os.getpid()
+# One lock for each process, because a fork can copy a held one.
+_restarting: "dict[int, threading.Lock]" = {}
 
 
 def _pause_before_fork() -> None:
@@ -188,13 +201,41 @@ def _continue_in_parent() -> None:
         lock.release()
 
 
-def _continue_in_child() -> None:
-    for live in tuple(_open):
-        live._connection.abandon()
-        for listener in live._listeners:
-            listener.continue_in_child()
-        live._start(Connection(live._members.config))
+def _continue_in_child(*, is_late: bool = False) -> None:
+    global _pid
+    with _restarting.setdefault(os.getpid(), threading.Lock()):
+        if _pid == os.getpid():
+            return
+        for live in tuple(_open):
+            live._connection.abandon()
+            for listener in live._listeners:
+                listener.continue_in_child(None if is_late else threading.get_ident())
+            if is_late:
+                problem = EnvCliError("UNREACHABLE", "a fork has interrupted the updates. Call live after the fork")
+                live._snapshot = live._snapshot.failed(problem, time.monotonic(), has_issued_token=False)
+            live._start(Connection(live._members.config))
+        _pid = os.getpid()
 
 
+def _notice_fork() -> None:
+    """A server that forks in C runs no hook of Python."""
+    if _pid != os.getpid():
+        _continue_in_child(is_late=True)
+
+
+def _register_with_uwsgi(uwsgi: dict[str, object]) -> None:
+    """Serves programs that only use callbacks. uWSGI has a single hook, which the application can replace later."""
+    earlier = uwsgi.get("post_fork_hook")
+
+    def after_fork() -> None:
+        _notice_fork()
+        if callable(earlier):
+            earlier()
+
+    uwsgi["post_fork_hook"] = after_fork
+
+
+if "uwsgi" in sys.modules:
+    _register_with_uwsgi(vars(sys.modules["uwsgi"]))
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_pause_before_fork, after_in_parent=_continue_in_parent, after_in_child=_continue_in_child)

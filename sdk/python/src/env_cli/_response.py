@@ -6,6 +6,7 @@ from typing import Any
 from ._error import EnvCliError, no_response
 from ._values import Values
 
+# Agents before 0.5.0 send no reason.
 REASON_BY_AGENT_CODE = {
     "denied": "ACCESS_DENIED",
     "missing": "ENVIRONMENT_NOT_FOUND",
@@ -38,7 +39,7 @@ class Response:
         return content
 
     def values(self) -> Values:
-        values = Values(self.content(), self.number("X-Env-Cli-Revision"))
+        values = Values(self.content(), self.number("X-Env-Cli-Revision"), frozen=self.headers["X-Env-Cli-Frozen"] == "true")
         if not self.headers["ETag"] or not all(isinstance(value, str) for value in values.values()):
             raise self._malformed()
         return values

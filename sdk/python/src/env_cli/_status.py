@@ -9,7 +9,7 @@ State = Literal["following", "away", "revoked", "deleted", "closed"]
 
 # A member also rejects a good token of an issuer while it lacks a new signing key.
 REJECTION_SECONDS_MAX = 300
-# Twice the longest wait. A blocked callback or name lookup stops the requests without an error.
+# Twice the longest wait. A blocked callback, a name lookup or a paused process stops the requests without an error.
 SILENCE_SECONDS_MAX = 60
 
 
@@ -25,6 +25,8 @@ class Status:
     """The sender of the last confirmation."""
     problem: EnvCliError | None = None
     """The last error, or None while following."""
+    frozen: bool = False
+    """The same as `Values.frozen` of the last values."""
 
 
 @dataclass(frozen=True)
@@ -59,7 +61,14 @@ class Snapshot:
         return replace(self, status=replace(self.status, state=state, problem=problem), rejected_at=rejected_at)
 
     def status_at(self, now: float, *, is_closed: bool) -> Status:
-        status = replace(self.status, state="closed") if is_closed else self.status
-        if status.state == "following" and status.age_seconds == 0 and now - self.confirmed_at < SILENCE_SECONDS_MAX:
-            return status
-        return replace(status, age_seconds=status.age_seconds + now - self.confirmed_at)
+        status = replace(self.status, state="closed" if is_closed else self.status.state, frozen=self.values.frozen)
+        silence_seconds = now - self.confirmed_at
+        if status.state == "following":
+            if status.age_seconds > 0:
+                cause = f"the agent at {status.address} gets no updates from the cluster. Check its log"
+            elif silence_seconds >= SILENCE_SECONDS_MAX:
+                cause = f"no request has ended for {SILENCE_SECONDS_MAX} s. Check that no callback blocks and threads can run"
+            else:
+                return status
+            status = replace(status, state="away", problem=EnvCliError("UNREACHABLE", cause))
+        return replace(status, age_seconds=status.age_seconds + silence_seconds)

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 import { exportFormats, FormatError, formatExport } from '@env-cli/formats';
-import { valuesPath, waitForm, waitMsOf } from '@env-cli/http-api/values-contract';
+import { frozenHeader, valuesPath, waitForm, waitMsOf } from '@env-cli/http-api/values-contract';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
@@ -83,8 +83,7 @@ export async function replyTo(
     const count = polls?.count;
     const reply = await environmentReply(name, query, site);
     if (reply.status !== 200) return reply;
-    // The content decides, because revisions differ between regions.
-    const etag = `"${createHmac('sha256', tagKey).update(reply.body).digest('base64url').slice(0, 22)}"`;
+    const etag = tagOf(reply);
     const tagged = { ...reply, headers: { ...reply.headers, etag } };
     if (!known.includes(etag) && !known.includes('*')) return tagged;
     const leftMs = untilMs - performance.now();
@@ -93,6 +92,12 @@ export async function replyTo(
       return errorReply(429, 'too-many-waits', `${pollsMax} requests are waiting. Try again later, or omit ?wait=`);
     if (polls.count === count) await polls.wait(name, leftMs, left);
   }
+}
+
+/** The content decides, because revisions differ between regions. */
+function tagOf({ body, headers = {} }: Reply): string {
+  const hash = createHmac('sha256', tagKey).update(body).digest('base64url').slice(0, 22);
+  return frozenHeader in headers ? `"${hash}-frozen"` : `"${hash}"`;
 }
 
 async function environmentReply(name: string, query: URLSearchParams, site: Site): Promise<Reply> {
@@ -110,7 +115,7 @@ async function environmentReply(name: string, query: URLSearchParams, site: Site
 
 async function valuesReply(
   environment: string,
-  { variables, revision, source, ageMs }: Values,
+  { variables, revision, source, ageMs, frozen }: Values,
   query: URLSearchParams,
   rule: CodeVariableRule,
 ): Promise<Reply> {
@@ -121,6 +126,7 @@ async function valuesReply(
     return errorReply(400, 'bad-request', `use either ?variable=NAME or ?format= with one of ${exportFormats.join(', ')}`);
   const headers = {
     ...(revision === null ? {} : { 'x-env-cli-revision': String(revision) }),
+    ...(frozen === true && { [frozenHeader]: 'true' }),
     'x-env-cli-source': source,
     age: String(Math.floor(ageMs / 1000)),
   };

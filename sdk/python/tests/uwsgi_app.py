@@ -1,0 +1,21 @@
+"""The application of test/sdks/uwsgi.test.ts. uWSGI loads it, and then forks its workers."""
+
+import os
+import sys
+from collections.abc import Callable
+
+import env_cli
+
+live = env_cli.live("web")
+levels: list[str] = []
+live.on_change(lambda change: levels.append(change.values["LEVEL"]))
+
+if os.environ["READS"] == "current":
+    # An import of uwsgidecorators does the same.
+    vars(sys.modules["uwsgi"])["post_fork_hook"] = lambda: None
+
+
+def application(_: object, start_response: Callable[[str, list[tuple[str, str]]], object]) -> list[bytes]:
+    level = live.current["LEVEL"] if os.environ["READS"] == "current" else levels[-1]
+    start_response("200 OK", [("Connection", "close"), ("Worker", str(os.getpid()))])
+    return [level.encode()]
