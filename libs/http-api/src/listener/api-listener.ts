@@ -119,8 +119,8 @@ export class ApiListener {
       maxSessionMemory: limits.bufferedBytesMax / 2 ** 20,
       settings: { maxConcurrentStreams: limits.streamsMax, maxHeaderListSize: limits.headerBytesMax },
     });
-    // Node.js 22 has no `http1Options`, and reads the same names from the server.
-    Object.assign(server, http1Options);
+    // Node.js 22.19 has no `http1Options`, and reads the same names from the server. With `keepAliveTimeout`, it would crash.
+    Object.assign(server, http1Limits);
     tls.onReloaded((context) => server.setSecureContext(context));
     server.on('session', (session) => this.#connections.add(session));
     server.on('secureConnection', (socket: TLSSocket) => {
