@@ -25,12 +25,15 @@ export interface Dial {
   readonly checkMs: number;
   /** Destroys the connection. */
   readonly signal: AbortSignal;
+  /** The member has left a ping unanswered for a whole check. */
+  readonly onSilent: (connection: RegionConnection) => void;
 }
 
 /** A connection to one member of another region, whose certificate has the expected name. */
 export class RegionConnection {
   readonly peer: RegionIdentity;
   readonly closed: Promise<unknown>;
+  readonly #socket: TLSSocket;
   readonly #session: ClientHttp2Session;
   readonly #shown: string;
   #rejection: RegionError | null = null;
@@ -54,7 +57,8 @@ export class RegionConnection {
     throw new RegionError('certificate', `the certificate at ${address} ${problem}`);
   }
 
-  private constructor(socket: TLSSocket, peer: VerifiedPeer, { name, address, checkMs }: Dial) {
+  private constructor(socket: TLSSocket, peer: VerifiedPeer, { name, address, checkMs, onSilent }: Dial) {
+    this.#socket = socket;
     this.peer = peer.identity;
     this.#shown = `the region ${name} at ${address}`;
     this.#keptUntilMs = performance.now() + checkMs;
@@ -69,7 +73,13 @@ export class RegionConnection {
       );
     });
     const isUsed = (): boolean => this.#callCount > 0 || (!this.#isRetired && performance.now() - this.#usedMs < idleMsMax);
-    superviseSession(this.#session, socket, checkMs, () => peer.isCurrent() && isUsed());
+    superviseSession(
+      this.#session,
+      socket,
+      checkMs,
+      () => peer.isCurrent() && isUsed(),
+      () => onSilent(this),
+    );
   }
 
   get takesCalls(): boolean {
@@ -81,6 +91,12 @@ export class RegionConnection {
     if (performance.now() >= this.#keptUntilMs && this.#callCount < callsMax) this.#isRetired = true;
   }
 
+  /** Ends the connection and its running calls. */
+  destroy(): void {
+    this.#isRetired = true;
+    this.#socket.destroy();
+  }
+
   /** Throws only `RegionError`. */
   async *call(method: string, request: Buffer, signal: AbortSignal): AsyncGenerator<Received> {
     if (this.#callCount >= callsMax)
@@ -89,6 +105,7 @@ export class RegionConnection {
     const end = (): void => ended.abort();
     signal.addEventListener('abort', end);
     this.#callCount++;
+    let cause = '';
     try {
       signal.throwIfAborted();
       const stream = this.#session.request({ ':method': 'POST', ':path': pathPrefix + method }, { signal: ended.signal });
@@ -104,6 +121,8 @@ export class RegionConnection {
       if (hasEnded) return;
     } catch (error) {
       if (error instanceof RegionError) throw error;
+      // The message of an unexpected error could quote a value.
+      if (error instanceof Error) cause = ` (${(error as NodeJS.ErrnoException).code ?? error.name})`;
     } finally {
       this.#callCount--;
       this.#usedMs = performance.now();
@@ -114,7 +133,7 @@ export class RegionConnection {
       this.#rejection ??
       new RegionError(
         'unreached',
-        signal.aborted ? `${this.#shown} did not respond in time` : `the connection to ${this.#shown} was lost`,
+        signal.aborted ? `${this.#shown} did not respond in time` : `the connection to ${this.#shown} was lost${cause}`,
       )
     );
   }

@@ -57,7 +57,7 @@ export class RegionDialer implements RegionNetwork {
     let failure = new RegionError('invalid', `the address of the region ${name} is unknown. Name it as HOST:PORT`);
     for (let turn = first; turn < first + addresses.length; turn++) {
       try {
-        const connection = await this.#connectionTo(name, addresses[turn % addresses.length]!, isFeed);
+        const connection = await this.#connectionTo({ ...to, addresses }, addresses[turn % addresses.length]!, isFeed);
         if (isInside(to, connection.peer)) return { connection, turn };
         throw new RegionError(
           'certificate',
@@ -72,12 +72,20 @@ export class RegionDialer implements RegionNetwork {
     throw new RegionError(failure.code, failure.message, { isUnsent: true });
   }
 
-  #connectionTo(name: string, address: string, isFeed: boolean): Promise<RegionConnection> {
+  #connectionTo(to: Destination, address: string, isFeed: boolean): Promise<RegionConnection> {
+    const { name, addresses } = to;
     const key = `${name} ${address} ${isFeed}`;
     const known = this.#connections.get(key);
     if (known !== undefined && known.opened?.takesCalls !== false) return known.opening;
+    const onSilent = (connection: RegionConnection): void => {
+      const turn = this.#turns.get(name) ?? 0;
+      if (addresses[turn % addresses.length] === address) this.#failed(to, turn);
+      // A feed continues at any member. Other running calls can be writes, whose outcome would become unknown.
+      if (isFeed) connection.destroy();
+      else connection.retire();
+    };
     const entry: NonNullable<typeof known> = {
-      opening: RegionConnection.open({ ...this.#parts, name, address, signal: this.#closed.signal }),
+      opening: RegionConnection.open({ ...this.#parts, name, address, signal: this.#closed.signal, onSilent }),
     };
     const forget = (): boolean => this.#connections.get(key) === entry && this.#connections.delete(key);
     this.#connections.set(key, entry);

@@ -198,13 +198,10 @@ test('a connection refuses calls above its limit, and survives the cancellation 
   await Promise.all([us.close(), expect(calls[0]!.next()).rejects.toThrow(/^ended$/)]);
 });
 
-test('both sides end a call whose connection has become silent', async () => {
-  const signals: AbortSignal[] = [];
-  const noted: RegionHandler = (request, signal) => endless(request, (signals[0] = signal));
-  const [eu, us] = [await start('eu', { checkMs: 100 }), await start('us', { checkMs: 100, handlers: { noted } })];
+async function proxyTo(port: number) {
   const sockets: Socket[] = [];
   const proxy = createServer({ allowHalfOpen: true }, (inward) => {
-    const outward = connect({ port: us.port, host: '127.0.0.1', allowHalfOpen: true });
+    const outward = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
     for (const socket of [inward, outward]) sockets.push(socket.on('error', () => undefined));
     inward.pipe(outward).pipe(inward);
   });
@@ -213,9 +210,50 @@ test('both sides end a call whose connection has become silent', async () => {
     () => proxy.close(),
     () => sockets.forEach((socket) => socket.destroy()),
   );
-  const call = eu.open({ ...us, addresses: [`127.0.0.1:${(proxy.address() as AddressInfo).port}`] }, 'noted');
+  return {
+    address: `127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    sockets,
+    silence: () => sockets.forEach((socket) => socket.unpipe()),
+  };
+}
+
+test('a feed leaves a silent member before the other calls give it up', async () => {
+  const handlers = { feed: endless, endless };
+  const [eu, first, second] = [
+    await start('eu', { checkMs: 300 }),
+    await start('us', { handlers }),
+    await start('us', { handlers }),
+  ];
+  const proxy = await proxyTo(first.port);
+  const to = { ...first, addresses: [proxy.address, ...second.addresses] };
+  const [other, feed] = [eu.open(to, 'endless'), eu.open(to, 'feed')];
+  await other.next();
+  await feed.next();
+  const [, , feedSocket] = proxy.sockets;
+  for (let pings = 0; pings < 8; pings++) await once(feedSocket!, 'data');
+  proxy.silence();
+  const ends = [other.next().catch(() => 'other'), feed.next().catch(() => 'feed')];
+  expect(await Promise.race(ends)).toBe('feed');
+  await eu.open(to, 'feed').next();
+  expect(second.served).toEqual(['feed']);
+  expect(await Promise.race([ends[0], Promise.resolve('running')])).toBe('running');
+});
+
+test('a call that ends with an unexpected error names its kind, but not its message', async () => {
+  const [eu, us] = [await start('eu'), await start('us')];
+  const call = eu.open(us, 'endless');
   await call.next();
-  for (const socket of sockets) socket.unpipe();
+  await expect(call.throw!(new RangeError('a value'))).rejects.toThrow(/was lost \(RangeError\)$/);
+});
+
+test('both sides end a call whose connection has become silent', async () => {
+  const signals: AbortSignal[] = [];
+  const noted: RegionHandler = (request, signal) => endless(request, (signals[0] = signal));
+  const [eu, us] = [await start('eu', { checkMs: 100 }), await start('us', { checkMs: 100, handlers: { noted } })];
+  const proxy = await proxyTo(us.port);
+  const call = eu.open({ ...us, addresses: [proxy.address] }, 'noted');
+  await call.next();
+  proxy.silence();
   await Promise.all([once(signals[0]!, 'abort'), expect(call.next()).rejects.toThrow('was lost')]);
 });
 

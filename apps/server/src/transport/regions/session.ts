@@ -21,16 +21,27 @@ export const sessionOptions: SessionOptions = {
   maxSessionMemory: sessionMegabytesMax,
 };
 
-/** Pings the other side. Ends the session if that side is silent, or after `isWanted` has returned false. */
-export function superviseSession(session: Http2Session, socket: Socket, checkMs: number, isWanted: () => boolean): void {
+/**
+ * Pings the other side. Ends the session if that side is silent, or after `isWanted` has returned false.
+ * `onSilent` reports each check without a byte. A new session is exempt, so that a slow member or network still makes progress.
+ */
+export function superviseSession(
+  session: Http2Session,
+  socket: Socket,
+  checkMs: number,
+  isWanted: () => boolean,
+  onSilent?: () => void,
+): void {
   session.setLocalWindowSize(connectionWindowBytes);
   let lastBytesRead = 0;
+  let checks = 0;
   let silentChecks = 0;
   let closingChecks = 0;
   const stop = every(checkMs, () => {
     const { bytesRead } = socket;
     silentChecks = bytesRead === lastBytesRead ? silentChecks + 1 : 0;
     lastBytesRead = bytesRead;
+    if (++checks > silentChecksMax && silentChecks > 0) onSilent?.();
     // The session alone would wait for the other side to close the socket.
     if (silentChecks >= silentChecksMax || closingChecks >= closingChecksMax) return void socket.destroy();
     if (closingChecks === 0 && !session.destroyed && isWanted()) return void session.ping(() => undefined);
