@@ -62,6 +62,8 @@ export interface ConflictAnswer {
   readonly description: string | null;
   /** Whether the called region has the environment now. */
   readonly presentExists: boolean;
+  /** The revision of the present state, for `take`. 0 if the environment does not exist. Absent without a current copy. */
+  readonly presentRevision?: number;
 }
 
 export interface TakeConflictOptions extends CallOptions {
@@ -69,6 +71,8 @@ export interface TakeConflictOptions extends CallOptions {
   readonly variables?: readonly string[];
   /** The reason for the change, shown in the history. */
   readonly reason?: string;
+  /** The `presentRevision` of `get`. The call fails with `CONDITION_FAILED` if the environment has changed since. */
+  readonly presentRevision?: number | undefined;
 }
 
 const { listConflicts, getConflict, takeConflict, dismissConflicts } = Service.method;
@@ -110,6 +114,7 @@ export class Conflicts {
       ...(response.linksAfter && { linksAfter: linksOf(response.linksAfter) }),
       description: response.description ?? null,
       presentExists: response.presentExists,
+      ...(response.presentRevision !== undefined && { presentRevision: numberOf(response.presentRevision) }),
     };
   }
 
@@ -120,7 +125,12 @@ export class Conflicts {
         reason: 'INVALID_FIELD',
         message: 'options.variables is empty; omit it to take the whole state',
       });
-    const fields = { id: wireId(id), variables: [...(options.variables ?? [])], reason: options.reason ?? '' };
+    const fields = {
+      id: wireId(id),
+      variables: [...(options.variables ?? [])],
+      reason: options.reason ?? '',
+      ...(options.presentRevision !== undefined && { presentRevision: wireNumber(options.presentRevision, 'presentRevision') }),
+    };
     const request = create(takeConflict.input, { namespace: this.#calls.namespace(options), ...fields });
     const { header, changed } = await this.#calls.unary(takeConflict, request, this.#calls.bounds(options), once);
     return { header: headerOf(header), changed };

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { ifRevisionArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption, addRevealOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
@@ -33,14 +34,15 @@ export function addConflictVerbs(program: Command, state: ProgramState): void {
     .command('take')
     .argument('<environment>', conflictText)
     .argument('[names...]', 'take only these variables, and discard the rest (default: the whole state)')
+    .option('--if-revision <number>', "take only if the environment is as 'conflicts show' compared it", ifRevisionArgument)
     .option('--reason <text>', 'reason for the change, shown in the history')
     .description('Write the lost state again, and dismiss the conflict');
   addExamples(addOutputOption(take), [
-    'env-cli conflicts take payments/prod',
+    'env-cli conflicts take payments/prod --if-revision 21',
     'env-cli conflicts take payments/prod@14 LOG_LEVEL',
   ]);
-  setAction<{ reason?: string }>(take, state, async (invocation, { one, many }, { reason = '' }) =>
-    (await import('./conflicts.ts')).take(invocation, one(0), many(1), reason),
+  setAction<{ reason?: string; ifRevision?: number }>(take, state, async (invocation, { one, many }, flags) =>
+    (await import('./conflicts.ts')).take(invocation, one(0), many(1), flags),
   );
 
   const dismiss = conflicts

@@ -1,4 +1,5 @@
 import type { ConflictId, ConflictPage } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { usageError } from '../../errors/cli-error.ts';
@@ -20,7 +21,7 @@ const columns: readonly Column[] = [
   { title: 'TIME' },
   { title: 'VARIABLES', optional: true, wraps: true },
 ];
-const fields = { revision: 'the conflict' } as const;
+const fields = { revision: 'the conflict', present_revision: '--if-revision' } as const;
 const listedPerCall = 1_000;
 /** The limit of the API. */
 const dismissedPerCall = 16;
@@ -83,7 +84,7 @@ export async function show(invocation: Invocation, text: string): Promise<void> 
     regions.conflicts.get(id, { view: settings.reveal ? 'full' : 'masked' }),
   );
   if (await printAsData(invocation, response)) return;
-  const { name, deleted, principal, origin, time } = response.conflict;
+  const { name, revision, deleted, principal, origin, time } = response.conflict;
   const lines = changeLines(response, style);
   await printMessage(
     io,
@@ -95,15 +96,23 @@ export async function show(invocation: Invocation, text: string): Promise<void> 
     lines === '' ? 'The variables and labels do not differ.' : 'Changes from the present state to the lost one:',
   );
   await printData(io, lines);
+  if (response.presentRevision === undefined) return;
+  const words = `${shellWord(`${name}@${revision}`)} -n ${shellWord(settings.namespace)} --if-revision ${response.presentRevision}`;
+  await printMessage(io, `To make exactly these changes, run 'env-cli conflicts take ${words}'.`);
 }
 
 /** `env-cli conflicts take NAME [VARIABLE...]`. */
-export async function take(invocation: Invocation, text: string, variables: readonly string[], reason: string): Promise<void> {
+export async function take(
+  invocation: Invocation,
+  text: string,
+  variables: readonly string[],
+  { reason = '', ifRevision }: { readonly reason?: string; readonly ifRevision?: number },
+): Promise<void> {
   const id = idOf(text);
   for (const variable of variables) requireFilled('the name of a variable', variable, 'Omit all names to take the whole state');
-  invocation.attempt = { environment: id.name, variables, fields };
+  invocation.attempt = { environment: id.name, variables, ifRevision, fields };
   const response = await withClient(invocation, ({ regions }) =>
-    regions.conflicts.take(id, { reason, ...(variables.length > 0 && { variables }) }),
+    regions.conflicts.take(id, { reason, presentRevision: ifRevision, ...(variables.length > 0 && { variables }) }),
   );
   const taken = variables.length === 0 ? 'its lost state' : `the lost state of ${variables.join(', ')}`;
   await printChange(

@@ -4,8 +4,8 @@ import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { isInherited, linkGrantsOf, parentsOf, templateText } from '@env-cli/environments';
 import { PropertySection, VariableFinder, variableTypes } from '@env-cli/keyspace';
-import { descriptionKey, isVariableKey } from '@env-cli/regions';
-import { decodeUtf8 } from '@env-cli/support';
+import { type Conflict, descriptionKey, type Federation, isVariableKey, placedAt, selects, standingOf } from '@env-cli/regions';
+import { decodeUtf8, shellWord } from '@env-cli/support';
 import {
   type OperationSchema,
   type RegionsTakeConflictRequest,
@@ -16,13 +16,50 @@ import {
   WriteRequestSchema,
 } from '@env-cli/wire';
 
-import { invalid } from '../../../calls/errors/refusal.ts';
+import { invalid, Refused } from '../../../calls/errors/refusal.ts';
 import { variableName } from '../../../calls/requests/requested-names.ts';
 import { type Secrets, storedTextOf } from '../../../calls/secrets/secrets.ts';
 import { descriptionOf, labelsOf } from './conflict-response.ts';
 import type { LostState } from './lost-state.ts';
 
 type Action = NonNullable<MessageInitShape<typeof OperationSchema>['action']>;
+
+/** Refuses a conflict whose write would only create a local environment, while another region has the present state. */
+export function requireWayToHome(federation: Federation, conflict: Conflict): void {
+  const { namespace, name } = conflict;
+  if (standingOf(federation) === 'removed')
+    throw new Refused({
+      code: 'region-not-ready',
+      problem:
+        `this region was removed from its federation, so the home of ${name} would not get the write. ` +
+        `Run \`env-cli region add ${shellWord(federation.name)} HOST:PORT\` in another region, and take the conflict then`,
+    });
+  if (placedAt(federation, namespace, name) !== null) return;
+  const [last] = federation.placements
+    .filter((placement) => placement.namespace === namespace && selects(placement, name))
+    .toSorted((a, b) => b.tenure.epoch - a.tenure.epoch);
+  if (last === undefined || last.tenure.homeName === federation.name) return;
+  throw new Refused({
+    code: 'region-not-ready',
+    problem:
+      `the placement ${last.prefix} is not in effect here, so the region ${last.tenure.homeName} would not get the write. ` +
+      `Read the values with \`env-cli conflicts show ${conflictWords(conflict)} --reveal\`, write them there, and dismiss the conflict`,
+  });
+}
+
+/** The error for a conflict that was written, but perhaps not dismissed. */
+export function undismissed(conflict: Conflict): Refused {
+  return new Refused({
+    code: 'outcome-unknown',
+    problem:
+      `the lost state of ${conflict.name} was written, but its conflict can still be listed. ` +
+      `If it is, run \`env-cli conflicts dismiss ${conflictWords(conflict)}\``,
+  });
+}
+
+function conflictWords({ namespace, name, revision }: Conflict): string {
+  return `${shellWord(`${name}@${revision}`)} -n ${shellWord(namespace)}`;
+}
 
 /** The write that brings back a lost state, or some of its variables. */
 export function conflictWrite(

@@ -13,7 +13,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../../../calls/cursors/page-token.ts';
 import { reasonOf } from '../../../calls/errors/error-reason.ts';
-import { invalid } from '../../../calls/errors/refusal.ts';
+import { invalid, Refused } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { headerOf, issuerOf } from '../../../calls/reads/snapshot.ts';
 import { type MemberRegion, REGION } from '../../../calls/regions/region.ts';
@@ -26,11 +26,11 @@ import { responseOf } from '../../../calls/responses/response.ts';
 import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
 import { demandsOfWrite } from '../../../calls/rights/environment-demands.ts';
 import { Writes } from '../../../calls/writes/writes.ts';
-import { MEMBER, type Member } from '../../../member/member.ts';
+import { MEMBER, type Member, MemberUnavailable } from '../../../member/member.ts';
 import { quickSurvey } from '../status/federation-view.ts';
 import { conflictMessage, conflictPage, requireConflict } from './conflict-pages.ts';
 import { conflictResponse } from './conflict-response.ts';
-import { conflictWrite } from './conflict-write.ts';
+import { conflictWrite, requireWayToHome, undismissed } from './conflict-write.ts';
 import { lostStateOf } from './lost-state.ts';
 
 const { typeName: service, method } = Regions;
@@ -88,6 +88,7 @@ export class ConflictsController {
     const taken = await this.reads.readLocal(context, newest, (snapshot) => {
       const conflict = requireConflict(snapshot.tables, namespace, request.id);
       const federation = this.#reader.read(snapshot.tables);
+      if (federation !== null) requireWayToHome(federation, conflict);
       const write = conflictWrite(lostStateOf(snapshot, federation, conflict), snapshot.secrets, request);
       snapshot.rights.require((mirrors) => demandsOfWrite(write, mirrors));
       return { conflict, write };
@@ -97,7 +98,11 @@ export class ConflictsController {
       if (reasonOf(error) === 'ENVIRONMENT_NOT_FOUND') return { changed: false };
       throw error;
     });
-    return responseOf(method.takeConflict.output, await this.#dismiss(context, namespace, [taken.conflict]), { changed });
+    const header = await this.#dismiss(context, namespace, [taken.conflict]).catch((error: unknown) => {
+      // Its reason would tell the client that nothing was executed, and a second attempt would replace the writes in between.
+      throw changed && (error instanceof Refused || error instanceof MemberUnavailable) ? undismissed(taken.conflict) : error;
+    });
+    return responseOf(method.takeConflict.output, header, { changed });
   }
 
   @GrpcMethod(service, 'DismissConflicts')
