@@ -68,3 +68,18 @@ export function offeredHome(error: unknown): string | undefined {
   if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
   return info.metadata['home'];
 }
+
+/** The offers that one read follows: the home, and then the copies of a slot whose home is lost. */
+const offersMax = 4;
+
+/** Repeats a read with each region that the member offers. */
+export async function followingOffers<T>(read: (home: string | undefined) => Promise<T>, first?: string): Promise<T> {
+  for (let home = first, offers = 0; ; offers++) {
+    try {
+      return await read(home);
+    } catch (error) {
+      if (offers === offersMax) throw error;
+      home = offeredHome(error);
+    }
+  }
+}

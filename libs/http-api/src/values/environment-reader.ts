@@ -11,7 +11,7 @@ import {
 } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';
-import { offeredHome } from '../failure.ts';
+import { followingOffers } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 import type { ValuesQuery } from './values-query.ts';
 
@@ -44,12 +44,8 @@ export class EnvironmentReader {
   }
 
   /** Reads at the home if this region has no copy and offers to forward the call. */
-  async read(): Promise<Reading> {
-    try {
-      return await this.#readAt(undefined);
-    } catch (error) {
-      return this.#readAt(offeredHome(error));
-    }
+  read(): Promise<Reading> {
+    return followingOffers((home) => this.#readAt(home));
   }
 
   /** Resolves when another read can have another result, also a refusal, or after `waitMs`. */

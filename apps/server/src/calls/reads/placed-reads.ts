@@ -7,6 +7,7 @@ import type { Header } from '../responses/response-header.ts';
 import type { KnownFederation } from './known-federation.ts';
 import type { ReadHandler } from './read-handler.ts';
 import type { ReadRequirements } from './read-requirements.ts';
+import type { SlotHolders } from './slot-holders.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** The reads of the own cluster. */
@@ -33,6 +34,7 @@ export interface Omissions {
 /** What reads need in a region of a federation. `RegionReads` implements and describes it. */
 export interface PlacedReads {
   readonly known: KnownFederation;
+  readonly holders: SlotHolders;
   /** The writes of other regions that the connection of a call has seen. */
   readonly seen: { of(context: CallContext): readonly Mark[]; note(context: CallContext, mark: Mark): unknown };
   isServedBy(snapshot: Snapshot, selection: ReadSelection, requirements: ReadRequirements): boolean;
@@ -46,6 +48,6 @@ export interface PlacedReads {
     requirements: ReadRequirements,
     respond: ReadHandler['respond'],
   ): Promise<Encoded>;
-  admit(context: CallContext, selection: Selection, peer: RegionIdentity): Promise<void>;
+  admit(context: CallContext, selection: Selection, peer: RegionIdentity, acceptsCopy?: boolean): Promise<void>;
   serve(reads: LocalReads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded>;
 }

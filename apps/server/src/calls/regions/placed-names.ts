@@ -110,6 +110,11 @@ export function spanOffer(prefix: string): Refused {
   return new Refused({ code: 'not-home', environment: prefix, home: anyHome, copy: 'none', forwards: true });
 }
 
+/** Tells a client to repeat an eventual read with the name of a region that has a copy of the slot. */
+export function copyOffer({ prefix }: KnownPlacement, { name }: Region): Refused {
+  return new Refused({ code: 'not-home', environment: prefix, home: name, copy: 'none', forwards: true });
+}
+
 export function copyIncomplete({ prefix, tenure }: KnownPlacement): Refused {
   return new Refused({ code: 'copy-incomplete', prefix, home: tenure.homeName });
 }
@@ -151,10 +156,17 @@ export function stayOf(all: readonly Placed[]): readonly string[] {
   });
 }
 
-/** The check of a home for a forwarded call. Other regions never reach its local names. */
-export function requireHomeFor(federation: Federation | null, selection: Selection, peer: RegionIdentity): Placed[] {
+/** The check of a home for a forwarded call. Other regions never reach its local names. With `acceptsCopy`, the copy of a slot serves too. */
+export function requireHomeFor(
+  federation: Federation | null,
+  selection: Selection,
+  peer: RegionIdentity,
+  acceptsCopy = false,
+): Placed[] {
   const all = federation && placementsOfOneHome(federation, selection);
-  if (all === null || !all.every((placed) => isHome(federation!, placed))) throw new Refused({ code: 'regions-changed' });
+  const serves = (placed: Placed): boolean =>
+    isHome(federation!, placed) || (acceptsCopy && isSlot(placed.placement) && placed.holding.kind === 'copy');
+  if (all === null || !all.every(serves)) throw new Refused({ code: 'regions-changed' });
   requireForwardable(federation!, all, peer);
   return all;
 }

@@ -1,6 +1,6 @@
 import { RegionError } from '@env-cli/federation';
 import { type Federation, hasAllNames, isHome, isSlot, placedAt, type RegionIdentity } from '@env-cli/regions';
-import { Consistency } from '@env-cli/wire';
+import { Consistency, Environments } from '@env-cli/wire';
 
 import type { Member, MonotonicMs } from '../../member/member.ts';
 import type { CallContext } from '../admission/call-context.ts';
@@ -8,6 +8,7 @@ import { Refused } from '../errors/refusal.ts';
 import type { LocalReads, Omissions, PlacedReads } from '../reads/placed-reads.ts';
 import type { ReadHandler } from '../reads/read-handler.ts';
 import type { ReadRequirements } from '../reads/read-requirements.ts';
+import { acceptsAnyCopy, SlotHolders } from '../reads/slot-holders.ts';
 import type { Snapshot } from '../reads/snapshot.ts';
 import type { ReadSelection, Selection } from '../requests/selection.ts';
 import type { Encoded } from '../requests/service-definition.ts';
@@ -16,6 +17,7 @@ import { CopyRead, type Obstacle, visiblePlacements } from './copy-read.ts';
 import { HomeConfirmations } from './home-confirmations.ts';
 import { type KnownFederation, regionWaitMsMax, waitEndOf } from '../reads/known-federation.ts';
 import {
+  copyOffer,
   homeOf,
   homeUnreached,
   isMixed,
@@ -28,7 +30,7 @@ import {
   requireRejoined,
   stayOf,
 } from './placed-names.ts';
-import { isLeaderless, isOutdatedRoute, type RegionCalls } from './region-calls.ts';
+import { isLeaderless, isOutdatedRoute, pathOf, type RegionCalls } from './region-calls.ts';
 import type { MemberRegion } from './region.ts';
 import { type SeenMark, SeenMarks } from './seen-marks.ts';
 import { reachOf, withheldBy } from './withheld-rights.ts';
@@ -41,6 +43,7 @@ const strong = { freshness: { kind: 'strong' }, appliedIndex: 0 } as const;
 /** Gives reads of placed environments their consistency. Each decision uses the state that serves the read. */
 export class RegionReads implements PlacedReads {
   readonly known: KnownFederation;
+  readonly holders = new SlotHolders();
   readonly seen = new SeenMarks();
   readonly #member: Member;
   readonly #calls: RegionCalls;
@@ -103,8 +106,8 @@ export class RegionReads implements PlacedReads {
   }
 
   /** Rejects unless this region serves a read of these names for another one. */
-  async admit({ deadline }: CallContext, selection: Selection, peer: RegionIdentity): Promise<void> {
-    requireHomeFor(await this.known.newest(deadline), selection, peer);
+  async admit({ deadline }: CallContext, selection: Selection, peer: RegionIdentity, acceptsCopy = false): Promise<void> {
+    requireHomeFor(await this.known.newest(deadline), selection, peer, acceptsCopy);
   }
 
   async serve(reads: LocalReads, context: CallContext, handler: ReadHandler, requirements: ReadRequirements): Promise<Encoded> {
@@ -170,15 +173,23 @@ export class RegionReads implements PlacedReads {
     selection: Selection,
   ): Promise<Encoded> {
     const options = handler.options!;
+    const acceptsCopy = handler.path === pathOf(Environments.method.get) && acceptsAnyCopy(requirements);
     const route = await reads.readLocal(context, strong, (snapshot) => {
-      const federation = this.known.in(snapshot.tables)!;
-      const all = requireNamedHome(federation, selection, options.home!);
+      const known = this.known.in(snapshot.tables);
+      const slot =
+        acceptsCopy && known !== null ? placementsOf(known, selection).find((each) => isServedElsewhere(known, each)) : undefined;
+      const federation = known!;
+      const copy = slot === undefined ? null : this.holders.copyFor(federation, slot.placement);
+      // The client must know whose revisions it gets.
+      if (copy !== null && copy.name !== options.home) throw copyOffer(slot!.placement, copy);
+      const all = copy === null ? requireNamedHome(federation, selection, options.home!) : [slot!];
       if (all.every((placed) => isHome(federation, placed))) return handler.respond(snapshot, requirements);
       requireRejoined(federation);
       requireForwardable(federation, all, this.known.local.ports.describe());
       if (handler.demandsAtHome !== undefined) snapshot.rights.require(handler.demandsAtHome);
       const { placement } = all[0]!;
-      if (placement.tenure.home === federation.number) throw homeUnreached(placement, 'its move has not ended', false);
+      if (copy === null && placement.tenure.home === federation.number)
+        throw homeUnreached(placement, 'its move has not ended', false);
       const identity = {
         ...context.identity,
         withheld: withheldBy(snapshot.rights, selection, ['reveal']),
@@ -188,18 +199,33 @@ export class RegionReads implements PlacedReads {
           all.map((each) => each.placement.prefix),
         ),
       };
-      return { identity, placement, home: homeOf(federation, placement, false), stay: stayOf(all), progress: snapshot.progress };
+      return {
+        identity,
+        placement,
+        home: copy ?? homeOf(federation, placement, false),
+        stay: stayOf(all),
+        progress: snapshot.progress,
+      };
     });
     if (route instanceof Uint8Array) return route;
     const { identity, placement, home, stay, progress } = route;
     // A strong read at the home satisfies every level and every token.
     Object.assign(options, { consistency: Consistency.STRONG, token: '', maxLag: undefined });
+    const isCopy = home.number !== placement.tenure.home;
+    if (isCopy) Object.assign(options, { consistency: Consistency.EVENTUAL, home: undefined });
     const deadline = Math.min(context.deadline, performance.now() + regionWaitMsMax);
     try {
       const { header, rest } = splitHeader(await this.#calls.forward(home, handler, { ...context, identity, deadline }, stay));
       this.seen.note(context, { region: home.number, revision: Number(header?.revision ?? 0) });
       return withHeader(reads.headerOf(context, progress), rest);
     } catch (error) {
+      // A region of version 0.4.0 serves no read from its copy.
+      const hasFailed = error instanceof RegionError || isLeaderless(error) || (isCopy && isOutdatedRoute(error));
+      if (hasFailed && acceptsCopy && isSlot(placement)) {
+        this.holders.failed(home);
+        const next = this.holders.copyFor(this.known.recent!, placement);
+        if (next !== null) throw copyOffer(placement, next);
+      }
       if (isSlot(placement) && isOutdatedRoute(error)) throw homeUnreached(placement, 'its move has not ended', false);
       if (isLeaderless(error)) throw homeUnreached(placement, 'its member has no leader', false);
       throw error instanceof RegionError ? homeUnreached(placement, error.message, false) : error;

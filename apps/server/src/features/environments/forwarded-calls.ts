@@ -1,4 +1,4 @@
-import { type BatchGetRequest, Environments, type ListRequest, Sessions } from '@env-cli/wire';
+import { type BatchGetRequest, Consistency, Environments, type ListRequest, Sessions } from '@env-cli/wire';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import type { Handler } from '../../calls/call-path.ts';
@@ -36,7 +36,10 @@ export function acceptForwardedCalls(
       return handler(request, context);
     };
   const { method } = Environments;
-  calls.accept(method.get, read(environments.get.bind(environments), selectionOfOne));
+  calls.accept(method.get, async (request, context, { peer }) => {
+    await reads.admit(context, selectionOfOne(request), peer, request.options?.consistency === Consistency.EVENTUAL);
+    return environments.get(request, context);
+  });
   const batchGet = read<BatchGetRequest>(environments.batchGet.bind(environments), selectionOfBatch);
   const list = read<ListRequest>(environments.list.bind(environments), selectionOfList);
   calls.accept(method.batchGet, (request, context, hop) =>

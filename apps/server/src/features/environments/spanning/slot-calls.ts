@@ -18,6 +18,7 @@ import { Refused } from '../../../calls/errors/refusal.ts';
 import { regionWaitMsMax } from '../../../calls/reads/known-federation.ts';
 import type { PlacedReads } from '../../../calls/reads/placed-reads.ts';
 import type { Reads } from '../../../calls/reads/reads.ts';
+import type { SlotHolders } from '../../../calls/reads/slot-holders.ts';
 import { homeOf, requireForwardable, stayOf } from '../../../calls/regions/placed-names.ts';
 import { isLeaderless, isOutdatedRoute, type RegionCall, type RegionCalls } from '../../../calls/regions/region-calls.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
@@ -48,10 +49,15 @@ export interface SlotGroup {
   readonly slots: readonly Placed[];
 }
 
-/** Groups slots by their placement and home. Throws `Refused` if one has lost its home. */
-export function groupsByHome(federation: Federation, all: readonly Placed[]): SlotGroup[] {
-  const groups = Map.groupBy(all, ({ placement: { slot, tenure } }) => `${slot!.head} ${tenure.home}`);
-  return [...groups.values()].map((slots) => ({ region: homeOf(federation, slots[0]!.placement, false), slots }));
+/** Groups slots by their placement and their home, or the copy that `holders` chooses. Throws `Refused` if one has neither. */
+export function groupsByHolder(federation: Federation, all: readonly Placed[], holders: SlotHolders | null): SlotGroup[] {
+  const byRegion = Map.groupBy(
+    all,
+    ({ placement }) => holders?.copyFor(federation, placement) ?? homeOf(federation, placement, false),
+  );
+  return [...byRegion].flatMap(([region, held]) =>
+    [...Map.groupBy(held, ({ placement }) => placement.slot!.head).values()].map((slots) => ({ region, slots })),
+  );
 }
 
 /** Calls the region of some slots as the client. Rejects with HOME_UNREACHED if it is missing, or no longer has them. */
@@ -69,7 +75,9 @@ export async function callHolder(
     return await calls.forward(region, call, { identity, viaRegion, trace, deadline }, stayOf(slots));
   } catch (error) {
     if (isOutdatedRoute(error)) throw holderUnreached(region, 'a move has not ended');
-    throw error instanceof RegionError || isLeaderless(error) ? holderUnreached(region, error.message) : error;
+    if (!(error instanceof RegionError || isLeaderless(error))) throw error;
+    regions.holders.failed(region);
+    throw holderUnreached(region, error.message);
   }
 }
 

@@ -19,6 +19,7 @@ import { decodePageToken, encodePageToken, type PageScope } from '../../../calls
 import { invalid, Refused } from '../../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../../calls/leader-calls.ts';
 import type { ReadRequirements } from '../../../calls/reads/read-requirements.ts';
+import { acceptsAnyCopy } from '../../../calls/reads/slot-holders.ts';
 import { issuerOf, type Snapshot } from '../../../calls/reads/snapshot.ts';
 import { visiblePlacements } from '../../../calls/regions/copy-read.ts';
 import { isServedElsewhere, isWider } from '../../../calls/regions/placed-names.ts';
@@ -35,7 +36,7 @@ import { mergedBatch, mergedPage } from './merged-responses.ts';
 import {
   callHolder,
   commonRanges,
-  groupsByHome,
+  groupsByHolder,
   rangesShape,
   requestedSlots,
   type SlotGroup,
@@ -187,7 +188,8 @@ export class SpanningReads {
           ...context.identity,
           withheld: requirements.view === 'full' ? [] : withheldBy(rights, selection, ['reveal']),
         };
-        own = { groups: groupsByHome(federation, elsewhere), rights, progress, context: { ...context, identity } };
+        const groups = groupsByHolder(federation, elsewhere, acceptsAnyCopy(requirements) ? regions.holders : null);
+        own = { groups, rights, progress, context: { ...context, identity } };
         const isElsewhere = containedBy(federation, selection, elsewhere);
         return respond(snapshot, requirements, (name) => !isElsewhere(name));
       },
@@ -202,8 +204,12 @@ export class SpanningReads {
     group: SlotGroup,
     part: Omit<Part, 'ids'>,
   ): Promise<MessageShape<Method['output']>> {
-    // A strong read satisfies every level and every token.
-    const options = create(ReadOptionsSchema, { consistency: Consistency.STRONG, view: request.options!.view });
+    // A strong read satisfies every level and every token. Only eventual reads go to a copy.
+    const isHome = group.slots.every(({ placement }) => placement.tenure.home === group.region.number);
+    const options = create(ReadOptionsSchema, {
+      consistency: isHome ? Consistency.STRONG : Consistency.EVENTUAL,
+      view: request.options!.view,
+    });
     const details = { ...part, ids: group.slots.map(({ placement }) => placement.id) };
     const call = { ...forwardedRead(pathOf(method), method.input, { ...request, options }), details };
     const response: ListResponse | BatchGetResponse = fromBinary(
@@ -225,7 +231,11 @@ export class SpanningReads {
   ): Promise<Encoded> {
     const { reads, regions } = this.#parts;
     const { ids } = requestOf(partShape, details);
-    const requirements = { ...reads.requirementsOf(options), ...strongRead, revision: 0 };
+    const requirements = {
+      ...reads.requirementsOf(options),
+      ...(options?.consistency !== Consistency.EVENTUAL && strongRead),
+      revision: 0,
+    };
     const skips = (_: Federation, { placement }: Placed): boolean => !ids.includes(placement.id);
     return regions.serveHere(reads, context, { ...selection, isPast: false, skips }, requirements, (snapshot) => {
       const federation = regions.known.in(snapshot.tables);
