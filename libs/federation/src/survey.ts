@@ -1,9 +1,14 @@
 import { type Federation, otherRegions, type Region } from '@env-cli/regions';
 
 import type { LocalRegion } from './local-region.ts';
+import type { Destination, Received } from './ports.ts';
 import { askRegion, destinationOf } from './region-calls.ts';
 import { orError, RegionError } from './region-error.ts';
 import type { RegionState } from './source/region-state.ts';
+
+/** The questions to one address. A load balancer can pass each to another member. None begins after the time. */
+const attemptsMax = 3;
+const attemptsMsMax = 4_500;
 
 /** The present states of the other regions. */
 export interface Survey {
@@ -12,16 +17,57 @@ export interface Survey {
 }
 
 /** Asks regions for their states at the same time, and takes their newer records. Defaults to all other regions. */
-export async function surveyRegions(
+export function surveyRegions(
   local: LocalRegion,
   federation: Federation,
   signal: AbortSignal,
   regions: readonly Region[] = otherRegions(federation),
 ): Promise<Survey> {
   const request = { federation: federation.id };
-  const responses = await Promise.all(
-    regions.map((region) => orError(askRegion(local, destinationOf(region), 'state', request, signal))),
-  );
+  return surveyWith(local, regions, (region) => askRegion(local, destinationOf(region), 'state', request, signal));
+}
+
+/** {@link surveyRegions} for a decision that gives up a region. One failed member must not make its healthy cluster count as lost. */
+export function surveyAllMembers(local: LocalRegion, federation: Federation, signal: AbortSignal): Promise<Survey> {
+  return surveyWith(local, otherRegions(federation), async (region) => {
+    const done = new AbortController();
+    const destinations = region.addresses.map((address) => destinationOf({ ...region, addresses: [address] }));
+    try {
+      return await Promise.any(
+        (destinations.length > 0 ? destinations : [destinationOf(region)]).map((to) =>
+          askRepeatedly(local, federation, to, AbortSignal.any([signal, done.signal])),
+        ),
+      );
+    } catch (error) {
+      signal.throwIfAborted();
+      throw (error as AggregateError).errors[0];
+    } finally {
+      done.abort();
+    }
+  });
+}
+
+async function askRepeatedly(
+  local: LocalRegion,
+  { id }: Federation,
+  to: Destination,
+  signal: AbortSignal,
+): Promise<Received<RegionState>> {
+  const { clock } = local.ports;
+  const untilMs = clock.monotonicMs() + attemptsMsMax;
+  for (let attempt = 1; ; attempt++) {
+    const response = await orError(askRegion(local, to, 'state', { federation: id }, signal));
+    if (!(response instanceof RegionError)) return response;
+    if (response.isUnsent || attempt === attemptsMax || clock.monotonicMs() >= untilMs) throw response;
+  }
+}
+
+async function surveyWith(
+  local: LocalRegion,
+  regions: readonly Region[],
+  ask: (region: Region) => Promise<Received<RegionState>>,
+): Promise<Survey> {
+  const responses = await Promise.all(regions.map((region) => orError(ask(region))));
   const reached: Survey['reached'][number][] = [];
   const unreached: Survey['unreached'][number][] = [];
   for (const [at, response] of responses.entries()) {

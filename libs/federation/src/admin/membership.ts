@@ -8,6 +8,7 @@ import {
   maySee,
   otherRegions,
   ownRegion,
+  type Placement,
   type Region,
   regionLimits,
   regionNamePattern,
@@ -17,7 +18,7 @@ import { shellWord } from '@env-cli/support';
 
 import { askRegion, destinationOf } from '../region-calls.ts';
 import { orError, RegionError } from '../region-error.ts';
-import { surveyRegions } from '../survey.ts';
+import { type Survey, surveyAllMembers, surveyRegions } from '../survey.ts';
 import { drainRegion, setLeaving } from './departure.ts';
 import { takeFormerHome } from './moves.ts';
 import { activeFederation, type Operation, regionNamed, requireFreeNames } from './operation.ts';
@@ -108,21 +109,37 @@ async function requireSameCluster({ local, signal }: Operation, federation: Fede
 
 /** Removes another region, after its slots have moved. It deletes its copies when it learns of this. */
 export async function removeRegion(operation: Operation, name: string): Promise<void> {
+  const before = await activeFederation(operation);
+  regionNamed(before, name);
+  if (name === before.name) throw new RegionError('invalid', `${name} is this region. Run the command in a region that stays`);
+  const survey = await surveyAllMembers(operation.local, before, operation.signal);
   const federation = await activeFederation(operation);
   const region = regionNamed(federation, name);
-  if (name === federation.name)
-    throw new RegionError('invalid', `${name} is this region. Run the command in a region that stays`);
-  const homed = federation.placements
-    .filter((placement) => !isSlot(placement))
-    .find(({ settings, tenure }) => !settings.isRemoved && tenure.homeName === name && !isUntakeable(federation, settings, name));
-  if (homed !== undefined)
-    throw new RegionError('not-ready', `the region ${name} is the home of ${homed.prefix}. Move or remove that placement first`);
+  requireNoHome(federation, survey, name);
   await drainRegion(operation, federation, region);
   await operation.local.learn(
     { regions: [{ ...region, isRemoved: true }], placements: [] },
     ownRegion(federation),
     operation.propose,
   );
+}
+
+function requireNoHome(federation: Federation, { reached }: Survey, name: string): void {
+  const isHomed = ({ settings, tenure }: Placement): boolean =>
+    !settings.isRemoved && tenure.homeName === name && !isUntakeable(federation, settings, name);
+  const homed = federation.placements.find((placement) => !isSlot(placement) && isHomed(placement));
+  if (homed !== undefined)
+    throw new RegionError('not-ready', `the region ${name} is the home of ${homed.prefix}. Move or remove that placement first`);
+  // Other regions send the records of hidden placements without their prefixes, and this region does not store them.
+  const hidden = reached.flatMap(({ state }) => state.directory.placements).filter(({ id }) => !federation.holdings.has(id));
+  for (const records of Map.groupBy(hidden, ({ id }) => id).values()) {
+    const newest = records.toSorted((a, b) => b.tenure.epoch - a.tenure.epoch || b.settings.stamp - a.settings.stamp)[0]!;
+    if (isHomed(newest) && !records.some(({ settings }) => settings.isRemoved))
+      throw new RegionError(
+        'not-ready',
+        `the region ${name} is the home of a placement that is hidden from this region. Run the command in a region with the jurisdiction ${newest.settings.stay.join(' or ')}`,
+      );
+  }
 }
 
 /** No other region is in the jurisdiction. A new cluster under the same name can take the home later. */

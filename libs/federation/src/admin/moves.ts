@@ -19,7 +19,7 @@ import type { HoldingReport } from '../messages.ts';
 import { fetchPolicies } from '../receiver/fetch-policies.ts';
 import { beginFill, newestRelay } from '../receiver/fills.ts';
 import { orError, RegionError } from '../region-error.ts';
-import { type Survey, surveyRegions } from '../survey.ts';
+import { type Survey, surveyAllMembers, surveyRegions } from '../survey.ts';
 import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
 import { configure, settingsAfter } from './settings.ts';
@@ -127,7 +127,7 @@ export async function takeHome(operation: Operation, request: ForcedMove): Promi
   const { placement } = requirePlacement(federation, request);
   return takeHomeAfter(
     operation,
-    await surveyRegions(operation.local, federation, operation.signal),
+    await surveyAllMembers(operation.local, federation, operation.signal),
     placement.id,
     request.acceptsIncomplete ? 'mixed' : 'complete',
   );
@@ -135,7 +135,7 @@ export async function takeHome(operation: Operation, request: ForcedMove): Promi
 
 /** {@link takeHome} for a spread placement. It leaves the lost slots of which only other regions have a copy to those. */
 export async function takeSlots(operation: Operation, request: ForcedMove): Promise<string[]> {
-  const survey = await surveyRegions(operation.local, await activeFederation(operation), operation.signal);
+  const survey = await surveyAllMembers(operation.local, await activeFederation(operation), operation.signal);
   const federation = await activeFederation(operation);
   const head = requirePlacement(federation, request);
   const { prefix, settings } = head.placement;
