@@ -73,7 +73,7 @@ test('after kill -9 of the leader, no write is lost or duplicated, no read is st
   ]);
   expect(ledger.writes.filter(({ revision }) => revision === null)).toEqual([]);
   expect(await ledger.violations(client)).toEqual([]);
-  expect(ledger.staleReads).toEqual([]);
+  expect([...ledger.staleReads, ...ledger.failures]).toEqual([]);
   expect((await client.cluster.status()).leaderId).not.toBe(firstLeaderId);
   expect(await cli(['get', 'shop/prod', 'KEY', '--reveal'])).toBe('hush\n');
   await expectDelivered();

@@ -90,6 +90,8 @@ export async function historyViolations(
   { porcupine, directory }: { readonly porcupine: string; readonly directory: string },
 ): Promise<string[]> {
   const violations = [...workload.violations, ...revisionViolations(workload), ...storedChangeViolations(workload, changes)];
+  for (const kind of ['written', 'strongReads', 'tokenReads', 'boundedReads'] as const)
+    if (workload.counts[kind] === 0) violations.push(`no call of the kind ${kind} succeeded, so its guarantee is unchecked`);
   const stored = new Map(changes.map(({ environment, value, revision }) => [`${environment} = ${value}`, revision]));
   for (const { history } of workload.segments) {
     const resolved = history.resolved((environment, value) => stored.get(`${environment} = ${value}`) ?? null);

@@ -44,6 +44,8 @@ describeWhere('regions of three members', typeof porcupine === 'string' ? null :
       } finally {
         await load.stop();
       }
+      // The SDK repeats all other calls. A move ends the session of a write whose response was lost.
+      expect(load.failures.filter((reason) => reason !== 'OUTCOME_UNKNOWN')).toEqual([]);
       for (const region of federation.names) {
         expect(await load.violations(region, porcupine as string)).toEqual([]);
         expect(hashDifferences(await settled(federation.cluster(region)))).toEqual([]);

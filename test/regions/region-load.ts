@@ -18,6 +18,8 @@ export class RegionLoad {
   readonly acknowledgedMs = new Map<string, number[]>();
   /** The reasons of the calls that failed. */
   readonly failures: string[] = [];
+  /** The number of successful reads, by the region of the client. */
+  readonly #readCounts = new Map<string, number>();
   readonly #federation: LocalFederation;
   readonly #names: readonly string[];
   /** Without revisions, because each region has its own. */
@@ -32,15 +34,21 @@ export class RegionLoad {
     this.#names = [`${prefix}a`, `${prefix}b`];
     for (const region of federation.names) {
       this.acknowledgedMs.set(region, []);
+      this.#readCounts.set(region, 0);
       for (let count = 0; count < writersPerRegion; count++) this.#loops.push(this.#repeat((id) => this.#write(region, id)));
       this.#loops.push(this.#repeat((id) => this.#read(region, id)));
     }
   }
 
-  /** Waits until each region has acknowledged `count` further writes. */
+  /** Waits until each region has acknowledged `count` further writes, and has served a further read. */
   async progressed(count: number): Promise<void> {
     const goals = [...this.acknowledgedMs.values()].map((times) => ({ times, goal: times.length + count }));
-    await until(() => goals.every(({ times, goal }) => times.length >= goal));
+    const reads = [...this.#readCounts];
+    await until(
+      () =>
+        goals.every(({ times, goal }) => times.length >= goal) &&
+        reads.every(([region, before]) => this.#readCounts.get(region)! > before),
+    );
   }
 
   async stop(): Promise<void> {
@@ -117,5 +125,6 @@ export class RegionLoad {
     const found: Record<string, Seen> = Object.fromEntries(this.#names.map((name) => [name, null]));
     for (const { name, variables } of environments) found[name] = { value: variables[0]!.value!, revision: 0 };
     this.#operations.push({ kind: 'read', client, startMicros, endMicros: endMicrosNow(), found });
+    this.#readCounts.set(region, this.#readCounts.get(region)! + 1);
   }
 }
