@@ -195,7 +195,9 @@ test(
     await us.regions.setPlacement('shops/', { stay: ['east'] });
     await expect(us.environments.get(name)).rejects.toThrow('shops/ must stay in the jurisdiction east');
     regions.heal();
-    expect(await cli.run('eu', 'placement wait shops/')).toContain('has erased its history');
+    expect(await cli.run('eu', 'placement wait shops/')).toMatch(
+      /has erased its history.*\n.*logs and free pages.*member replace/,
+    );
     expect((await eu.environments.batchGet(names)).missing).toEqual([]);
   },
   testMsMax,

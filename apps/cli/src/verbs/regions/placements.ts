@@ -158,6 +158,7 @@ function recalled({ region, held }: CopyStatus, now: Date): string[] {
   if (!held.isErased) return [`${deleted}. Its history, and its backups since ${formatTime(held.from)}, still contain the data.`];
   return [
     `${deleted}, and has erased its history. Its backups from ${formatTime(held.from)} to ${formatTime(now)} can still contain the data.`,
+    `The logs and free pages on the disks of ${region} can contain it too. To remove it, replace each member there with 'env-cli member replace', and erase the old disks.`,
   ];
 }
 

@@ -219,7 +219,7 @@ export const addressesByRegion = byRegion(
 );
 
 export const patternsByRegion = byRegion(
-  'a list of region=pattern, such as us=alice,us=service:shop-*',
+  'a list of region=pattern, such as us=alice,us=service:default/shop-*',
   z
     .string()
     .min(1)

@@ -6,13 +6,15 @@ export function problemOfFailure(failure: LinkFailure): string {
   const { code, variable, source, detail } = failure;
   const environment = failure.environment || 'a dependent that you cannot list';
   const subject = variable === '' ? environment : `${variable} in ${environment}`;
+  if (code === 'link-crosses-placement' && source === '' && !failure.isDependent)
+    return `${subject} is in a shared placement, which allows no parents, templates or link grants`;
   if (source === '' && detail === '') return `${subject} ${summaries[code]}`;
   const link = detail === '' ? `${subject} inherits from ${source}` : `${subject} refers to ${detail} of ${source}`;
   switch (code) {
     case 'link-not-granted':
       return `${link}, which does not exist or has no link grant of ${detail || 'all variables'} for ${environment}`;
     case 'link-crosses-placement':
-      return `${link}, which is not in the same placement`;
+      return `${link}, which is not in the same placement, or not in the same slot. In a spread placement, linked names need the same first segment after the prefix`;
     case 'source-in-use':
       return `${link}, and cannot be resolved without it`;
     case 'reference-missing':
@@ -30,7 +32,7 @@ export function problemOfFailure(failure: LinkFailure): string {
 
 const summaries: Readonly<Record<LinkFailure['code'], string>> = {
   'link-not-granted': 'lacks a link grant',
-  'link-crosses-placement': 'is in a shared placement, or in another one than its source',
+  'link-crosses-placement': 'has a link that its placement does not allow',
   'source-in-use': 'needs a source that the write deletes',
   'reference-missing': 'refers to a variable that would be missing',
   'link-cycle': 'would have a cycle of links',

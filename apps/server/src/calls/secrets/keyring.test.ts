@@ -440,3 +440,15 @@ function keyIdsIn(row: Uint8Array): number[] {
   }
   return ids;
 }
+
+test('a check that is due during the start of the keyring logs no error', async () => {
+  await opened();
+  const errors: unknown[] = [];
+  const onStateReplaced = member.onStateReplaced.bind(member);
+  member.onStateReplaced = (listener) => {
+    listener();
+    return onStateReplaced(listener);
+  };
+  await opened(member, { log: { ...log, error: (fields: unknown) => void errors.push(fields) } });
+  expect(errors).toEqual([]);
+});

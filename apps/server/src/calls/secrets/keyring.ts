@@ -15,6 +15,7 @@ import { assert, equalBytes, hexOf } from '@env-cli/support';
 import type { Log } from '../../base/observability/log.ts';
 import type { CipherName } from '../../base/options/cipher-names.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
+import { framesOf } from '../errors/faults.ts';
 import { invalid, Refused } from '../errors/refusal.ts';
 import { bootstrapKeyring } from './bootstrap-keyring.ts';
 import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
@@ -456,15 +457,21 @@ export class Keyring implements Secrets {
   }
 
   #tick(): void {
+    // The start is still unwrapping the data keys.
+    if (this.#sealingId === 0) return;
     this.refresh()
       .then(() => this.#replaceOldKey())
       .catch((error: unknown) => {
         if (error instanceof MemberUnavailable) return;
-        const message =
-          error instanceof MasterKeyProblem ? error.message : error instanceof Refused ? error.message : 'an internal error';
+        const isExpected = error instanceof MasterKeyProblem || error instanceof Refused;
+        // The message of an unexpected error could quote a key.
+        const message = isExpected ? error.message : `an unexpected ${error instanceof Error ? error.name : typeof error}`;
         if (this.#loggedProblem === message) return;
         this.#loggedProblem = message;
-        this.#options.log.error({ problem: message }, 'cannot check the encryption keys');
+        this.#options.log.error(
+          { problem: message, ...(!isExpected && { stack: framesOf(error) }) },
+          'cannot check the encryption keys',
+        );
       });
   }
 
