@@ -5,6 +5,7 @@ import { isInEffect } from './holding.ts';
 import { regionLimits } from './limits.ts';
 import { extendLineage } from './mark.ts';
 import { placementAfter } from './placement-events.ts';
+import { withoutEndedReservations, withoutReservations, withReservation } from './reservations.ts';
 import { copyOfHome, type Moment, settle } from './settle.ts';
 import { writerOf } from './shared/sharing.ts';
 import { withSlots } from './spread/slots.ts';
@@ -22,7 +23,7 @@ export function applyEvent(
   isCorrected = false,
 ): Federation | null {
   const after = event.kind === 'join' ? joined(federation, event) : federation && changed(federation, event, now, isCorrected);
-  return after === null || after === federation ? after : settle(after, now);
+  return after === null || after === federation ? after : settle(withoutEndedReservations(after), now);
 }
 
 /** The federation of a cluster that was restored from a backup with this last revision. */
@@ -56,6 +57,8 @@ function changed(
   if (standingOf(federation) !== 'active') return null;
   if (event.kind === 'steps') return stepped(federation, event, now);
   if (event.kind === 'reserve') return reserved(federation, event, now);
+  if (event.kind === 'accept-reservation') return withReservation(federation, event);
+  if (event.kind === 'end-reservation') return withoutReservations(federation, ({ id }) => id === event.id);
   const placed = placedById(federation, event.id);
   if (placed === null) return null;
   if (event.kind === 'abandon') {

@@ -3,7 +3,7 @@ import { pointShape, problemShape, rangeShape } from './holding.ts';
 import { regionLimits } from './limits.ts';
 import { markShape } from './mark.ts';
 import { scopeFields, settingsShape } from './placement.ts';
-import { idShape, regionIdentityShape, regionShape } from './region.ts';
+import { idShape, regionIdentityShape, regionNameShape, regionShape } from './region.ts';
 import { flag, list, natural, nullable, type Of, variants } from './shape.ts';
 
 /** The id of a placement. */
@@ -33,6 +33,10 @@ export const eventShape = variants({
   /** This region becomes the home of a reserved placement. */
   confirm: { id },
   abandon: { id },
+  /** Another region creates a placement, and this one keeps its names free. Feature level 5. */
+  'accept-reservation': { id, ...scopeFields, homeName: regionNameShape },
+  /** That placement will not take effect here. Feature level 5. */
+  'end-reservation': { id },
   ...stepFields,
   /** Steps of different slots, all or none. They cost one version, and their tenures end at one revision. */
   steps: { steps: list(stepShape, regionLimits.slotsMax) },

@@ -1,17 +1,23 @@
 import { metaKeys, type ReadTables, type StateTransaction } from '@env-cli/keyspace';
-import { decodeUtf8, encodeUtf8, equalBytes, MalformedBytes } from '@env-cli/support';
+import { decodeUtf8, equalBytes, MalformedBytes } from '@env-cli/support';
 
 import type { Federation } from './federation.ts';
 import type { Holding } from './holding.ts';
+import { type KeyOrder, storedJson } from './stored-json.ts';
 
 // Both rows of `meta` are JSON. `regions` is `[format, federation without holdings]`, and changes only with the version. `feeds` is
-// `[version, holdings]`, and changes with each batch of a feed. Members hash these bytes, so the order of fields is part of the format.
+// `[version, holdings]`, and changes with each batch of a feed.
 const format = 1;
 
-export function writeFederation(transaction: StateTransaction, after: Federation, before: Federation | null): void {
+export function writeFederation(
+  transaction: StateTransaction,
+  after: Federation,
+  before: Federation | null,
+  order: KeyOrder,
+): void {
   const { holdings, ...directory } = after;
-  if (after.version !== before?.version) transaction.putMeta('regions', encodeUtf8(JSON.stringify([format, directory])));
-  transaction.putMeta('feeds', encodeUtf8(JSON.stringify([after.version, [...holdings]])));
+  if (after.version !== before?.version) transaction.putMeta('regions', storedJson([format, directory], order));
+  transaction.putMeta('feeds', storedJson([after.version, [...holdings]], order));
 }
 
 /** Reads the federation from successive states of one cluster, and decodes only the rows that have changed. */

@@ -24,6 +24,13 @@ export interface KnownPlacement extends Placement {
   readonly heldPolicies?: Mark;
 }
 
+/** The names of a placement that another region is creating. Members propose no writes for them. */
+export interface Reservation extends Scope {
+  /** The id of the placement. */
+  readonly id: number;
+  readonly homeName: string;
+}
+
 /** Everything that a region knows about its federation. The value is immutable. */
 export interface Federation {
   /** Rises with each change, except for the progress of a feed or fill. It belongs to this region. */
@@ -42,6 +49,8 @@ export interface Federation {
   readonly placements: readonly KnownPlacement[];
   /** By the id of the placement. */
   readonly holdings: ReadonlyMap<number, Holding>;
+  /** Absent until the first one, and so below feature level 5. */
+  readonly reservations?: readonly Reservation[];
 }
 
 export interface Placed {

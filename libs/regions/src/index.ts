@@ -20,6 +20,7 @@ export {
   placedById,
   regionNumbered,
   standingOf,
+  type Reservation,
 } from './federation.ts';
 export { FederationReader, writeFederation } from './federation-rows.ts';
 export { GossipCluster, gossipShape, type RegionHealth } from './gossip/gossip-cluster.ts';
@@ -87,6 +88,7 @@ export {
   regionNameShape,
   regionShape,
 } from './region.ts';
+export { reservationAt } from './reservations.ts';
 export { type Moment, settle } from './settle.ts';
 export * as shape from './shape.ts';
 export { byStamp, ConflictResolver, type LostWrite, type MergeUnit } from './shared/conflict-resolver.ts';
@@ -138,3 +140,4 @@ export { hasAllNames, stretchAfter } from './spread/log-stretch.ts';
 export { nameHash, slotIndexOf } from './spread/name-hash.ts';
 export { hasNamesIn, isHead, isSlot, placedAround, slotsOf } from './spread/slots.ts';
 export { isAtTarget, targetOf, type Targets, targetsOf } from './spread/targets.ts';
+export type { KeyOrder } from './stored-json.ts';

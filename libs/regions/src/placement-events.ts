@@ -9,7 +9,10 @@ import { emptyCopy, firstLineage, heldFrom, type Moment } from './settle.ts';
 import { isMerging, newSharing } from './shared/sharing.ts';
 import { isSlot } from './spread/slots.ts';
 
-type PlacementEvent = Exclude<FederationEvent, { kind: 'join' | 'rejoin' | 'learn' | 'reserve' | 'abandon' | 'steps' }>;
+type PlacementEvent = Exclude<
+  FederationEvent,
+  { kind: 'join' | 'rejoin' | 'learn' | 'reserve' | 'abandon' | 'steps' | `${string}-reservation` }
+>;
 type EventOf<Kind> = Extract<FederationEvent, { kind: Kind }>;
 
 /** Returns the parts of a placement that an event changes, or null if the event does not fit. */

@@ -17,6 +17,7 @@ import { correctionsLevel } from '../commands/feature-levels.ts';
 import { setPolicy } from '../policies/set-policy.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
+import { keyOrderAt } from './key-order.ts';
 import { resolveAfterMoves } from './placed-links.ts';
 import { PlacedPolicies } from './placed-policies.ts';
 import type { MergeSharedBody, RegionBody, TakeChangesBody } from './region-bodies.ts';
@@ -122,7 +123,14 @@ export class RegionCommands {
 
   #sharedContext(): SharedContext | null {
     const { federation, identity } = this.#caches;
-    return federation && { transaction: this.#transaction, federation, hashKey: identity!.hashKey };
+    return (
+      federation && {
+        transaction: this.#transaction,
+        federation,
+        hashKey: identity!.hashKey,
+        featureLevel: identity!.featureLevel,
+      }
+    );
   }
 
   #store(changed: Federation | null): CommandResult {
@@ -133,7 +141,7 @@ export class RegionCommands {
     const isNewVersion = before !== null && before.version !== changed.version;
     const after = isNewVersion ? this.#policies.follow(before, changed) : changed;
     if (isNewVersion) resolveAfterMoves(this.#transaction, before, after);
-    writeFederation(this.#transaction, after, before);
+    writeFederation(this.#transaction, after, before, keyOrderAt(this.#caches.identity!.featureLevel));
     if (before !== null) this.#mirrors.federationChanged(before, after);
     this.#caches.federation = after;
     return { kind: 'applied', revision };

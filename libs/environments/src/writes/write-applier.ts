@@ -120,8 +120,8 @@ export class WriteApplier {
     work: WorkMeter,
   ): CommandResult {
     const { progress } = this.#transaction;
-    const { federation, hashKey } = settings;
-    const shared = federation && new SharedWrites({ transaction: this.#transaction, federation, hashKey });
+    const { federation, hashKey, featureLevel } = settings;
+    const shared = federation && new SharedWrites({ transaction: this.#transaction, federation, hashKey, featureLevel });
     const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
     const refusal =
       refusalOfGrowth(body, changed, settings) ??

@@ -10,7 +10,7 @@ import {
   overlapping,
   overlaps,
   ownRegion,
-  type PlacementSettings,
+  type Placement,
   regionLimits,
   type Scope,
   slotsOf,
@@ -59,7 +59,7 @@ export async function setPlacement(operation: Operation, request: PlacementReque
     // After the reservation, apply refuses the schemas and links that these searches look for.
     await requireFittingPolicies(operation, request, merge === null ? 'own' : 'shared');
     if (merge !== null) await requireShareable(operation, federation, request);
-    await askForNames(operation, federation, request, settings);
+    await askForNames(operation, federation, request, { id, settings });
     await local.change({ kind: 'confirm', id }, propose);
   } catch (error) {
     // If this fails too, the leader ends the reservation later.
@@ -102,9 +102,9 @@ async function askForNames(
   { local, signal }: Operation,
   federation: Federation,
   { namespace, prefix, force }: PlacementRequest,
-  settings: PlacementSettings,
+  { id, settings }: Pick<Placement, 'id' | 'settings'>,
 ): Promise<void> {
-  const request = { federation: federation.id, scopes: [{ namespace, prefix }] };
+  const request = { federation: federation.id, scopes: [{ namespace, prefix }], reservation: id };
   const regions = otherRegions(federation).filter((region) => maySee(settings, region));
   const hidden = settings.outside === 'hide' ? { settings } : undefined;
   const responses = await Promise.all(

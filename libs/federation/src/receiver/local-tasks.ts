@@ -3,6 +3,7 @@ import { allPlaced, type Federation, isInside, isSlot, ownRegion, type Placed, s
 
 import { type LocalRegion, requireAccepted } from '../local-region.ts';
 import { hasOwnNames } from '../pages.ts';
+import { reviewReservation } from '../reservations.ts';
 import { checkSlots } from '../spread/slot-tasks.ts';
 import { BatchProposer } from './batch-proposer.ts';
 import { replaceRange } from './replace-range.ts';
@@ -15,7 +16,7 @@ const blockedRetryMs = 2_000;
 /** Copies that are deleted at the same time. */
 const deletionsMax = 4;
 
-/** Adds the tasks that need no other region. `floor` is the revision up to which this region has compacted its history. */
+/** Adds the tasks that take no environments from other regions. `floor` is the revision up to which this region has compacted its history. */
 export function addLocalTasks(tasks: Tasks, local: LocalRegion, federation: Federation, floor: number): void {
   let droppingCount = 0;
   for (const placed of allPlaced(federation)) {
@@ -30,6 +31,11 @@ export function addLocalTasks(tasks: Tasks, local: LocalRegion, federation: Fede
     const task = taskOf(local, federation, placed, floor);
     if (task !== null) tasks.set(`${task.name} ${placed.placement.id}`, task);
   }
+  for (const reservation of federation.reservations ?? [])
+    tasks.set(`reservation ${reservation.id}`, {
+      name: 'review of a reservation',
+      run: (signal) => reviewReservation(local, federation, reservation, signal),
+    });
   const own = ownRegion(federation);
   const { addresses, jurisdictions } = local.ports.describe();
   if (

@@ -5,10 +5,15 @@ import type { RequestOf, ResponseOf } from '../messages.ts';
 import { hasOwnNames } from '../pages.ts';
 import type { Received } from '../ports.ts';
 import { RegionError } from '../region-error.ts';
+import { acceptReservation } from '../reservations.ts';
 import { admitRegion } from './admission.ts';
 
 /** Returns no names of environments, because the caller has no rights in this region. */
-export async function serveCheck(local: LocalRegion, { peer, body }: Received<RequestOf<'check'>>): Promise<ResponseOf<'check'>> {
+export async function serveCheck(
+  local: LocalRegion,
+  { peer, body }: Received<RequestOf<'check'>>,
+  signal: AbortSignal,
+): Promise<ResponseOf<'check'>> {
   const state = await local.federation('strong');
   const federation = isPartOf(state, body.federation) ? admitRegion(state, body, peer) : null;
   if (federation === null) requireFree(state);
@@ -16,6 +21,10 @@ export async function serveCheck(local: LocalRegion, { peer, body }: Received<Re
   for (const scope of body.scopes) {
     const by = await takenBy(local, federation, scope);
     if (by !== null) taken.push({ ...scope, by });
+    else if (federation !== null && body.reservation !== undefined) {
+      const reservation = { id: body.reservation, ...scope, homeName: peer.name };
+      if (!(await acceptReservation(local, reservation, signal))) taken.push({ ...scope, by: 'environments' });
+    }
   }
   return { taken };
 }

@@ -8,9 +8,10 @@ import {
   readLive,
   type ReadTables,
 } from '@env-cli/keyspace';
-import { ByteReader, ByteWriter, decodeUtf8, encodeUtf8, MalformedBytes } from '@env-cli/support';
+import { ByteReader, ByteWriter, decodeUtf8, MalformedBytes } from '@env-cli/support';
 
 import type { Scope } from '../placement.ts';
+import { type KeyOrder, storedJson } from '../stored-json.ts';
 import type { MergeUnit } from './conflict-resolver.ts';
 import { readCrdt, writeCrdt } from './crdt-codec.ts';
 import type { CrdtEnvironment } from './crdt-environment.ts';
@@ -75,9 +76,8 @@ export interface SharedRow {
   readonly state: CrdtEnvironment;
 }
 
-/** Members hash these bytes, so the order of fields is part of the format. */
-export function encodeSharedProgress(progress: SharedProgress): Uint8Array {
-  return encodeUtf8(JSON.stringify(progress));
+export function encodeSharedProgress(progress: SharedProgress, order: KeyOrder): Uint8Array {
+  return storedJson(progress, order);
 }
 
 export function decodeSharedProgress(bytes: Uint8Array | undefined): SharedProgress {

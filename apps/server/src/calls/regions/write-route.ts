@@ -10,6 +10,8 @@ import {
   type Region,
   type RegionIdentity,
   regionLimits,
+  type Reservation,
+  reservationAt,
   shape,
 } from '@env-cli/regions';
 import type { WriteRequest } from '@env-cli/wire';
@@ -66,7 +68,8 @@ export function writtenNames({ namespace, operations, conditions }: WriteRequest
 export function isWrittenHere(federation: Federation, { namespace, operations, conditions }: WriteRequest): boolean {
   const isHere = ({ environment }: { readonly environment: string }): boolean => {
     const placed = placedAt(federation, namespace || defaultNamespace, environment);
-    return placed === null || isHome(federation, placed);
+    if (placed !== null) return isHome(federation, placed);
+    return reservationAt(federation, namespace || defaultNamespace, environment) === undefined;
   };
   return operations.every(isHere) && conditions.every(isHere);
 }
@@ -84,6 +87,8 @@ export function routeOf(state: PlacedState, request: WriteRequest, certified: Re
   const all = placementsOf(federation, selection);
   // This comes first, because a client takes the other refusals as a proof that no earlier attempt was executed.
   const sessionAgeMs = sessionAgeMsOf(state, request);
+  const reservation = selection.names.map((name) => reservationAt(federation, selection.namespace, name)).find(Boolean);
+  if (reservation !== undefined) return { kind: 'wait', refused: stillReserved(reservation) };
   const unchecked = all.find(
     ({ holding }) =>
       holding.kind === 'checking' || (holding.kind === 'shared' && (holding.phase === 'filling' || holding.phase === 'ending')),
@@ -109,6 +114,11 @@ export function routeOf(state: PlacedState, request: WriteRequest, certified: Re
     placement,
     details: { tenures, sessionAgeMs, marks },
   };
+}
+
+function stillReserved({ prefix, homeName }: Reservation): Refused {
+  const problem = `it has reserved ${prefix} for a new placement, and has not reported the result`;
+  return new Refused({ code: 'home-unreached', home: homeName, problem, isWrite: true });
 }
 
 /** Refuses a session that is older than the tenure of a placement, like apply does at a home. */

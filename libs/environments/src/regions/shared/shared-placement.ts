@@ -22,10 +22,13 @@ import {
   type WriteHead,
 } from '@env-cli/regions';
 
+import { keyOrderAt } from '../key-order.ts';
+
 export interface SharedContext {
   readonly transaction: StateTransaction;
   readonly federation: Federation;
   readonly hashKey: Uint8Array;
+  readonly featureLevel: number;
 }
 
 /** A shared environment during a command. `row` and `values` are from before the command. */
@@ -131,6 +134,7 @@ export class SharedPlacement {
 
   /** Stores the progress. */
   save(): void {
-    this.context.transaction.shared.put(sharedKeys.progress(this.placement.id), encodeSharedProgress(this.progress));
+    const { transaction, featureLevel } = this.context;
+    transaction.shared.put(sharedKeys.progress(this.placement.id), encodeSharedProgress(this.progress, keyOrderAt(featureLevel)));
   }
 }
