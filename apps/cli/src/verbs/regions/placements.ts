@@ -15,6 +15,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDuration } from '../../output/progress.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
+import { formatStoppedMirrors } from '../mirrors/stuck-mirrors.ts';
 import { changeOptions, placementWords, printChange } from './federation-change.ts';
 import { waitForPlacement } from './placement-wait.ts';
 import { copiesMessage, formatSilence } from './status-tables.ts';
@@ -209,6 +210,7 @@ export async function move(
     if (force === undefined) {
       const response = await regions.movePlacement(prefix, to, changeOptions(invocation)).catch(proposeForce);
       await printChange(invocation, response, described(response.placement));
+      if (response.stoppedMirrors) await printMessage(invocation.io, formatStoppedMirrors(response.stoppedMirrors));
       return;
     }
     const before = await regions.status({ prefix }).catch(unlessDenied);
