@@ -75,6 +75,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
       : outcomeOf(writer, invocation.settings.namespace);
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     writer.wait.assertMirrored();
+    await writer.wait.warn(invocation.io);
   });
 }
 
