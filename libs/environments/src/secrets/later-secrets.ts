@@ -2,16 +2,19 @@ import type { Place } from '@env-cli/access';
 import {
   changeAt,
   type ChangeReader,
+  environmentAt,
   environmentKeyBytes,
   EnvironmentRow,
   readChange,
   readProgress,
   type ReadTables,
+  type Revision,
   toRevision,
   type VariableContent,
   type VariableCursor,
   VariableFinder,
 } from '@env-cli/keyspace';
+import { equalBytes } from '@env-cli/support';
 
 import { followsGap } from './history-gaps.ts';
 
@@ -26,7 +29,7 @@ export const noLaterSecrets: IsLaterSecret = () => false;
  *
  * - `present`: those that exist now. This is enough for a caller that can reveal them.
  * - `recorded`: also those that were deleted or overwritten since. An editor could otherwise delete a secret to read its history.
- * - `possible`: also those that a gap in the history of a copy can contain. This is for a caller without the right `reveal`.
+ * - `possible`: also those that a gap in the history can contain. This is for a caller without the right `reveal`.
  */
 export type SecretSearch = 'present' | 'recorded' | 'possible';
 
@@ -37,6 +40,8 @@ export function laterSecretsAt(tables: ReadTables, place: Place, revision: numbe
 
 /** Changes that one read searches for removed secrets, which takes about 0.1 s. Values beyond them count as secrets in this read. */
 const searchedChangesMax = 50_000;
+/** The cost of rebuilding an earlier state of a source. */
+const changesPerRebuild = 32;
 /** Environments and names of variables that {@link SecretHistory} remembers. */
 const rememberedMax = 100_000;
 
@@ -99,13 +104,15 @@ interface Present {
   readonly row: EnvironmentRow;
   readonly variables: VariableFinder | null;
   searched: Searched | null;
+  /** The variables at the revision from which the history is complete. */
+  first?: { readonly revision: number; readonly variables: VariableFinder | null };
 }
 
 /** Tells which values of earlier revisions a response must treat as secrets. Valid during one read. */
 export class LaterSecrets {
   readonly #tables: ReadTables;
   readonly #history: SecretHistory;
-  readonly #floor: number;
+  readonly #floor: Revision;
   readonly #present = new Map<string, Present | null>();
   readonly #budget = { changes: searchedChangesMax };
 
@@ -125,17 +132,18 @@ export class LaterSecrets {
       if (now !== null && (now.secret || now.changedRevision === changedRevision)) return now.secret;
       if (this.#wasSecret(present, name, revision, revision, search)) return true;
       return this.#someSource(place, variable, (source, part) => {
-        const defined = source.variables?.find(part) ?? null;
+        const defined = source.variables?.find(part.name) ?? null;
         if (defined !== null && (defined.secret || defined.changedRevision <= changedRevision)) return defined.secret;
         // A frozen dependent has also missed the marks between its copy of the value and `revision`.
-        return this.#wasSecret(source, part, Math.max(changedRevision, this.#floor), revision, search);
+        if (this.#wasSecret(source, part.name, Math.max(changedRevision, this.#floor), revision, search)) return true;
+        return search === 'possible' && this.#endedUnseen(source, part, changedRevision);
       });
     };
   }
 
   /** For the variables that a preview derives from this state: whether their origin or one of their parts is a secret in it. */
   inPreview(place: Place): IsLaterSecret {
-    return (variable) => this.#someSource(place, variable, ({ variables }, part) => variables?.find(part)?.secret === true);
+    return (variable) => this.#someSource(place, variable, ({ variables }, part) => variables?.find(part.name)?.secret === true);
   }
 
   /** Whether a secret ended after the revision `secretsAfter`, or can have ended in a gap after `gapsAfter`, which is not lower. */
@@ -147,13 +155,27 @@ export class LaterSecrets {
     return from > secretsAfter || (secretUntil.get(name) ?? 0) > secretsAfter || (search === 'possible' && gapUntil > gapsAfter);
   }
 
+  /** Whether a source lost a value after the revision `copied`, in a gap or in compacted changes. Call it after a search. */
+  #endedUnseen(source: Present, part: VariableContent, copied: number): boolean {
+    const { row, searched } = source;
+    const revision = toRevision(Math.max(this.#floor, searched!.gapUntil));
+    if (revision <= copied) return false;
+    if (source.first?.revision !== revision) {
+      if ((this.#budget.changes -= changesPerRebuild) < 0) return true;
+      const state = environmentAt(this.#tables, row.namespace, row.name, row, revision, this.#floor);
+      source.first = { revision, variables: state && new VariableFinder(state) };
+    }
+    const kept = source.first.variables?.find(part.name)?.variable();
+    return kept === undefined || !equalBytes(kept.hash ?? kept.value.bytes, part.hash ?? part.value.bytes);
+  }
+
   #someSource(
     { namespace, name }: Place,
     variable: VariableCursor,
-    isSecret: (source: Present, part: string) => boolean,
+    isSecret: (source: Present, part: VariableContent) => boolean,
   ): boolean {
     if (variable.origin === '') return false;
-    for (const [environment, part] of sourcesOf(variable, name)) {
+    for (const [environment, part] of sourcesOf(variable.variable(), name)) {
       const source = this.#presentOf({ namespace, name: environment });
       if (source !== null && isSecret(source, part)) return true;
     }
@@ -173,15 +195,12 @@ export class LaterSecrets {
 }
 
 /** The variables from which a value was derived. A part counts in the environment that defines it, and in the one that has it. */
-function* sourcesOf(
-  { name, details }: Pick<VariableContent, 'name' | 'details'>,
-  owner: string,
-): Iterable<readonly [environment: string, variable: string]> {
-  const { origin, template } = details!;
-  if (origin !== owner) yield [origin, name];
+function* sourcesOf(variable: VariableContent, owner: string): Iterable<readonly [environment: string, part: VariableContent]> {
+  const { origin, template } = variable.details!;
+  if (origin !== owner) yield [origin, variable];
   for (const [at, part] of template?.parts.entries() ?? []) {
     const environment = template!.references[at]!.environment || owner;
-    yield [environment, part.name];
+    yield [environment, part];
     yield* sourcesOf(part, environment);
   }
 }

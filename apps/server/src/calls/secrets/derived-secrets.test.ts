@@ -1,4 +1,4 @@
-import { Environments, View } from '@env-cli/wire';
+import { Cluster, Environments, View } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { grantOf } from '../../testing/access-rules.ts';
@@ -76,6 +76,17 @@ test('a secret that began and ended while a dependent was frozen is hidden in it
   const revision = await api.write('root', unsetOperation('base', 'KEY'));
   await api.write('root', ...childOperations(name));
   expect(await readsWith(value, 'ed', revision)).toEqual([]);
+});
+
+test('a compaction of the mark that a frozen dependent missed shows no secret, and hides no other value', async () => {
+  await api.write('root', ...inherit);
+  await api.write('root', revokeOperation('base', ''));
+  await api.write('root', mark);
+  const revision = await api.write('root', unsetOperation('base', 'KEY'));
+  await api.write('root', unsetOperation('base', 'LEVEL'), ...childOperations(name));
+  await api.calls.call(Cluster.method.compact, { revision }, 'root');
+  const { environment } = await api.calls.call(method.get, { name, options: { revision } }, 'ed');
+  expect(environment!.variables.map((variable) => variable.value)).toEqual([undefined, 'plain-level']);
 });
 
 test('a watch gets the plain override of an inherited value that became a secret', async () => {
