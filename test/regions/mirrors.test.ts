@@ -73,6 +73,27 @@ test('after a planned move, the new home delivers the pending changes and deleti
   expect([valueOf('changed'), valueOf('same')]).toEqual(['second', 'first']);
 }, 600_000);
 
+test('the command line reports a mirror that a move has stopped, until it delivers the copy', async () => {
+  const directory = `${target}-plain`;
+  const rotate = (region: string, value: string) =>
+    cli(region, 'set', 'p/a', '--secret', `KEY=${value}`, '--create', '--wait', 'mirrored');
+  await federation.client('eu').regions.setPlacement('p/');
+  await federation.settled('p/', 'eu');
+  await cli('eu', 'mirror', 'create', 'plain', '--file', directory, '--format', 'dotenv', '--prefix', 'p/');
+  await rotate('eu', 'one');
+  expect(await cli('eu', 'placement', 'move', 'p/', '--to', 'us')).toMatch(/have stopped.*: plain\./);
+  const failure = { code: 1, stderr: expect.stringContaining('env-cli mirror update plain --copies') };
+  for (const region of ['eu', 'us']) await expect(rotate(region, region)).rejects.toMatchObject(failure);
+  await expect(cli('eu', 'mirror', 'wait', 'plain')).rejects.toMatchObject(failure);
+  expect(await cli('eu', 'mirror', 'list')).toContain('1 abandoned');
+  expect(await cli('eu', 'mirror', 'status', 'plain')).toContain('1 environment abandoned');
+  expect(await cli('eu', 'cluster', 'alarms')).toContain('mirror-abandoned');
+  await cli('eu', 'mirror', 'update', 'plain', '--copies');
+  await rotate('eu', 'two');
+  expect(readFileSync(join(directory, 'p/a.env'), 'utf8')).toContain('two');
+  await cli('eu', 'mirror', 'delete', 'plain', '--abandon');
+}, 600_000);
+
 test('after a forced move, the earlier home cannot overwrite the target, and delivers again when the home returns', async () => {
   federation.cut('us');
   await set('us', 'changed', 'lost');

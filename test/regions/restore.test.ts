@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -84,9 +84,11 @@ test('a home that is restored from an older backup rejoins with all writes that 
   const cluster = federation.cluster('eu');
   const [backup, directory] = [join(federation.directory, 'eu.backup'), join(federation.directory, 'target')];
   await eu.mirrors.create({ name: 'files', target: { provider: 'file', directory, format: 'json' } });
+  const atTarget = (): unknown =>
+    ['a', 'c'].map((name): unknown => JSON.parse(readFileSync(join(directory, 'shop', `${name}.json`), 'utf8')));
   const mirrored = async (): Promise<unknown> => {
     expect(await eu.mirrors.wait({ timeoutMs: waitMs })).toMatchObject({ behind: [] });
-    return ['a', 'c'].map((name): unknown => JSON.parse(readFileSync(join(directory, 'shop', `${name}.json`), 'utf8')));
+    return atTarget();
   };
   await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'backup', backup, '-e', cluster.addresses, '--timeout', '2m']);
   expect(withDecompressedRows(readFileSync(backup)).includes(lostSecret)).toBe(false);
@@ -105,7 +107,9 @@ test('a home that is restored from an older backup rejoins with all writes that 
   eu = await federation.connect('eu');
   await set('local', 'accepted');
   await expect(set('shop/a', 'refused')).rejects.toThrow(/rejoin/);
-  expect(await mirrored()).toEqual(files);
+  await until(() => existsSync(join(directory, 'local.json')), waitMs);
+  expect(await eu.mirrors.wait({ timeoutMs: 1_000 })).toMatchObject({ behind: ['files'] });
+  expect(atTarget()).toEqual(files);
 
   await eu.regions.rejoin();
   expect(await valuesIn(eu)).toEqual(newer);

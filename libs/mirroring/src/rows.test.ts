@@ -87,6 +87,13 @@ describe('rows are unchanged after encoding and decoding', () => {
     expect(decodeMirror('default', encodeMirror(mirror))).toEqual(mirror);
   });
 
+  test('a mirror with custody has format 2, with these fields after its definition', () => {
+    const custody = { abandonedCount: 3, hasForgotten: true, fencedEpoch: 4, takenEpoch: 5, takenMs: 6 };
+    const bytes = encodeMirror({ ...mirror, custody });
+    expect(hexOf(bytes)).toBe(`02${hexOf(encodeMirror(mirror)).slice(2)}0301040506`);
+    expect(decodeMirror('default', bytes)).toEqual({ ...mirror, custody });
+  });
+
   test('an outbox row keeps the time of its first revision', () => {
     const row = { kind: 'withdraw', revision: 300, firstRevision: 299, sinceMs: 1_700_000_000_000, enqueuedIndex: 1000 };
     expect(readOutboxRow(tables, 70000, 'a/b')).toEqual(row);

@@ -239,7 +239,11 @@ async function push({ mirrors }: SyncCalls, mirror: string, options: Options): P
 
 function deliveredItem(mirror: string, delivery: EnvironmentDelivery, isPaused: boolean): CloudSyncItem {
   const { environment, state } = delivery;
-  const unfinished = isDeadLetter(delivery) ? 'failed' : 'pending';
+  // Nothing is pending for an abandoned or frozen environment.
+  const unfinished =
+    isDeadLetter(delivery) || (state !== 'pending' && delivery.pendingRevision === 0 && delivery.nextAttemptTime === null)
+      ? 'failed'
+      : 'pending';
   const outcome = state === 'synced' ? 'delivered' : unfinished;
   const error = outcome === 'pending' && isPaused ? 'the mirror is paused' : delivery.error;
   return { place: { mirror }, environment, outcome, variables: [], error, reason: null };

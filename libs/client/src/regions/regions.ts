@@ -173,7 +173,8 @@ export class Regions {
       lostRegions: [...(options.lostRegions ?? [])],
       ...(force !== undefined && { forceReason: force }),
     };
-    return answerOf(await this.#change(method.movePlacement, request, options));
+    const { stoppedMirrors, ...response } = await this.#change(method.movePlacement, request, options);
+    return { ...answerOf(response), ...(stoppedMirrors.length > 0 && { stoppedMirrors }) };
   }
 
   /** Lets the delayed copies take all changes up to now. Later changes are delayed again. */

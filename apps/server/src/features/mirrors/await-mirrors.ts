@@ -1,4 +1,4 @@
-import { deliveryFactsOf, linkLists, readLinkList } from '@env-cli/environments';
+import { deliveryFactsOf } from '@env-cli/environments';
 import {
   type DeliveryFacts,
   type DeliveryVerdict,
@@ -65,12 +65,12 @@ export async function awaitMirrors(
   const waiting = { ...afterCommit(context), deadline: Math.max(context.deadline, untilMs + marginMs) };
   const read = <T>(work: (snapshot: Snapshot) => T): Promise<T> =>
     services.reads.readLocal(waiting, { freshness: { kind: 'any' }, appliedIndex }, work);
-  // The result of a write does not show the dependents of an earlier attempt, or those that were frozen before.
+  // The result of a write does not show the dependents of an earlier attempt, or those that were stale before.
   const hasNoDependents =
     done.changed &&
     !done.replayed &&
     done.dependents === undefined &&
-    (await read(({ tables }) => readLinkList(tables, linkLists.frozen(namespace), '', 1).length === 0));
+    !(await read(({ tables }) => hasStaleDependents(deliveryFactsOf(tables), namespace)));
   const dependents = new DependentDeliveries(namespace, hasNoDependents ? [] : environments, revision);
   const wait = { namespace, names: awaited.names, environments, dependents, revision, isForwarded, expedite };
   const [seen, elsewhere] = await Promise.all([
@@ -90,6 +90,11 @@ export async function awaitMirrors(
     mirrorsBehind: [...new Set([...seen.behind, ...seen.unknown, ...elsewhere.flatMap(({ mirror }) => mirror || [])])].toSorted(),
     mirrorsStuck: stuck,
   };
+}
+
+/** Whether any dependent is frozen, or waits for its new home. */
+function hasStaleDependents(facts: DeliveryFacts, namespace: string): boolean {
+  return facts.frozenNames(namespace, '', 1).length > 0 || facts.hasPendingDependents(namespace, '', 0);
 }
 
 interface Wait {

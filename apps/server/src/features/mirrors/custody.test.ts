@@ -3,10 +3,20 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { moveHome, removePlacement, setPlacement } from '@env-cli/federation';
+import { removePlacement, setPlacement } from '@env-cli/federation';
 import { allPlaced, type Holding } from '@env-cli/regions';
 import { until } from '@env-cli/support/testing';
-import { AlarmKind, Cluster, DeliveryState, Environments, FileFormat, Mirrors, RegionPolicy, StuckReason } from '@env-cli/wire';
+import {
+  AlarmKind,
+  Cluster,
+  DeliveryState,
+  Environments,
+  FileFormat,
+  Mirrors,
+  RegionPolicy,
+  Regions,
+  StuckReason,
+} from '@env-cli/wire';
 import { afterEach, expect, test } from '@jest/globals';
 
 import type { Log } from '../../base/observability/log.ts';
@@ -35,6 +45,7 @@ const faults: unknown[] = [];
 
 const write = ({ client }: TestRegion, value: string, name = 'p/a') =>
   client.call(Environments, 'write', { operations: [setOperation(name, { A: value })], awaitMirrors: {} });
+const move = async (to: string) => (await us.client.call(Regions, 'movePlacement', { ...scope, to })).stoppedMirrors;
 const atTarget = (): string => (JSON.parse(readFileSync(join(directory, 'p/a.json'), 'utf8')) as { A: string }).A;
 const alarms = async () => (await eu.client.call(Cluster, 'alarms', {})).alarms.map(({ kind }) => kind);
 const holds = (region: TestRegion, kind: Holding['kind']) =>
@@ -77,7 +88,7 @@ async function startDelivered(level = 5): Promise<void> {
 
 async function startMoved(level = 5): Promise<void> {
   await startDelivered(level);
-  await moveHome(eu.operation, scope, 'us');
+  expect(await move('us')).toEqual(['files']);
 }
 
 afterEach(async () => {
@@ -110,7 +121,7 @@ test('all reports show the objects that a move has abandoned, whichever region g
 });
 
 test.each([
-  ['the return of the home', () => moveHome(us.operation, scope, 'eu'), 'two'],
+  ['the return of the home', () => move('eu'), 'two'],
   ['a change to copies', () => define(eu, 'update', RegionPolicy.COPIES), 'two'],
   ['forgetting them', () => eu.client.call(Mirrors, 'retry', { ...files, forgetAbandoned: true }), 'one'],
   ['the deletion of the mirror', () => eu.client.call(Mirrors, 'delete', files), 'one'],
@@ -155,12 +166,13 @@ test('at feature level 4 a move stores nothing new and writes warn, and at level
 test('a mirror that follows the home counts as abandoned until the home has it too', async () => {
   await start();
   await define(eu, 'create', RegionPolicy.FOLLOW_HOME);
-  await moveHome(eu.operation, scope, 'us');
+  expect(await move('us')).toEqual(['files']);
   expect(await write(eu, 'two')).toMatchObject(stuckBy(StuckReason.ABANDONED));
   expect((await eu.client.call(Mirrors, 'wait', {})).standby).toEqual(['files']);
   await define(us, 'create', RegionPolicy.FOLLOW_HOME);
   await us.client.call(Mirrors, 'pause', files);
   expect(await write(eu, 'three')).toMatchObject(stuckBy(StuckReason.PAUSED));
+  expect(await move('eu')).toEqual([]);
 });
 
 test('a fenced mirror ends waits and has an alarm, until it takes its target back from any epoch', async () => {

@@ -25,6 +25,8 @@ export class DependentDeliveries {
   /** A revision at which all dependents were resolved. */
   #resolvedRevision: Revision | null = null;
   #rowsLeft = scanMax;
+  /** Whether dependents were unresolved in the last poll. */
+  #mayRise = false;
 
   constructor(namespace: string, sources: readonly string[], writeRevision: number) {
     this.#lists = sources.map((source) => linkLists.dependents(namespace, source));
@@ -43,15 +45,20 @@ export class DependentDeliveries {
   beginPoll({ tables, progress }: Snapshot): void {
     this.#rowsLeft = scanMax;
     const isPending = (list: string): boolean => (readDue(tables, list)?.sinceRevision ?? Infinity) <= this.#writeRevision;
-    if (!this.isResolved && !this.#lists.some(isPending)) this.#resolvedRevision = progress.revision;
+    if ((!this.isResolved || this.#mayRise) && !this.#lists.some(isPending)) this.#resolvedRevision = progress.revision;
+    this.#mayRise = false;
   }
 
   /** The dependents that a mirror is known to lack. Null if it lacks none. */
   laggingAt(facts: DeliveryFacts, mirror: MirrorRow): readonly string[] | null {
     const { tables } = facts;
     const revision = this.#resolvedRevision;
-    if (revision === null)
+    // A new home resolves its dependents in later revisions.
+    if (revision === null || facts.hasPendingDependents(mirror.namespace, mirror.definition.prefix, 0)) {
+      this.#mayRise = true;
+
       return this.#lists.some((list) => readLinkList(tables, list + mirror.definition.prefix, '', 1).length > 0) ? [] : null;
+    }
     if (this.#lists.length === 0 || isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
     const scan = this.#scans.get(mirror.id) ?? {
       lists: this.#lists.map((list) => list + mirror.definition.prefix),

@@ -1,15 +1,18 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { deliveryFactsOf } from '@env-cli/environments';
 import { moveHome, removePlacement, setPlacement, takeHome } from '@env-cli/federation';
 import { toRevision } from '@env-cli/keyspace';
-import { type MirrorRow, readMirror, readOutbox, synced } from '@env-cli/mirroring';
+import { deliveryVerdict, type MirrorRow, mirrorVerdict, readMirror, readOutbox, synced } from '@env-cli/mirroring';
 import type { DeliverySnapshot, MirrorRecord } from '@env-cli/outbox';
 import { allPlaced, type Holding } from '@env-cli/regions';
 import { until } from '@env-cli/support/testing';
 import { Environments, type Mirror, Mirrors, RegionPolicy } from '@env-cli/wire';
 
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
+import { childOperations, grantOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { type TestRegion, TestRegions } from '../../testing/test-regions.ts';
+import { DueWorker } from '../environments/due-worker.ts';
 import { MemberImportSink } from './import-sink.ts';
 import { MemberOutboxSource } from './outbox-source.ts';
 import { MemberReportSink } from './report-sink.ts';
@@ -157,6 +160,27 @@ test('a mirror follows one placement until its deletion, also after an update by
   await expect(define(eu, 'update', 'other', RegionPolicy.FOLLOW_HOME)).rejects.toThrow(/cannot change to or from/);
   await expect(define(eu, 'update', 'fixed', RegionPolicy.UNSPECIFIED, 'other/')).rejects.toThrow(/must stay in the placement/);
   expect((await define(eu, 'update', 'fixed', RegionPolicy.UNSPECIFIED, 'fixed/a')).regions).toBe(RegionPolicy.FOLLOW_HOME);
+});
+
+test('a dependent is not delivered before its new home has resolved it', async () => {
+  await place('linked');
+  const operations = [
+    setOperation('linked/base', {}),
+    grantOperation('linked/base', 'linked/'),
+    ...childOperations('linked/a', 'linked/base'),
+  ];
+  await eu.client.call(Environments, 'write', { operations });
+  await define(us, 'create', 'linked', RegionPolicy.HOME, 'linked/a');
+  await moveHome(eu.operation, scopeOf('linked'), 'us');
+  await pending(us, 'linked');
+  await report(us, 'linked', 'delivered');
+  const verdicts = (): string[] => {
+    const [facts, mirror] = [deliveryFactsOf(us.member.tables), rowOf(us, 'linked')];
+    return [deliveryVerdict(facts, mirror, 'linked/a', 1), mirrorVerdict(facts, mirror, 1, 10)];
+  };
+  expect(verdicts()).toEqual(['pending', 'pending']);
+  await new DueWorker(us.member, plainSecrets, { warn: () => undefined }).run();
+  expect(verdicts()).toEqual(['delivered', 'delivered']);
 });
 
 test('a home that was forced without a complete copy leaves the keys of the missing environments', async () => {

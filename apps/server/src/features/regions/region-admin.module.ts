@@ -2,6 +2,7 @@ import { Module } from '@nestjs/common';
 
 import { service, token } from '../../base/providers.ts';
 import { REGION } from '../../calls/regions/region.ts';
+import { MirrorsModule } from '../mirrors/mirrors.module.ts';
 import { PlacementsController } from './admin/placements.controller.ts';
 import { RegionOperations } from './admin/region-operations.ts';
 import { RegionsController } from './admin/regions.controller.ts';
@@ -10,6 +11,7 @@ import { RegionMetrics } from './status/region-metrics.ts';
 
 /** The API and the metrics with which administrators run a federation. */
 @Module({
+  imports: [MirrorsModule],
   controllers: [RegionsController, PlacementsController, ConflictsController],
   providers: [
     RegionOperations,

@@ -36,6 +36,7 @@ import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { RegionCalls } from '../../../calls/regions/region-calls.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
+import { MIRROR_WAITS, type WaitServices } from '../../mirrors/wait.ts';
 import { quickSurvey } from '../status/federation-view.ts';
 import { placementMessage } from '../status/placement-messages.ts';
 import { placementRequestOf, scopeOf, withDefaultCopies } from './placement-requests.ts';
@@ -50,6 +51,7 @@ export class PlacementsController {
   constructor(
     @Inject(RegionOperations) private readonly operations: RegionOperations,
     @Inject(OPTIONS) private readonly options: OptionValues,
+    @Inject(MIRROR_WAITS) private readonly mirrors: WaitServices,
     @Inject(RegionCalls) regionCalls: RegionCalls,
   ) {
     regionCalls.accept(method.setPlacement, (request, context) => this.setPlacement(request, context));
@@ -105,9 +107,15 @@ export class PlacementsController {
       if (isForced && spread !== undefined) return this.#forceSlots(request, context, operation, to);
       if (request.lostRegions.length > 0) throw invalid('lost_regions', 'needs a forced move of a spread placement');
       if (to !== null) return this.operations.forward(context, method.movePlacement, request, to);
+      const { reads, otherRegions: others } = this.mirrors;
+      const { placement } = requirePlacement(federation, scope);
+      const need = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
+      const stoppedMirrors = isForced
+        ? []
+        : await others.stoppedByMove((work) => reads.readLocal(context, need, work), federation, placement, target);
       if (isForced) await takeHome(operation, { ...scope, acceptsIncomplete: request.acceptIncomplete });
       else await moveHome(operation, scope, target.name);
-      return present(operation, scope);
+      return { ...(await present(operation, scope)), stoppedMirrors };
     });
   }
 
