@@ -144,13 +144,13 @@ function exitWith(log: Log, reason: ExitReason, message: string | null): void {
 
 async function restore(args: readonly string[]): Promise<void> {
   await isAccepted(async () => {
-    const { from, access, rest } = readRestoreArgs(args);
+    const { from, access, isDrill, rest } = readRestoreArgs(args);
     const given = optionsOf(rest);
     if (given === null) return;
     if (given.action !== 'run') return runAction(given);
     if (from === null) throw new StartRefused('options', 'restore needs --from FILE, a file that env-cli backup created');
     const { runRestore } = await import('./subcommands/restore/restore-program.ts');
-    await runRestore(from, given.values, process.stdout, access);
+    await runRestore(from, given.values, process.stdout, { access, isDrill });
   });
 }
 

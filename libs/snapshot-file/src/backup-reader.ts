@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { type StateCheckResult, StateCheck } from '@env-cli/keyspace';
+import { type Row, type StateCheckResult, StateCheck } from '@env-cli/keyspace';
 import { BrokenInvariant, equalBytes, hexOf, MalformedBytes, shellWord } from '@env-cli/support';
 
 import type { BackupMark, SnapshotRow } from './block.ts';
@@ -16,6 +16,8 @@ export type BackupRefusalCode =
   | 'access-unstated'
   /** The backup is of a region, and the certificate of the member does not allow its content. */
   | 'region-certificate'
+  /** The given master key is not that of the backup. */
+  | 'master-key-wrong'
   /** The file is truncated or corrupted. */
   | 'backup-damaged'
   /**
@@ -160,10 +162,11 @@ export class BackupReader {
   }
 }
 
-/** Checks a backup completely: all checksums, and the state hashes of its rows. Changes nothing. */
+/** Checks a backup completely: all checksums, and the state hashes of its rows. Changes nothing. `onMeta` receives the rows of `meta`. */
 export async function checkBackup(
   path: string,
   progress: (readBytes: number, sizeBytes: number) => void = () => undefined,
+  onMeta?: (rows: readonly Row[]) => void,
 ): Promise<BackupFacts> {
   const reader = await BackupReader.open(path);
   try {
@@ -175,6 +178,7 @@ export async function checkBackup(
       progress(reader.readBytes, reader.sizeBytes);
     }
     progress(reader.readBytes, reader.sizeBytes);
+    reader.decodeRows(() => onMeta?.(whole.meta));
     return reader.factsOf(reader.decodeRows(() => whole.end()));
   } finally {
     await reader.close();

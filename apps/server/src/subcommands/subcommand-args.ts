@@ -12,14 +12,23 @@ export const accessCommand = 'access';
 export function readRestoreArgs(args: readonly string[]): {
   readonly from: string | null;
   readonly access: RestoredAccess | null;
+  readonly isDrill: boolean;
   readonly rest: readonly string[];
 } {
-  const { values, rest } = takeFlags(args, {
-    '--from': 'the backup file that env-cli backup created',
-    '--access': 'keep',
-    '--access-admin': 'the name in the client certificate of the only administrator',
-  });
-  return { from: values['--from'] ?? null, access: accessOf(values['--access'], values['--access-admin']), rest };
+  const { values, rest } = takeFlags(
+    args.filter((arg) => arg !== '--drill'),
+    {
+      '--from': 'the backup file that env-cli backup created',
+      '--access': 'keep',
+      '--access-admin': 'the name in the client certificate of the only administrator',
+    },
+  );
+  return {
+    from: values['--from'] ?? null,
+    access: accessOf(values['--access'], values['--access-admin']),
+    isDrill: args.includes('--drill'),
+    rest,
+  };
 }
 
 function accessOf(kept: string | undefined, name: string | undefined): RestoredAccess | null {

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 
 import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import type { GrantInput } from '@env-cli/access';
+import { masterKeyFile } from '@env-cli/encryption';
 import { type Change, Environments, type OperationSchema, View, WatchRequestSchema, WatchResponseSchema } from '@env-cli/wire';
 
 import { type AuditedEvent, noAudit } from '../calls/audit/audit.ts';
 import { Refused } from '../calls/errors/refusal.ts';
 import { Keyring } from '../calls/secrets/keyring.ts';
-import { masterKeyFile } from '../calls/secrets/master-key.ts';
 import { switchAccessOn } from './access-rules.ts';
 import { FakeMember } from './fake-member.ts';
 import { InProcessApi } from './in-process-calls.ts';

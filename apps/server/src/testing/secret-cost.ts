@@ -1,9 +1,9 @@
 import { createSecretKey, randomBytes } from 'node:crypto';
 
-import { cipherNames } from '../base/options/cipher-names.ts';
-import { loadCipher } from '../calls/secrets/cipher.ts';
+import { cipherNames, openValue, sealValue } from '@env-cli/encryption';
+
+import { loadCipher } from '../calls/secrets/fast-cipher.ts';
 import { keyedHash } from '../calls/secrets/keyed-hash.ts';
-import { openValue, sealValue } from '../calls/secrets/sealing.ts';
 
 /**
  * Measures the processor time of secrets compared to plain variables. Run it with `npx node --conditions=@env-cli/source

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { BackupFlags } from './backup.ts';
+import type { VerifyFlags } from './verify.ts';
 
 /** Registers `env-cli backup` and `env-cli backup verify`. */
 export function addBackupVerbs(program: Command, state: ProgramState): void {
@@ -10,10 +11,14 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   backup.description('Write the whole state of the cluster, with its history, to a file');
   setBackupAction(backup, state, 'env-cli backup');
 
-  const verify = backup.command('verify <file>').description('Check a backup completely, and show its properties');
-  addExamples(addOutputOption(verify), ['env-cli backup verify monday.backup']);
-  setAction(verify, state, async (invocation, { one }) => {
-    await (await import('./backup.ts')).verify(invocation, one(0));
+  const verify = backup.command('verify <file>').description('Check a backup, and show its properties and its master key');
+  verify.option('--master-key-file <file>', 'also decrypt the secrets with a master key in this file');
+  addExamples(addOutputOption(verify), [
+    'env-cli backup verify monday.backup',
+    'env-cli backup verify monday.backup --master-key-file master.key',
+  ]);
+  setAction<VerifyFlags>(verify, state, async (invocation, { one }, flags) => {
+    await (await import('./verify.ts')).verify(invocation, one(0), flags);
   });
 }
 

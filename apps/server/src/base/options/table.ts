@@ -1,5 +1,6 @@
+import { cipherNames } from '@env-cli/encryption';
+
 import { token } from '../providers.ts';
-import { cipherNames } from './cipher-names.ts';
 import {
   hostName,
   optionalPath,

@@ -1,9 +1,9 @@
+import { masterKeyFile, MasterKeyProblem } from '@env-cli/encryption';
 import { hexOf } from '@env-cli/support';
 
 import type { OptionValues } from '../../base/options/table.ts';
 import { Refused } from '../errors/refusal.ts';
 import { type HeldKeyring, isRecoveryKey } from './key-holders.ts';
-import { masterKeyFile, MasterKeyProblem } from './master-key.ts';
 
 const command = 'a key command';
 const recoveryKey = 'a recovery key';

@@ -1,14 +1,12 @@
+import { type CipherName, createKey, dataKeyPurpose, hashKeyPurpose, type MasterKey } from '@env-cli/encryption';
 import { type CommandBody, positionOf } from '@env-cli/environments';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
-import type { CipherName } from '../../base/options/cipher-names.ts';
 import type { Member } from '../../member/member.ts';
 import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
 import { type KeyHolders, KeyHoldersAway } from './key-holders.ts';
 import { localReadNeed, proposeKeyringCommand, readHeldKeyring } from './keyring-proposals.ts';
-import type { MasterKey } from './master-key.ts';
-import { createKey, dataKeyPurpose, hashKeyPurpose } from './unwrapped-key.ts';
 import type { MasterKeySources } from './usable-master-keys.ts';
 
 const levelRetryMs = 5_000;

@@ -1,8 +1,7 @@
 import { getFips } from 'node:crypto';
 
+import type { CipherName } from '@env-cli/encryption';
 import { ciphersLevel } from '@env-cli/environments';
-
-import type { CipherName } from '../../base/options/cipher-names.ts';
 
 export interface CipherChoice {
   /** The cipher of new data keys. Defaults to `auto`. */

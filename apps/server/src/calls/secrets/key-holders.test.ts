@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { masterKeyFile, type MasterKeySource, noLocalMasterKeys } from '@env-cli/encryption';
 import { readKeyHolders, readKeyring } from '@env-cli/environments';
 import { TargetError } from '@env-cli/outbox';
 import type { KeyService } from '@env-cli/provider-common';
@@ -15,7 +16,6 @@ import { type CallFailed, TestClient, TestServer } from '../../testing/test-serv
 import { KeyHolderChecks } from './key-holder-checks.ts';
 import { KeyHolders } from './key-holders.ts';
 import { Keyring } from './keyring.ts';
-import { masterKeyFile, type MasterKeySource, noLocalMasterKeys } from './master-key.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const nameOf = (id: string): string => `aws:arn:aws:kms:eu-west-1:111122223333:key/${id}`;

@@ -1,14 +1,13 @@
 import { type KeyObject, randomBytes } from 'node:crypto';
 
+import { keyBytes, masterKeyOf, MasterKeyProblem, type OpenMasterKey } from '@env-cli/encryption';
 import type { KeyHolder, KeyringRow } from '@env-cli/environments';
 import type { KeyService } from '@env-cli/provider-common';
 import { TargetError } from '@env-cli/outbox';
 import { equalBytes, hexOf } from '@env-cli/support';
 
 import { Refused } from '../errors/refusal.ts';
-import { masterKeyOf, MasterKeyProblem, type OpenMasterKey } from './master-key.ts';
 import { isWrappedFor, recoveryPublicKeyOf, unwrapWithRecovery, wrapForRecovery } from './recovery-key.ts';
-import { keyBytes } from './sealing.ts';
 
 /** The keyring in the state, and the holders of its master key. */
 export interface HeldKeyring extends KeyringRow {

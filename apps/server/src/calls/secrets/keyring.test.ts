@@ -3,19 +3,18 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { cipherNames, masterKeyFile } from '@env-cli/encryption';
 import { type CommandBody, readKeyring } from '@env-cli/environments';
 import { readLive, type ReadTables, tableNames } from '@env-cli/keyspace';
 import { until } from '@env-cli/support/testing';
 import { Cluster, Environments, VariableType, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
-import { cipherNames } from '../../base/options/cipher-names.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { CallFailed, TestServer, TestClient } from '../../testing/test-server.ts';
 import { Keyring, type KeyringOptions } from './keyring.ts';
 import { proposeKeyringCommand } from './keyring-proposals.ts';
-import { masterKeyFile } from './master-key.ts';
 import { Resealer } from './resealer.ts';
 import { lockedSecrets } from './secrets.ts';
 

@@ -2,6 +2,20 @@ import type { KeyObject } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import {
+  type CipherName,
+  createKey,
+  dataKeyPurpose,
+  hashKeyPurpose,
+  type MasterKey,
+  MasterKeyProblem,
+  openValue,
+  rewrapKey,
+  sealingSeedOf,
+  sealValue,
+  type UnwrappedKey,
+  unwrapWithAny,
+} from '@env-cli/encryption';
+import {
   type CommandBody,
   type DataKey,
   type KeyHolder,
@@ -13,13 +27,13 @@ import { readProgress, type Variable, type VariableValue } from '@env-cli/keyspa
 import { assert, equalBytes, hexOf } from '@env-cli/support';
 
 import type { Log } from '../../base/observability/log.ts';
-import type { CipherName } from '../../base/options/cipher-names.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 import { framesOf } from '../errors/faults.ts';
 import { invalid, Refused } from '../errors/refusal.ts';
 import { bootstrapKeyring } from './bootstrap-keyring.ts';
 import { type CipherChoice, cipherOfNewKey } from './cipher-choice.ts';
 import { DecryptedValueCache } from './decrypted-values.ts';
+import { loadCipher } from './fast-cipher.ts';
 import { type HeldKeyring, type KeyHolders, KeyHoldersAway, requestOf, type RequestedHolder } from './key-holders.ts';
 import {
   type KeyChangeProposer,
@@ -28,10 +42,7 @@ import {
   readHeldKeyring,
   readLocalKeyring,
 } from './keyring-proposals.ts';
-import { type MasterKey, MasterKeyProblem } from './master-key.ts';
-import { openValue, sealingSeedOf, sealValue } from './sealing.ts';
 import type { SecretPlace, Secrets } from './secrets.ts';
-import { dataKeyPurpose, hashKeyPurpose, createKey, unwrapWithAny, type UnwrappedKey, rewrapKey } from './unwrapped-key.ts';
 import { mastersOf, type MasterKeySources, wrongMasterKey } from './usable-master-keys.ts';
 
 export interface KeyringOptions extends MasterKeySources, CipherChoice {
@@ -503,7 +514,7 @@ export class Keyring implements Secrets {
     for (const wrapped of row.dataKeys) {
       const known = this.#dataKeys.get(wrapped.id);
       if (known !== undefined && equalBytes(known.wrapped.wrapped, wrapped.wrapped)) continue;
-      const opened = await unwrapWithAny(masters, dataKeyPurpose(wrapped.id), wrapped);
+      const opened = await unwrapWithAny(masters, dataKeyPurpose(wrapped.id), wrapped, loadCipher);
       if (opened !== null) {
         this.#dataKeys.set(wrapped.id, opened);
         // Keys that existed when this member started need no activation delay.

@@ -1,10 +1,3 @@
-import { hexOf } from '@env-cli/support';
-import { keyServiceProblem, openKeyService } from '@env-cli/provider-registry';
-
-import { StartRefused } from '../../base/options/exit-codes.ts';
-import { providerSettingsOf } from '../../base/options/provider-settings.ts';
-import type { OptionValues } from '../../base/options/table.ts';
-import { KeyHolders } from './key-holders.ts';
 import {
   masterKeyCommand,
   masterKeyFile,
@@ -12,7 +5,14 @@ import {
   type MasterKeySource,
   noLocalMasterKeys,
   readRecoveryKey,
-} from './master-key.ts';
+} from '@env-cli/encryption';
+import { hexOf } from '@env-cli/support';
+import { keyServiceProblem, openKeyService } from '@env-cli/provider-registry';
+
+import { StartRefused } from '../../base/options/exit-codes.ts';
+import { providerSettingsOf } from '../../base/options/provider-settings.ts';
+import type { OptionValues } from '../../base/options/table.ts';
+import { KeyHolders } from './key-holders.ts';
 import { recoveryKeyOf } from './recovery-key.ts';
 import type { MasterKeySources } from './usable-master-keys.ts';
 

@@ -8,9 +8,8 @@ import {
   type KeyObject,
 } from 'node:crypto';
 
+import { keyBytes, unwrapKey, wrapKey } from '@env-cli/encryption';
 import { equalBytes } from '@env-cli/support';
-
-import { keyBytes, unwrapKey, wrapKey } from './sealing.ts';
 
 /**
  * A recovery key is an X25519 key pair. The cluster knows only the public key, so that it can wrap each new master key for it. The

@@ -1,3 +1,4 @@
+import { originOf } from '@env-cli/encryption';
 import { type ResealedValue, sealIdOf } from '@env-cli/environments';
 import {
   type EnvironmentReader,
@@ -16,7 +17,7 @@ import { Refused } from '../errors/refusal.ts';
 import { keyedHash } from './keyed-hash.ts';
 import type { Keyring } from './keyring.ts';
 import { localReadNeed, proposeKeyringCommand } from './keyring-proposals.ts';
-import { originOf, type SecretPlace } from './secrets.ts';
+import type { SecretPlace } from './secrets.ts';
 
 /** Number of values and environments in one command. They fit into a log entry regardless of their size. */
 const valuesAtOnce = 100;

@@ -1,6 +1,7 @@
 import { createSecretKey } from 'node:crypto';
 
 import { create } from '@bufbuild/protobuf';
+import { sealingSeedOf } from '@env-cli/encryption';
 import { CompareSecretsRequestSchema } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 
@@ -8,7 +9,6 @@ import { candidateValuesOf } from '../../features/environments/secret-comparison
 import { FakeMember } from '../../testing/fake-member.ts';
 import type { Keyring } from './keyring.ts';
 import { SealedValues } from './sealed-values.ts';
-import { sealingSeedOf } from './sealing.ts';
 import { SealingKeys } from './sealing-keys.ts';
 
 const seed = sealingSeedOf({ hashKey: createSecretKey(Buffer.alloc(32, 1)), dataKey: createSecretKey(Buffer.alloc(32, 2)) });

@@ -1,10 +1,9 @@
 import { createSecretKey, randomBytes } from 'node:crypto';
 
+import { builtInCipher, cipherNames, openValue, sealValue, unwrapKey, wrapKey } from '@env-cli/encryption';
 import { describe, expect, test } from '@jest/globals';
 
-import { cipherNames } from '../../base/options/cipher-names.ts';
-import { builtInCipher, loadCipher } from './cipher.ts';
-import { openValue, sealValue, unwrapKey, wrapKey } from './sealing.ts';
+import { loadCipher } from './fast-cipher.ts';
 
 const key = createSecretKey(randomBytes(32));
 const place = { namespace: 'default', environment: 'payments/prod', variable: 'KEY' };

@@ -1,5 +1,6 @@
 import { createSecretKey, type KeyObject } from 'node:crypto';
 
+import { originOf, type SecretPlace } from '@env-cli/encryption';
 import { filledTemplate, readKeyring } from '@env-cli/environments';
 import {
   readClusterIdentity,
@@ -13,12 +14,7 @@ import {
 import { token } from '../../base/providers.ts';
 import { Refused } from '../errors/refusal.ts';
 
-/** The variable that a value belongs to. A value that was encrypted for one variable does not decrypt for another. */
-export interface SecretPlace {
-  readonly namespace: string;
-  readonly environment: string;
-  readonly variable: string;
-}
+export type { SecretPlace };
 
 /**
  * Encrypts and decrypts secrets, and all other values that were not declared as not secret. This runs on the API thread. Other
@@ -79,14 +75,6 @@ export function storedTextOf(secrets: Secrets, place: Omit<SecretPlace, 'variabl
   return !variable.secret && variable.value.kind === 'plain'
     ? variable.value.bytes
     : secrets.open(originOf(place, variable), variable);
-}
-
-/** The variable for which a value of an environment is sealed. */
-export function originOf(
-  { namespace, environment }: Omit<SecretPlace, 'variable'>,
-  { name, details }: VariableContent,
-): SecretPlace {
-  return { namespace, environment: details?.origin || environment, variable: name };
 }
 
 /** Stores secrets in plain text, for clusters that were started with `--plain-secrets`. */

@@ -1,7 +1,7 @@
+import { type MasterKey, MasterKeyProblem, type MasterKeySource } from '@env-cli/encryption';
 import { hexOf } from '@env-cli/support';
 
 import { type HeldKeyring, type KeyHolders, KeyHoldersAway } from './key-holders.ts';
-import { type MasterKey, MasterKeyProblem, type MasterKeySource } from './master-key.ts';
 
 /** The sources of the master keys of a member. */
 export interface MasterKeySources {

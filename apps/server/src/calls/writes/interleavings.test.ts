@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { create } from '@bufbuild/protobuf';
+import { masterKeyFile } from '@env-cli/encryption';
 import { encodeCommand, getEnvironment } from '@env-cli/environments';
 import { variableTypes } from '@env-cli/keyspace';
 import { WriteRequestSchema } from '@env-cli/wire';
@@ -14,7 +15,6 @@ import { FakeMember } from '../../testing/fake-member.ts';
 import type { CallContext } from '../admission/call-context.ts';
 import { AccessControl } from '../rights/access-control.ts';
 import { Keyring } from '../secrets/keyring.ts';
-import { masterKeyFile } from '../secrets/master-key.ts';
 import { Writes } from './writes.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };

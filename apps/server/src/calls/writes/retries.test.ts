@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { masterKeyFile } from '@env-cli/encryption';
 import { positionOf } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import { WriteRequestSchema } from '@env-cli/wire';
@@ -17,7 +18,6 @@ import { Refused } from '../errors/refusal.ts';
 import { internalProposal } from '../requests/internal-proposal.ts';
 import { AccessControl } from '../rights/access-control.ts';
 import { Keyring } from '../secrets/keyring.ts';
-import { masterKeyFile } from '../secrets/master-key.ts';
 import { lockedSecrets, plainSecrets, type Secrets } from '../secrets/secrets.ts';
 import { Writes } from './writes.ts';
 

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { masterKeyFile } from '@env-cli/encryption';
 import { decodeCommand, decodeEntryData } from '@env-cli/environments';
 import { Cluster } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import { Keyring } from '../../calls/secrets/keyring.ts';
-import { masterKeyFile } from '../../calls/secrets/master-key.ts';
 import { changeAccess, grantOf, switchAccessOn } from '../../testing/access-rules.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
 import { InProcessApi } from '../../testing/in-process-calls.ts';

@@ -1,5 +1,6 @@
 import { fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { MasterKeyProblem } from '@env-cli/encryption';
 import { hexOf } from '@env-cli/support';
 import { keyServiceProblem } from '@env-cli/provider-registry';
 import {
@@ -20,7 +21,6 @@ import { defaultNamespace } from '../../calls/requests/requested-names.ts';
 import { isRecoveryKey, type RequestedHolder } from '../../calls/secrets/key-holders.ts';
 import type { Keyring } from '../../calls/secrets/keyring.ts';
 import type { KeyChangeProposer } from '../../calls/secrets/keyring-proposals.ts';
-import { MasterKeyProblem } from '../../calls/secrets/master-key.ts';
 import { KEYRING } from '../../calls/secrets/open-secrets.ts';
 import { Writes } from '../../calls/writes/writes.ts';
 import { MEMBER, type Member } from '../../member/member.ts';

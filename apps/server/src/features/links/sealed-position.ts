@@ -1,11 +1,10 @@
 import { createSecretKey, hkdfSync } from 'node:crypto';
 
+import { builtInCipher, type Cipher, keyBytes, openValue, sealValue } from '@env-cli/encryption';
 import { linkLimits } from '@env-cli/environments';
 import { nonceBytes, readClusterIdentity, type ReadTables } from '@env-cli/keyspace';
 
 import { Refused } from '../../calls/errors/refusal.ts';
-import { builtInCipher, type Cipher } from '../../calls/secrets/cipher.ts';
-import { keyBytes, openValue, sealValue } from '../../calls/secrets/sealing.ts';
 
 const purpose = 'env-cli positions of pages, 1';
 const place = { namespace: '', environment: '', variable: '' } as const;

@@ -12,6 +12,7 @@ import { DataDirectory, DataDirectoryRefused, openState, spool } from '@env-cli/
 import { describeWhere } from '../../../../../test/support/capability.ts';
 import { readOptions } from '../../base/options/read.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
+import { readRestoredMark, restoreBootstrapIdOf } from '../../member/bootstrap/restored-mark.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
 import { setProposal, testDeadline } from '../../member/testing/test-members.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
@@ -295,6 +296,20 @@ function mountsTmpfs(): boolean {
   rmSync(scratch, { recursive: true });
   return mounted;
 }
+
+test('a member of a drill has another bootstrap id than an ordinary member from the same backup', async () => {
+  const ids = [];
+  for (const [name, isDrill] of [
+    ['a', true],
+    ['b', true],
+    ['c', false],
+  ] as const) {
+    await restoreMember({ from: backup, dataDir: join(folder, name), memberId: 1, members, mapBytes, isDrill });
+    ids.push(restoreBootstrapIdOf(readRestoredMark(join(folder, name))!));
+  }
+  expect(ids[0]).toEqual(ids[1]);
+  expect(ids[0]).not.toEqual(ids[2]);
+});
 
 test('a restore on a terminal shows a progress bar and removes it at the end', async () => {
   const options = readOptions({

@@ -1,3 +1,4 @@
+import type { MirrorRow } from '@env-cli/mirroring';
 import { BackupRefused } from '@env-cli/snapshot-file';
 import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
 
@@ -7,7 +8,8 @@ import type { OptionValues } from '../../base/options/table.ts';
 import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
 import { MemberRefused } from '../../member/member-refused.ts';
-import { type RestoredAccess, restoreMember } from './restore-member.ts';
+import { restoreMember, type RestoreMemberOptions } from './restore-member.ts';
+import { checkRestoredKeys } from './restored-keys.ts';
 
 /** Width of the progress bar in characters. */
 const barWidth = 30;
@@ -24,19 +26,24 @@ export async function runRestore(
   from: string,
   options: OptionValues,
   output: ProgramOutput,
-  access: RestoredAccess | null = null,
+  { access = null, isDrill = false }: Pick<RestoreMemberOptions, 'access' | 'isDrill'> = {},
 ): Promise<void> {
   const memberId = options['server.member_id'];
   const dataDir = options['server.data_dir'];
   const members = membersOf(options);
   let percent = -1;
+  let aboutKeys = '';
   try {
-    const { backup, revision, region } = await restoreMember({
+    const { backup, revision, region, mirrors } = await restoreMember({
       from,
       dataDir,
       memberId,
       members,
       access,
+      isDrill,
+      checkKeys: async (keyring, clusterId) => {
+        aboutKeys = `${await checkRestoredKeys(from, keyring, clusterId, options)}\n`;
+      },
       region: regionCertificateOf(options)?.identity ?? null,
       knownCluster: knownClusterOf(options['server.cluster_id']),
       mapBytes: options['storage.map_size'],
@@ -53,13 +60,14 @@ export async function runRestore(
     const rest =
       others.length === 0
         ? 'Start it now.'
-        : `Restore member${others.length === 1 ? '' : 's'} ${others.join(', ')} from the same file with the same --members, and start all members.`;
+        : `Restore member${others.length === 1 ? '' : 's'} ${others.join(', ')} from the same file with the same --members${isDrill ? ' and --drill' : ''}, and start all members.`;
     output.write(
       `member ${memberId} is restored in ${dataDir}: cluster ${backup.clusterId} at revision ${backup.revision}, ` +
         `${backup.environments} environment${backup.environments === 1 ? '' : 's'}. It continues at revision ${revision} with a new epoch. ${rest}\n`,
     );
-    if (region !== null)
-      output.write(`Then run 'env-cli region rejoin' in the region ${region}. Until then, it is the home of no placement.\n`);
+    output.write(aboutKeys + (isDrill ? aboutDrill : aboutTargets(mirrors)));
+    const rejoin = isDrill ? "'env-cli region rejoin --alone' in this drill of" : "'env-cli region rejoin' in";
+    if (region !== null) output.write(`Then run ${rejoin} the region ${region}. Until then, it is the home of no placement.\n`);
   } catch (error) {
     if (percent >= 0) output.write('\r\u001B[2K');
     if (error instanceof StoreFailed)
@@ -67,6 +75,21 @@ export async function runRestore(
     if (refusals.some((refusal) => error instanceof refusal)) throw new StartRefused('data', (error as Error).message);
     throw error;
   }
+}
+
+const aboutDrill =
+  'This is a drill: the cluster never calls a mirror target, a region, a backup directory or an audit receiver.\n';
+
+function aboutTargets(mirrors: readonly MirrorRow[]): string {
+  if (mirrors.length === 0) return '';
+  return [
+    'After its start, the cluster takes these targets from the old cluster, and overwrites them with the values of the backup:',
+    ...mirrors.map(({ namespace, deleting, definition: { name, targetKey, paused } }) => {
+      const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
+      return `  ${JSON.stringify(targetKey)} (mirror ${name} of the namespace ${namespace}${state})`;
+    }),
+    'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
+  ].join('\n');
 }
 
 /** The messages of these errors name the problem and the next step. */

@@ -33,6 +33,7 @@ afterEach(async () => {
 function counted(member: Member): Member {
   return {
     identity: member.identity,
+    isDrill: false,
     stopped: member.stopped,
     pendingProposals: 0,
     view: () => member.view(),

@@ -3,8 +3,8 @@ import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { keyCheckBytes, type WrappedKey } from '@env-cli/environments';
 import { equalBytes } from '@env-cli/support';
 
-import { type CipherName, cipherNames } from '../../base/options/cipher-names.ts';
-import { type Cipher, loadCipher } from './cipher.ts';
+import { type CipherName, cipherNames } from './cipher-names.ts';
+import { builtInCipher, type Cipher } from './cipher.ts';
 import type { MasterKey } from './master-key.ts';
 import { checkOf, keyBytes } from './sealing.ts';
 
@@ -39,6 +39,7 @@ export async function unwrapWithAny(
   masters: readonly MasterKey[],
   purpose: string,
   wrapped: WrappedKey,
+  loadCipher: (name: CipherName, key: KeyObject) => Cipher | Promise<Cipher> = builtInCipher,
 ): Promise<UnwrappedKey | null> {
   for (const master of masters) {
     const bytes = await master.unwrap(purpose, wrapped.wrapped);

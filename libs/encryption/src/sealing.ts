@@ -4,7 +4,7 @@ import { nonceBytes, type VariableValue } from '@env-cli/keyspace';
 import { ByteWriter } from '@env-cli/support';
 
 import { builtInCipher, type Cipher, tagBytes } from './cipher.ts';
-import type { SecretPlace } from './secrets.ts';
+import type { SecretPlace } from './secret-place.ts';
 
 /** Length of all keys. */
 export const keyBytes = 32;

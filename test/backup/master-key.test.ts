@@ -1,0 +1,100 @@
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, copyFileSync, existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { restoreInto } from '../support/restore.ts';
+
+let cluster: LocalCluster;
+let client: Client;
+let oldId: string;
+let newId: string;
+
+const path = (name: string): string => join(cluster.directory, name);
+const keyFlag = (name: string): string => `--master-key-file=${path(name)}`;
+const verify = (name: string, ...flags: readonly string[]) => run(['backup', 'verify', path(name), ...flags]);
+
+// The rotation of docs/security.md. As with systemd, a member gets a copy of its key file at each start.
+beforeAll(async () => {
+  const masterKeyFlags = (id: number): string[] => {
+    copyFileSync(path(id === 1 ? 'master.key' : 'old.key'), path(`${id}.key`));
+    return [keyFlag(`${id}.key`)];
+  };
+  cluster = await LocalCluster.create({ memberCount: 1, spareCount: 1, masterKeyFlags });
+  const { apiAddress } = cluster.startMember(1);
+  await cluster.ready();
+  client = await connect(apiAddress, { timeoutMs: 60_000 });
+  await client.environments.create('base', { variables: { KEY: { value: 'hush', secret: true } } });
+  await client.links.grant('base', { scope: 'child' });
+  await client.environments.create('child', { parents: ['base'], variables: { URL: { template: 'x:${KEY}' } } });
+  await run(['backup', path('old.backup'), '-e', apiAddress]);
+  oldId = (await client.cluster.keys()).masterKey;
+  copyFileSync(path('master.key'), path('old.key'));
+  appendFileSync(path('master.key'), `${randomBytes(32).toString('base64')}\n`);
+  await cluster.end(1, 'SIGTERM');
+  cluster.startMember(1);
+  await cluster.ready();
+  await client.cluster.members();
+  newId = (await client.cluster.rotateMasterKey()).masterKey;
+  await run(['backup', path('new.backup'), '-e', apiAddress]);
+}, 300_000);
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+test('verify names the master key of a backup, and says that it has not tried it', async () => {
+  expect((await verify('new.backup')).stdout).toContain(`master key    ${newId}\nNot checked: whether you have this master key`);
+  expect(JSON.parse((await verify('old.backup', '-o', 'json')).stdout)).toMatchObject({ masterKey: oldId, openedValues: null });
+});
+
+test.each(['old.backup', 'new.backup'])(
+  'a file with both keys opens own values, inherited values and templates of %s',
+  async (name) => {
+    const { exitCode, stdout } = await verify(name, keyFlag('master.key'));
+    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('opens all data keys and 4 encrypted values')]);
+    expect(stdout).not.toContain('hush');
+  },
+);
+
+test('verify fails with the key from before the rotation, and with a missing key file', async () => {
+  const stderr = expect.stringMatching(`needs the master key ${newId}, but .* has ${oldId}`);
+  expect(await verify('new.backup', keyFlag('old.key'))).toMatchObject({ exitCode: 1, stdout: '', stderr });
+  expect(await verify('new.backup', keyFlag('none.key'))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('does not exist'),
+  });
+});
+
+test('a restore refuses a wrong master key, confirms the right one, and says if it has none', async () => {
+  const restored = await LocalCluster.create({ memberCount: 1, directory: path('restored') });
+  const restore = (...flags: readonly string[]) => restoreInto(restored, path('new.backup'), ...flags);
+  await expect(restore(keyFlag('old.key'))).rejects.toMatchObject({ code: 5, stderr: expect.stringContaining(newId) });
+  expect(existsSync(restored.member(1).dataDir)).toBe(false);
+  expect(await restore(keyFlag('master.key'))).toContain(`${newId}, and this member has it`);
+  rmSync(restored.member(1).dataDir, { recursive: true });
+  expect(await restore()).toContain(`${newId}, which was not checked`);
+}, 180_000);
+
+test('a member with the key from before the rotation is added only after it has the new one', async () => {
+  const joining = cluster.joinMember(2, 2);
+  await until(() => joining.log.includes('waits to be added'), 120_000);
+  const add = () => client.cluster.addMember({ memberId: 2, peerAddress: joining.peerAddress });
+  const message = expect.stringContaining(`it needs ${newId}, and has ${oldId}`);
+  await expect(add()).rejects.toMatchObject({ reason: 'MASTER_KEY_UNUSABLE', message });
+  expect((await client.cluster.members()).members).toHaveLength(1);
+  copyFileSync(path('master.key'), path('2.key'));
+  await add();
+  await until(() => cluster.isReady(2), 120_000);
+}, 300_000);
+
+test('cluster keys does not call an earlier key in the file of a member a newer one', async () => {
+  copyFileSync(path('old.key'), path('1.key'));
+  const { stderr } = await run(['cluster', 'keys', '-e', cluster.member(1).apiAddress]);
+  expect(stderr).toMatch(/This member lacks that key.*\n$/);
+});
