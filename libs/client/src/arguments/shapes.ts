@@ -416,6 +416,7 @@ const takeConflictOptionsShape: Shape = {
   properties: {
     'variables?': { items: 'string' },
     'reason?': 'string',
+    'presentRevision?': 'count',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',

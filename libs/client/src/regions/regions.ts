@@ -69,6 +69,8 @@ export interface PlacementAnswer {
   readonly placement: Placement;
   /** Only after a planned move: the mirrors of the earlier home whose targets get no more changes. Absent if there are none. */
   readonly stoppedMirrors?: readonly string[];
+  /** Only after a forced move to an incomplete copy: sentences that name the missing or older environments. */
+  readonly gaps?: readonly string[];
 }
 
 const { method } = Service;
@@ -173,8 +175,8 @@ export class Regions {
       lostRegions: [...(options.lostRegions ?? [])],
       ...(force !== undefined && { forceReason: force }),
     };
-    const { stoppedMirrors, ...response } = await this.#change(method.movePlacement, request, options);
-    return { ...answerOf(response), ...(stoppedMirrors.length > 0 && { stoppedMirrors }) };
+    const { stoppedMirrors, gaps, ...response } = await this.#change(method.movePlacement, request, options);
+    return { ...answerOf(response), ...(stoppedMirrors.length > 0 && { stoppedMirrors }), ...(gaps.length > 0 && { gaps }) };
   }
 
   /** Lets the delayed copies take all changes up to now. Later changes are delayed again. */

@@ -226,6 +226,7 @@ export async function move(
         ? 'If the old home returns, its writes are merged.'
         : `If the old home returns, 'env-cli conflicts list ${placementWords(response.placement)}' there shows the writes that did not leave it.`;
     await printChange(invocation, response, `${described(response.placement)}\n${next}`);
+    for (const gap of response.gaps ?? []) await printMessage(invocation.io, `The copy was incomplete: ${oneLine(gap)}.`);
   });
 }
 

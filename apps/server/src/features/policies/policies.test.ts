@@ -75,8 +75,11 @@ test('neither List nor a refusal shows a scope that the caller cannot read', asy
     { name: 'pay', kind: { value: { partial: [], variables: rules.toReversed() } } },
   ]);
   const taken = schemaPolicy('other', 'pay/', {});
-  for (const call of [() => put(taken, 'max'), () => remove('other', 'max'), () => pagesOf('', 'max', taken)])
-    await expect(call()).rejects.toMatchObject({ refusal: { code: 'access-denied', verb: 'grant', environments: [] } });
+  for (const call of [() => put(taken, 'max'), () => pagesOf('', 'max', taken)])
+    await expect(call()).rejects.toMatchObject({ refusal: { code: 'invalid', problem: expect.not.stringContaining('/') } });
+  await expect(remove('other', 'max')).rejects.toMatchObject({
+    refusal: { code: 'access-denied', verb: 'grant', environments: [] },
+  });
   expect([await remove('other'), await remove('other')]).toMatchObject([{ changed: true }, { changed: false }]);
 });
 

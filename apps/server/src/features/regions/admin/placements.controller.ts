@@ -107,14 +107,20 @@ export class PlacementsController {
       if (isForced && spread !== undefined) return this.#forceSlots(request, context, operation, to);
       if (request.lostRegions.length > 0) throw invalid('lost_regions', 'needs a forced move of a spread placement');
       if (to !== null) return this.operations.forward(context, method.movePlacement, request, to);
+      if (isForced) {
+        const gaps = await takeHome(operation, { ...scope, acceptsIncomplete: request.acceptIncomplete });
+        return { ...(await present(operation, scope)), gaps };
+      }
       const { reads, otherRegions: others } = this.mirrors;
       const { placement } = requirePlacement(federation, scope);
       const need = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
-      const stoppedMirrors = isForced
-        ? []
-        : await others.stoppedByMove((work) => reads.readLocal(context, need, work), federation, placement, target);
-      if (isForced) await takeHome(operation, { ...scope, acceptsIncomplete: request.acceptIncomplete });
-      else await moveHome(operation, scope, target.name);
+      const stoppedMirrors = await others.stoppedByMove(
+        (work) => reads.readLocal(context, need, work),
+        federation,
+        placement,
+        target,
+      );
+      await moveHome(operation, scope, target.name);
       return { ...(await present(operation, scope)), stoppedMirrors };
     });
   }
@@ -125,7 +131,7 @@ export class PlacementsController {
     context: CallContext,
     operation: Operation,
     first: Receiver,
-  ): Promise<{ placement: Placement }> {
+  ): Promise<{ placement: Placement; gaps: string[] }> {
     const scope = scopeOf(request);
     const federation = await activeFederation(operation);
     const { stay } = requirePlacement(federation, scope).placement.settings;
@@ -136,9 +142,13 @@ export class PlacementsController {
     };
     const named = request.lostRegions.map((name) => regionNamed(federation, name).name);
     const lostRegions = named.length > 0 ? named : [...lostRegionsOf(await homeless(), [])];
+    const gaps: string[] = [];
     for (let to = first, round = 0; round < regionLimits.regionsMax; round++) {
-      if (to === null) await takeSlots(operation, { ...scope, lostRegions, acceptsIncomplete: request.acceptIncomplete });
-      else await this.operations.forward(context, method.movePlacement, { ...request, lostRegions, to: to.region.name }, to);
+      const taken =
+        to === null
+          ? { gaps: await takeSlots(operation, { ...scope, lostRegions, acceptsIncomplete: request.acceptIncomplete }) }
+          : await this.operations.forward(context, method.movePlacement, { ...request, lostRegions, to: to.region.name }, to);
+      gaps.push(...taken.gaps);
       const lost = context.viaRegion === null ? (await homeless()).find((slot) => isGivenUp(slot, lostRegions)) : undefined;
       if (lost === undefined) break;
       // An heir has the slot already, also if a recall has not reached it.
@@ -147,7 +157,7 @@ export class PlacementsController {
         stay: lost.heir === null ? stay : [],
       });
     }
-    return present(operation, scope);
+    return { ...(await present(operation, scope)), gaps };
   }
 
   @GrpcMethod(service, 'CatchUp')
