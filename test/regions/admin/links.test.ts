@@ -75,7 +75,7 @@ test('other regions ask the home for frozen environments, and a wider check name
     expect(await cli.run(region, 'explain pay/prod URL')).toContain('frozen');
     expect(await cli.attempt(region, 'check pay/')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('frozen') });
   }
-  expect(await cli.run('us', 'check')).toContain('The check of pay/ is incomplete');
+  expect((await cli.attempt('us', 'check')).stderr).toMatch(/The check of pay\/ is incomplete.* 2 problems/s);
   await expect(cli.run('ap', 'uses pay/base KEY --copies')).rejects.toThrow('searches only the called region');
   await cli.run('us', 'link grant pay/base pay/ --wait resolved');
 });

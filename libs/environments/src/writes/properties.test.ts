@@ -130,7 +130,9 @@ describe('operations on an environment with properties', () => {
   });
 
   test.each(cases)('%s; origin and causes are removed, and the history has the earlier properties', (_what, writes, kept) => {
-    const expected = kept.with(names.indexOf('origin'), null).with(names.indexOf('causes'), null);
+    // Each of the other operations resolves the environment, which ends a freeze.
+    const removed = ['origin', 'causes', ...(writes[0]![0]!.kind === 'link-grants' ? [] : ['frozen'])];
+    const expected = kept.map((value, index) => (removed.includes(names[index]!) ? null : value));
     const member = memberWithProperties();
     for (const operations of writes) expect(member.apply(writeOf(operations)).kind).toBe('applied');
     expect(propertiesIn(member.tables)).toEqual(expected);

@@ -157,18 +157,18 @@ async function addLinks(root: string): Promise<void> {
 }
 
 /** Searches a response, and the tokens in it. */
-function inspect(method: DescMethod, bytes: Uint8Array): void {
+function inspect(method: DescMethod, bytes: Uint8Array, visible: readonly string[] = []): void {
   answered++;
-  const text = Buffer.from(bytes).toString('latin1');
+  const text = visible.reduce((rest, name) => rest.replaceAll(name, ''), Buffer.from(bytes).toString('latin1'));
   const tokens = text.match(/[\w-]{16,}/g) ?? [];
   const contents = [text, ...tokens.map((token) => Buffer.from(token, 'base64url').toString('latin1'))];
   if (contents.some((content) => forbidden.some((word) => content.includes(word)))) leaks.add(method.name);
 }
 
 /** Searches an error as the client gets it. */
-function inspectError(method: DescMethod, error: unknown): void {
+function inspectError(method: DescMethod, error: unknown, visible: readonly string[] = []): void {
   const failure = error instanceof Refused ? rpcStatusOf(error.refusal) : statusOf(error, method.name, sink);
-  inspect(method, toBinary(StatusSchema, failure));
+  inspect(method, toBinary(StatusSchema, failure), visible);
 }
 
 const consume = async (
@@ -188,11 +188,13 @@ const consume = async (
 
 /** Random requests seldom have valid links. Returns the reason of the refusal, or `ok`. */
 async function inspected(method: DescMethod, request: object, caller: string): Promise<string> {
+  // The right `grant` for `team/base` shows the names of its dependents.
+  const visible = caller === 'max' ? [`${marker}/dependent`, `${marker}/frozen`] : [];
   try {
-    inspect(method, await patient.callRaw(method, create(method.input, request as never), caller));
+    inspect(method, await patient.callRaw(method, create(method.input, request as never), caller), visible);
     return 'ok';
   } catch (error) {
-    inspectError(method, error);
+    inspectError(method, error, visible);
     return error instanceof Refused ? error.refusal.code : String(error);
   }
 }
@@ -200,7 +202,7 @@ async function inspected(method: DescMethod, request: object, caller: string): P
 test.each([
   ['ed', 'payments/prod'],
   ['max', 'team/base'],
-])('%s learns nothing about the hidden dependents, sources and schemas of %s', async (caller, name) => {
+])('%s learns no content of the hidden dependents, sources and schemas of %s', async (caller, name) => {
   const { write, preview, uses, explain, history } = Environments.method;
   for (const [operation, outcome] of [
     [setOperation(name, { KEY: '2' }), 'ok'],
@@ -209,7 +211,8 @@ test.each([
     [{ environment: name, action: { case: 'delete', value: {} } }, 'source-in-use'],
   ] as const) {
     const operations = [operation];
-    expect(await inspected(preview, { write: { operations, freezeDependents: true } }, caller)).toBe('ok');
+    const withFreeze = caller === 'ed' && outcome === 'source-in-use' ? 'access-denied' : 'ok';
+    expect(await inspected(preview, { write: { operations, freezeDependents: true } }, caller)).toBe(withFreeze);
     expect(await inspected(preview, { write: { operations } }, caller)).toBe(outcome);
     expect(await inspected(write, { operations }, caller)).toBe(outcome);
   }

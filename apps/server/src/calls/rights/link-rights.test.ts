@@ -130,5 +130,6 @@ test('the audit log shows changes of link grants, and the source of an inherited
     'root: give link grant for pay/ of PASSWORD',
     'dba: revoke link grant for pay/ of PASSWORD',
   ]);
-  expect(await search({ environment: 'pay/prod' })).toEqual(['root: ', 'dba: caused by db']);
+  // The new password, and the freeze.
+  expect(await search({ environment: 'pay/prod' })).toEqual(['root: ', 'dba: caused by db', 'dba: caused by db']);
 });

@@ -78,7 +78,7 @@ test('a check reports a dependent until the change of its source has reached it'
   for (let at = 0; at < 100; at++) await root.write([child(`a/${at}`, 'infra/db')]);
   await root.write([set('infra/db', { HOST: 'h2' })]);
   expect(await findings('root', 'a/')).toEqual([]);
-  expect(await findings('max')).toEqual(['PENDING shop/prod has not received the last change of a source yet']);
+  expect(await findings('max')).toEqual(['PENDING shop/prod is not resolved yet after a change of a source or a placement']);
   await root.resolve();
   expect(await findings('max')).toEqual([]);
 });

@@ -1,4 +1,12 @@
-import { hasLinks, isMarkedFrozen, linkLists, readDue, readFrozen, readLinkList, readSources } from '@env-cli/environments';
+import {
+  deliveryFactsOf,
+  hasLinks,
+  isMarkedFrozen,
+  linkLists,
+  readFrozen,
+  readLinkList,
+  readSources,
+} from '@env-cli/environments';
 import type { EnvironmentReader, ReadTables } from '@env-cli/keyspace';
 import { type Finding, FindingKind } from '@env-cli/wire';
 
@@ -27,19 +35,10 @@ export function linkFinding(tables: ReadTables, { namespace, name, properties }:
   if (!hasLinks(properties)) return null;
   const frozen = frozenFinding(tables, namespace, name);
   if (frozen !== null) return frozen;
-  if (isMarkedFrozen(properties))
-    return {
-      variable: '',
-      kind: FindingKind.FROZEN,
-      problem: 'does not follow its sources; a check at its home shows the cause',
-    };
-  const isPending = readSources(tables, namespace, name).some((source) => {
-    const due = readDue(tables, linkLists.dependents(namespace, source));
-    return due !== null && (due.againRevision !== 0 || name > due.after);
-  });
-  return isPending
-    ? { variable: '', kind: FindingKind.PENDING, problem: 'has not received the last change of a source yet' }
-    : null;
+  if (deliveryFactsOf(tables, null).linkStateOf(namespace, name, Infinity) === 'pending')
+    return { variable: '', kind: FindingKind.PENDING, problem: 'is not resolved yet after a change of a source or a placement' };
+  if (!isMarkedFrozen(properties)) return null;
+  return { variable: '', kind: FindingKind.FROZEN, problem: 'does not follow its sources; a check at its home shows the cause' };
 }
 
 /** One finding for each source that the caller can read, if it has frozen dependents that the caller cannot read. */
