@@ -29,7 +29,7 @@ function freeze(caller: string, ...operations: Operation[]): Promise<unknown> {
 async function findings(caller: string, scope = ''): Promise<string[]> {
   const response = await api.calls.call(Policies.method.check, { scope }, caller);
   return response.findings.map(
-    ({ environment, kind, problem }) => `${FindingKindSchema.value[kind].localName} ${environment} ${problem}`,
+    ({ environment, kind, problem }) => `${FindingKindSchema.value[kind]!.localName} ${environment} ${problem}`,
   );
 }
 
