@@ -4,12 +4,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
 import * as presentSdk from '@env-cli/client';
+import { linksLevel } from '@env-cli/environments';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { all } from '../support/all-items.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
-import { readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
+import { levelOf, readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
 
 type Sdk = typeof presentSdk;
 
@@ -25,12 +27,6 @@ const pairs = releasedBuilds()
     { title: `the clients of ${build} with a current member`, build, released: 'clients' },
     ...(isFullRun ? [{ title: `the current clients with a member of ${build}`, build, released: 'member' }] : []),
   ]);
-
-async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
-  const found: Item[] = [];
-  for await (const item of items) found.push(item);
-  return found;
-}
 
 describe.each(pairs)('$title', ({ build, released }) => {
   let folder: string;
@@ -179,7 +175,7 @@ describe.each(pairs)('$title', ({ build, released }) => {
   }, 120_000);
 });
 
-test.each(releasedBuilds())(
+test.each(releasedBuilds().filter((build) => levelOf(build) < linksLevel))(
   'a member of %s executes no dry run, and stores no template, expiry or kept value wrongly',
   async (build) => {
     const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));

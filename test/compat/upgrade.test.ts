@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { isFullRun } from '../support/full-run.ts';
 import { LocalCluster, bundledMember } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
+import { restoreInto } from '../support/restore.ts';
 import { levelOf, packedBuilds, readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
 
 const execute = promisify(execFile);
@@ -324,7 +325,7 @@ test.each(packedBuilds())('the packed build %s contains its commit, and test/com
 });
 
 describe.each(isFullRun ? packedBuilds() : releasedBuilds())('data of the packed build %s', (build) => {
-  test('a backup and the data directory of an earlier build can be read', async () => {
+  test('a backup and the data directory of an earlier build can be read, also in a drill', async () => {
     const earlier = unpackBuild(build, join(folder, `${build}-alone`));
     const alone = await MixedCluster.start(1, earlier);
     const restored = await LocalCluster.create({
@@ -332,6 +333,7 @@ describe.each(isFullRun ? packedBuilds() : releasedBuilds())('data of the packed
       directory: join(folder, `${build}-restored`),
       flags: [raiseAfter],
     });
+    const drill = await LocalCluster.create({ memberCount: 1 });
     const clients: Client[] = [];
     try {
       const writer = await connect(alone.cluster.addresses);
@@ -342,12 +344,14 @@ describe.each(isFullRun ? packedBuilds() : releasedBuilds())('data of the packed
       await execute(process.execPath, cli, { env: { ...process.env, NODE_OPTIONS: '' } });
       await alone.change(1, 'present');
       const [member] = restored.members;
-      const from = [`--from=${backup}`, `--data-dir=${member!.dataDir}`, `--members=1=${member!.peerAddress}`];
-      await execute(process.execPath, ['--disable-warning=ExperimentalWarning', bundledMember, 'restore', ...from]);
-      copyFileSync(alone.cluster.masterKeyFile, restored.masterKeyFile);
-      restored.startMember(1);
-      await Promise.all([alone.cluster.ready(), restored.ready()]);
-      for (const { addresses } of [alone.cluster, restored]) {
+      for (const each of [restored, drill]) {
+        copyFileSync(alone.cluster.masterKeyFile, each.masterKeyFile);
+        await restoreInto(each, backup, `--master-key-file=${each.masterKeyFile}`, ...(each === drill ? ['--drill'] : []));
+        each.startMember(1);
+      }
+      await Promise.all([alone.cluster.ready(), restored.ready(), drill.ready()]);
+      expect([restored, drill].map((each) => each.member(1).log.includes('is a restore drill'))).toEqual([false, true]);
+      for (const { addresses } of [alone.cluster, restored, drill]) {
         const reader = await connect(addresses);
         clients.push(reader);
         const values: unknown[] = [];
@@ -359,7 +363,7 @@ describe.each(isFullRun ? packedBuilds() : releasedBuilds())('data of the packed
       await Promise.all([alone.waitForLog(1, raised), until(() => member!.log.includes(raised), 30_000)]);
     } finally {
       for (const each of clients) await each.close();
-      await Promise.all([alone.cluster.close(), restored.close()]);
+      await Promise.all([alone.cluster.close(), restored.close(), drill.close()]);
     }
   }, 600_000);
 });

@@ -30,12 +30,13 @@ export interface Sdk {
   readonly command: readonly [string, ...string[]];
 }
 
-export async function buildDrivers(directory: string): Promise<readonly Sdk[]> {
+/** `root` contains the folder `sdk`. For another one than this clone, the Python driver needs its `PYTHONPATH`. */
+export async function buildDrivers(directory: string, root = '.'): Promise<readonly Sdk[]> {
   const program = resolve(directory, 'go-driver');
-  await go('sdk/go', 'build', '-ldflags=-s -w', '-o', program, './internal/driver');
+  await go(resolve(root, 'sdk/go'), 'build', '-ldflags=-s -w', '-o', program, './internal/driver');
   return [
     // With -S, Python finds only its standard library.
-    { name: 'Python', command: [pythonFound.stdout.trim(), '-S', resolve('sdk/python/tests/driver.py')] },
+    { name: 'Python', command: [pythonFound.stdout.trim(), '-S', resolve(root, 'sdk/python/tests/driver.py')] },
     { name: 'Go', command: [program] },
   ];
 }

@@ -1,0 +1,69 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { keyHash } from '../sdks/driver.ts';
+import { Scene } from '../sdks/scene.ts';
+import { SecuredCluster } from '../sdks/secured-cluster.ts';
+import { buildDrivers, sdksMissing } from '../sdks/tools.ts';
+import { describeWhere } from '../support/capability.ts';
+import { readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
+
+const builds = releasedBuilds().filter((build) => 'sdk/go/go.mod' in readBuild(build).files);
+
+describeWhere('released SDKs for Python and Go', sdksMissing, () => {
+  let cluster: SecuredCluster;
+
+  beforeAll(async () => {
+    cluster = new SecuredCluster(mkdtempSync(join(tmpdir(), 'env-cli-compat-')));
+    await cluster.start();
+  }, 300_000);
+  afterAll(async () => {
+    await cluster.close();
+    rmSync(cluster.directory, { recursive: true, force: true });
+  });
+
+  test.each(builds)(
+    'the SDKs of %s read, write and follow at current members and through a current agent',
+    async (build) => {
+      const root = join(cluster.directory, build);
+      unpackBuild(build, root);
+      const scene = new Scene(cluster, await buildDrivers(root, root), build);
+      const env = { PYTHONPATH: join(root, 'sdk/python/src') };
+      const { environments, links } = cluster.admin;
+      await cluster.create(build);
+      try {
+        await scene.returns({ level: '0', keyHash }, { env });
+        await scene.returns({ level: '0', keyHash }, { env: { ...env, ...(await scene.startAgent()) } });
+        await scene.returns({ reason: 'ACCESS_DENIED' }, { env, args: ['load', 'payroll'] });
+        await scene.follow({ env });
+        await scene.delivers('1');
+
+        const write = { operations: [{ environment: build, set: { variables: [{ name: 'LEVEL', value: '2' }] } }] };
+        const args = ['call', 'Environments/Write', JSON.stringify(write)];
+        await scene.returns({ response: { header: {} } }, { args, env: { ...env, ...cluster.env(null) } });
+        await scene.changes({ level: '2' });
+
+        await cluster.allow(build, false);
+        await scene.changes({ state: 'revoked' });
+        await cluster.allow(build, true);
+        await scene.changes({ level: '2' });
+
+        const source = `${build}-source`;
+        await environments.create(source, { variables: { LEVEL: '3' } });
+        await links.grant(source, { scope: build });
+        await environments.set(build, { LEVEL: { template: `\${${source}:LEVEL}` } });
+        await scene.changes({ level: '3' });
+        await environments.unset(source, ['LEVEL'], { freezeDependents: true });
+        await scene.returns({ level: '3', keyHash }, { env });
+        await environments.delete(build);
+        await scene.reports({ state: 'deleted', level: '3' });
+      } finally {
+        await scene.close();
+      }
+    },
+    600_000,
+  );
+});
