@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
 
-import { correctionsLevel, StateMachine } from '@env-cli/environments';
+import { correctionsLevel, regionsLevel, StateMachine } from '@env-cli/environments';
 import { binaryString, bytesOfBinaryString, MemoryTables, metaKeys, type tableNames } from '@env-cli/keyspace';
 import { expect, test } from '@jest/globals';
 
@@ -48,7 +48,7 @@ test.each(logs)('at feature level 4, each entry stores the same bytes as in rele
 });
 
 test(
-  'from feature level 5 on, the rows of a federation have sorted keys',
+  'from feature level 5 on, the rows of a federation have sorted keys, also beside regions at level 4',
   scenario(async (world) => {
     const us = world.cluster('us');
     us.commit({ kind: 'raise-level', featureLevel: correctionsLevel });
@@ -61,5 +61,5 @@ test(
       const keys = [...json.matchAll(/"(\w+)":/g)].map(([, key]) => key!);
       expect(json).toBe(JSON.stringify(JSON.parse(json), keys.toSorted()));
     }
-  }),
+  }, regionsLevel),
 );
