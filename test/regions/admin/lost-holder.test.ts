@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 import { connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -18,7 +20,7 @@ beforeAll(async () => {
   await Promise.all(names.map((name) => write(eu, name, name)));
   await cli.run('eu', 'placement set shops/ --home hash --copies 2 --slots 12');
   far = (await us.environments.batchGet(names)).environments.find(({ home }) => home === 'ap')!.name;
-  expect((await eu.environments.batchGet(names)).environments.map(({ home }) => home)).toContain('ap');
+  assert.ok((await eu.environments.batchGet(names)).environments.some(({ home }) => home === 'ap'));
   regions.all.cut('ap');
 }, 120_000);
 afterAll(async () => {

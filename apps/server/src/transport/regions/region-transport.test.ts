@@ -217,26 +217,25 @@ async function proxyTo(port: number) {
   };
 }
 
-test('a feed leaves a silent member before the other calls give it up', async () => {
-  const handlers = { feed: endless, endless };
-  const [eu, first, second] = [
-    await start('eu', { checkMs: 300 }),
-    await start('us', { handlers }),
-    await start('us', { handlers }),
-  ];
+test.each([
+  ['a feed leaves a member after one unanswered ping', 'feed', 1],
+  ['another running call leaves a member only after four unanswered pings', 'endless', 4],
+])('%s', async (_rule, method, pingCount) => {
+  const member = { handlers: { feed: endless, endless }, checkMs: 60_000 };
+  const [eu, first, second] = [await start('eu', { checkMs: 300 }), await start('us', member), await start('us', member)];
   const proxy = await proxyTo(first.port);
   const to = { ...first, addresses: [proxy.address, ...second.addresses] };
-  const [other, feed] = [eu.open(to, 'endless'), eu.open(to, 'feed')];
-  await other.next();
-  await feed.next();
-  const [, , feedSocket] = proxy.sockets;
-  for (let pings = 0; pings < 8; pings++) await once(feedSocket!, 'data');
+  const call = eu.open(to, method);
+  await call.next();
+  const [inward, outward] = proxy.sockets as [Socket, Socket];
+  // A new connection is exempt. The answer to a ping has the size of the ping.
+  let pingBytes = 0;
+  for (let count = 0; count < 4; count++) pingBytes = ((await once(outward, 'data')) as [Buffer])[0].length;
   proxy.silence();
-  const ends = [other.next().catch(() => 'other'), feed.next().catch(() => 'feed')];
-  expect(await Promise.race(ends)).toBe('feed');
-  await eu.open(to, 'feed').next();
-  expect(second.served).toEqual(['feed']);
-  expect(await Promise.race([ends[0], Promise.resolve('running')])).toBe('running');
+  const { bytesRead } = inward.resume();
+  await expect(call.next()).rejects.toThrow('was lost');
+  await eu.open(to, method).next();
+  expect([(inward.bytesRead - bytesRead) / pingBytes, second.served]).toEqual([pingCount, [method]]);
 });
 
 test('a call that ends with an unexpected error names its kind, but not its message', async () => {
