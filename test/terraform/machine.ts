@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { unpackBuild } from '../compat/packed-build.ts';
 import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
 import { go } from '../support/go-checks.ts';
 import { secret, Workspace } from './workspace.ts';
@@ -31,13 +32,17 @@ export interface Machine extends LoginCluster {
   /** Runs the command line as the administrator. */
   cli(line: string, stdin?: string): Promise<string>;
   emptyWorkspace(): Workspace;
+  /** Returns another home folder, which has the provider of a packed build. */
+  homeWith(build: string): Promise<string>;
   /** An initialized workspace with `var.secret`. Its identity is the service `team`, with a role for the folder of this name. */
   workspace(team: string, role: string): Promise<Workspace>;
 }
 
-export async function startMachine(tofuBin: string): Promise<Machine> {
+/** `tofu` starts `terraformProgram`, which is the path of Terraform or of OpenTofu. */
+export async function startMachine(terraformProgram: string): Promise<Machine> {
   const home = mkdtempSync(join(tmpdir(), 'env-cli-terraform-'));
-  await install(home);
+  symlinkSync(terraformProgram, join(home, 'tofu'));
+  await install(home, copyOfSources(home));
   const members = await startLoginCluster(3);
   const settings = Object.entries(members.adminEnv).map(([name, value]) => `${name}='${value}'`);
   const program = `"${process.execPath}" "${resolve('apps/cli/dist/bundle-main.js')}"`;
@@ -46,7 +51,7 @@ export async function startMachine(tofuBin: string): Promise<Machine> {
   const emptyWorkspace = (env: Readonly<Record<string, string>> = {}): Workspace =>
     new Workspace(mkdtempSync(join(home, 'workspace-')), {
       HOME: home,
-      PATH: [home, tofuBin, process.env['PATH']].join(delimiter),
+      PATH: [home, process.env['PATH']].join(delimiter),
       CHECKPOINT_DISABLE: '1',
       TF_INPUT: '0',
       TF_CLI_ARGS: '-no-color',
@@ -61,6 +66,12 @@ export async function startMachine(tofuBin: string): Promise<Machine> {
     ...members,
     cli,
     emptyWorkspace,
+    async homeWith(build) {
+      const other = join(home, build);
+      unpackBuild(build, other);
+      await install(other, other);
+      return other;
+    },
     async workspace(team, role) {
       await cli(`grant service:default/${team} ${role} ${team}/`);
       const workspace = emptyWorkspace({
@@ -80,11 +91,16 @@ export async function startMachine(tofuBin: string): Promise<Machine> {
   };
 }
 
-/** Follows the manual in a copy of the files that a clone has. */
-async function install(home: string): Promise<void> {
+/** Copies the files that a clone has. */
+function copyOfSources(home: string): string {
   const clone = join(home, 'clone');
   const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', 'sdk'], { encoding: 'utf8' });
   for (const file of files.trim().split('\n')) cpSync(file, join(clone, file));
+  return clone;
+}
+
+/** Follows the manual. */
+async function install(home: string, clone: string): Promise<void> {
   const caches = JSON.parse(await go('.', 'env', '-json', 'GOENV', 'GOCACHE', 'GOPATH', 'GOMODCACHE')) as Record<string, string>;
   await promisify(execFile)('sh', ['-ec', examples('Install')[0]!], {
     cwd: clone,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
@@ -11,7 +12,6 @@ import { hasSecret, secret } from './workspace.ts';
 
 jest.setTimeout(300_000);
 
-const tofu = condaPrograms('opentofu=1.11.5');
 let machine: Machine;
 
 const cli = (line: string, stdin?: string): Promise<string> => machine.cli(line, stdin);
@@ -37,13 +37,19 @@ async function valuesOf(name: string): Promise<unknown> {
   );
 }
 
-describeWhere('the provider with OpenTofu', 'missing' in tofu ? tofu.missing : goMissing, () => {
-  beforeAll(async () => {
-    assert.ok('bin' in tofu);
-    machine = await startMachine(tofu.bin);
-  }, 900_000);
-  afterAll(() => machine?.close());
+for (const [program, requirement] of Object.entries({ tofu: 'opentofu=1.11.5', terraform: 'terraform=1.15.5' })) {
+  const installed = condaPrograms(requirement);
+  describeWhere(`the provider with ${program}`, 'missing' in installed ? installed.missing : goMissing, () => {
+    beforeAll(async () => {
+      assert.ok('bin' in installed);
+      machine = await startMachine(join(installed.bin, program));
+    }, 900_000);
+    afterAll(() => machine?.close());
+    providerTests();
+  });
+}
 
+function providerTests(): void {
   test('the examples of the manual work', async () => {
     const [identity, configuration, commands] = examples('First configuration');
     const workspace = machine.emptyWorkspace();
@@ -294,6 +300,53 @@ describeWhere('the provider with OpenTofu', 'missing' in tofu ? tofu.missing : g
     expect(await valuesOf('rename/child')).toEqual({ A: 'rename/new' });
   });
 
+  test('a replacement moves no resource into the namespace of the provider', async () => {
+    const workspace = await machine.workspace('space', 'maintainer');
+    await cli('grant service:default/space maintainer space/ --namespace staging');
+    const all = (role: string, line = ''): string =>
+      resource('grant', 'it', 'subject = "dora"', `role = "${role}"`, 'scope = "space/"', line) +
+      resource('environment', 'it', `name = "space/${role}"`, line) +
+      variables('${envcli_environment.it.name}', 'values = { A = "1" }', line);
+    workspace.write(all('viewer'));
+    const created = await workspace.run('ENV_CLI_NAMESPACE=staging tofu apply -auto-approve; tofu plan -detailed-exitcode');
+    expect(created.match(/\+ namespace = "staging"/g)).toHaveLength(3);
+    expect(await workspace.run('tofu plan -replace envcli_variables.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
+    expect((await workspace.refused(all('consumer'))).match(/from the namespace staging to default/g)).toHaveLength(2);
+    await workspace.apply(all('consumer', 'namespace = "staging"'));
+    expect(await valuesOf('space/consumer --namespace staging')).toEqual({ A: '1' });
+    expect(await cli('can-i reveal space/consumer --as dora --namespace staging')).toMatch(/^yes/);
+  });
+
+  test('the values of an environment include a secret that the same apply adds', async () => {
+    const workspace = await machine.workspace('after', 'developer');
+    await workspace.apply(environment('after/a'));
+    await workspace.apply(
+      environment('after/a', key(1)) +
+        'ephemeral "envcli_values" "a" {\nenvironment = "after/a"\nafter = [envcli_environment.a.revisions]\n}\n' +
+        environment('after/b', key(1).replace('var.secret', 'ephemeral.envcli_values.a.values.KEY')),
+    );
+    expect(await valuesOf('after/b')).toEqual({ KEY: 'SECRET' });
+  });
+
+  test('a state of the released provider plans without changes', async () => {
+    const workspace = await machine.workspace('released', 'maintainer');
+    await cli('grant service:default/released maintainer released/ --namespace staging');
+    workspace.write(
+      environment('released/base', 'values = { A = "1" }', 'templates = { T = "$${A}" }', 'link_grants = { "*" = ["*"] }') +
+        environment('released/a', 'parents = [envcli_environment.base.name]', 'labels = { a = "1" }', key(1)) +
+        variables('${envcli_environment.a.name}', 'values = { B = "2" }') +
+        resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "released/"', 'expires = "2099-01-01T00:00:00Z"'),
+    );
+    const init = 'rm -r .terraform .terraform.lock.hcl; tofu init';
+    const home = await machine.homeWith('level-4-f1b3e8d');
+    // Only the released provider leaves the namespace unknown.
+    expect(await workspace.run(`export HOME='${home}' ENV_CLI_NAMESPACE=staging; ${init}; tofu apply -auto-approve`)).toMatch(
+      /namespace = \(known after apply\).*4 added/,
+    );
+    await workspace.run(`${init}; tofu plan -detailed-exitcode -refresh=false; tofu plan -detailed-exitcode`);
+    expect(await workspace.run('tofu plan -replace envcli_grant.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
+  });
+
   test('the provider calls the members also on a machine with an agent', async () => {
     const workspace = await machine.workspace('agent', 'editor');
     workspace.write(environment('agent/a'));
@@ -309,4 +362,4 @@ describeWhere('the provider with OpenTofu', 'missing' in tofu ? tofu.missing : g
     expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
     expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
   });
-});
+}

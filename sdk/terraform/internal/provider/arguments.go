@@ -15,14 +15,6 @@ func identifier(description string) schema.Attribute {
 	return schema.StringAttribute{Required: true, Description: description, PlanModifiers: []planmodifier.String{stringplanmodifier.RequiresReplace()}}
 }
 
-// The state keeps the namespace. Otherwise another default would make the resource take over an object with the same name.
-var namespaceAttribute = schema.StringAttribute{
-	Optional:      true,
-	Computed:      true,
-	Description:   "Defaults to the namespace that the provider has when it creates the resource.",
-	PlanModifiers: []planmodifier.String{stringplanmodifier.UseStateForUnknown(), stringplanmodifier.RequiresReplace()},
-}
-
 // refuseBlanks refuses null elements, and empty arguments and keys, which the API would read as "all" or "the default".
 func refuseBlanks(config tfsdk.Config, diags *diag.Diagnostics) {
 	empty := tftypes.NewValue(tftypes.String, "")

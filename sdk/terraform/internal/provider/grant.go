@@ -72,6 +72,10 @@ func (grantResource) ValidateConfig(ctx context.Context, req resource.ValidateCo
 	}
 }
 
+func (r grantResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
+	r.planNamespace(ctx, req, resp)
+}
+
 func (r grantResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
 	var plan grantModel
 	if !load(ctx, req.Plan, &plan, &resp.Diagnostics) {

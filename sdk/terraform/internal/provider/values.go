@@ -22,6 +22,11 @@ func (valuesResource) Schema(_ context.Context, _ ephemeral.SchemaRequest, resp 
 		"environment": schema.StringAttribute{Required: true, Description: "The name of the environment."},
 		"namespace":   schema.StringAttribute{Optional: true, Description: "Defaults to the namespace of the provider."},
 		"values":      schema.MapAttribute{Computed: true, Sensitive: true, ElementType: types.StringType, Description: "The values by name."},
+		// Terraform defers the read only for an unknown argument, and revisions is unknown in each plan that changes its resource.
+		"after": schema.ListAttribute{
+			Optional: true, ElementType: types.MapType{ElemType: types.Int64Type},
+			Description: "The attribute revisions of each resource that writes the values. The read waits for their changes.",
+		},
 	}
 }
 
@@ -30,6 +35,7 @@ func (r valuesResource) Open(ctx context.Context, req ephemeral.OpenRequest, res
 		Environment string            `tfsdk:"environment"`
 		Namespace   types.String      `tfsdk:"namespace"`
 		Values      map[string]string `tfsdk:"values"`
+		After       types.List        `tfsdk:"after"`
 	}
 	refuseBlanks(req.Config, &resp.Diagnostics)
 	if !r.isKnown(&resp.Diagnostics) || !load(ctx, req.Config, &model, &resp.Diagnostics) {
@@ -38,7 +44,8 @@ func (r valuesResource) Open(ctx context.Context, req ephemeral.OpenRequest, res
 	key := api.Key{Namespace: r.namespace(model.Namespace).ValueString(), Name: model.Environment}
 	live, err := r.cluster.Get(ctx, key, api.Selection{Reveal: true})
 	if err == nil && !live.Exists() {
-		err = api.NotFound(key)
+		err = api.Refuse("ENVIRONMENT_NOT_FOUND",
+			"The namespace %s has no environment %s. If this configuration creates it, set after = [envcli_environment.NAME.revisions].", key.Namespace, key.Name)
 	}
 	if failed(err, &resp.Diagnostics) {
 		return
