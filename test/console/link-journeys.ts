@@ -127,7 +127,7 @@ export function linkJourneys(stage: Stage): void {
 
   test('a dependent that refuses is frozen only on request, and the console shows the cause', async () => {
     await family('cold');
-    const visitor = await stage.holder('developer', 'cold/');
+    const visitor = await stage.holder('maintainer', 'cold/');
     await visitor.select('HOST');
     await visitor.press('Delete');
     await visitor.sees('Correct the changes to save');
