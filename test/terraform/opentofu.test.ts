@@ -28,6 +28,10 @@ const grantToBob = (line = ''): string =>
 const family = (name: string, line = ''): string =>
   resource('environment', 'parent', `name = "${name}"`, `values = { A = "${name}" }`, 'link_grants = { "*" = ["*"] }', line) +
   environment('rename/child', 'parents = [envcli_environment.parent.name]');
+const oneOfEach = (role: string, line = ''): string =>
+  resource('grant', 'it', 'subject = "dora"', `role = "${role}"`, 'scope = "space/"', line) +
+  resource('environment', 'it', `name = "space/${role}"`, line) +
+  variables('${envcli_environment.it.name}', 'values = { A = "1" }', line);
 const importing = (to: string, id: string): string => `import {\nto = envcli_${to}\nid = "${id}"\n}\n`;
 
 /** The values of an environment, with a word in place of the secret. */
@@ -303,16 +307,12 @@ function providerTests(): void {
   test('a replacement moves no resource into the namespace of the provider', async () => {
     const workspace = await machine.workspace('space', 'maintainer');
     await cli('grant service:default/space maintainer space/ --namespace staging');
-    const all = (role: string, line = ''): string =>
-      resource('grant', 'it', 'subject = "dora"', `role = "${role}"`, 'scope = "space/"', line) +
-      resource('environment', 'it', `name = "space/${role}"`, line) +
-      variables('${envcli_environment.it.name}', 'values = { A = "1" }', line);
-    workspace.write(all('viewer'));
+    workspace.write(oneOfEach('viewer'));
     const created = await workspace.run('ENV_CLI_NAMESPACE=staging tofu apply -auto-approve; tofu plan -detailed-exitcode');
     expect(created.match(/\+ namespace = "staging"/g)).toHaveLength(3);
     expect(await workspace.run('tofu plan -replace envcli_variables.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
-    expect((await workspace.refused(all('consumer'))).match(/from the namespace staging to default/g)).toHaveLength(2);
-    await workspace.apply(all('consumer', 'namespace = "staging"'));
+    expect((await workspace.refused(oneOfEach('consumer'))).match(/from the namespace staging to default/g)).toHaveLength(2);
+    await workspace.apply(oneOfEach('consumer', 'namespace = "staging"'));
     expect(await valuesOf('space/consumer --namespace staging')).toEqual({ A: '1' });
     expect(await cli('can-i reveal space/consumer --as dora --namespace staging')).toMatch(/^yes/);
   });

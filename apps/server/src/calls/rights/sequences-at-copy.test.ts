@@ -96,8 +96,8 @@ class Scenario {
       await regions.call('eu', 'write', { operations });
     } catch (error) {
       // A random step can lack its variable or its source.
-      expect(error).toMatchObject({ reason: expect.stringMatching(/NOT_FOUND|INVALID|LINK|REFERENCE|SOURCE/) });
-      return;
+      if (/NOT_FOUND|INVALID|LINK|REFERENCE|SOURCE/.test((error as { reason?: string }).reason ?? '')) return;
+      throw error;
     }
     if (step === 'set' || step === 'recreate') this.#values.push(value);
     if (step === 'mark') this.secrets = [...this.#values];
