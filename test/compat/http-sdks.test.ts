@@ -39,6 +39,7 @@ describeWhere('released SDKs for Python and Go', sdksMissing, () => {
         await scene.returns({ level: '0', keyHash }, { env: { ...env, ...(await scene.startAgent()) } });
         await scene.returns({ reason: 'ACCESS_DENIED' }, { env, args: ['load', 'payroll'] });
         await scene.follow({ env });
+        expect(scene.drivers.map(({ sdk }) => sdk.command.at(-1)?.startsWith(root))).toEqual([true, true]);
         await scene.delivers('1');
 
         const write = { operations: [{ environment: build, set: { variables: [{ name: 'LEVEL', value: '2' }] } }] };

@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { arrived, read, write } from '../regions/values.ts';
+import { all } from '../support/all-items.ts';
 import { bundledMember, LocalCluster } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
 import { restoreInto } from '../support/restore.ts';
@@ -104,13 +105,16 @@ async function refill(home: Region, copy: Region, value: string): Promise<void> 
   await write(writer, 'fill/deleted', value);
   await arrived(client(copy), 'fill/deleted', value);
   federation.cut(copy);
-  await write(writer, 'fill/base', value);
+  for (const each of ['only a feed would deliver this', value]) await write(writer, 'fill/base', each);
   const { revision } = await writer.environments.delete('fill/deleted');
   await writer.cluster.compact(revision);
   federation.heal();
   await arrived(client(copy), 'fill/child', value);
   await federation.settled('fill/', home);
   expect(await read(client(copy), 'fill/base', 'eventual')).toBe(value);
+  expect(JSON.stringify(await all(client(copy).environments.history('fill/base', { consistency: 'eventual' })))).not.toContain(
+    'only a feed',
+  );
   await expect(read(client(copy), 'fill/deleted', 'eventual')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
 }
 
