@@ -63,7 +63,7 @@ export function deadlinePassed(): Failure {
 }
 
 /** Returns the region to which a member offers to forward a refused read. Throws any other error again. */
-export function offeredHome(error: unknown): string | undefined {
+function offeredHome(error: unknown): string | undefined {
   const info = error instanceof Failure ? error.info : undefined;
   if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
   return info.metadata['home'];

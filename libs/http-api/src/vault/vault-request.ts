@@ -2,7 +2,7 @@ import { create, type DescMethod, fromBinary, type MessageInitShape, type Messag
 import { Consistency, type Environment, Environments, type GetResponse, type View } from '@env-cli/wire';
 
 import type { Backend, Caller } from '../backend.ts';
-import { Failure, offeredHome, refusal } from '../failure.ts';
+import { Failure, followingOffers, refusal } from '../failure.ts';
 import type { Exchange } from '../listener/exchange.ts';
 
 /** Clients of Vault need some token. A program that is tricked into fetching a URL sends none. */
@@ -56,16 +56,11 @@ export class VaultRequest {
   }
 
   /** Like {@link call}, but reads at the home if this region has no copy and offers to forward the call. */
-  async read<M extends DescMethod>(
+  read<M extends DescMethod>(
     method: M,
     requestFor: (home: string | undefined) => MessageInitShape<M['input']>,
   ): Promise<MessageShape<M['output']>> {
-    try {
-      return await this.call(method, requestFor(this.#home));
-    } catch (error) {
-      this.#home = offeredHome(error);
-      return this.call(method, requestFor(this.#home));
-    }
+    return followingOffers((home) => this.call(method, requestFor((this.#home = home))), this.#home);
   }
 
   async environment(name: string, view: View, revision = 0n): Promise<Environment> {
