@@ -56,6 +56,11 @@ test.each([
   expect((await read(root, `shop/web${rest}`)).outcome).toBe('400 INVALID_FIELD');
 });
 
+const servedOf = (name: string): Served =>
+  name === 'shop/web'
+    ? { kind: 'values', variables: [{ name: 'SECRET', value: 'a\nb' }], revision: 2, source: 'cluster', ageMs: 0 }
+    : { kind: 'missing', why: '' };
+
 test.each([
   ['GET', 'web?wait=1s', '200'],
   ['GET', 'web?wait=600', '200'],
@@ -69,10 +74,6 @@ test.each([
   ['POST', 'web', '405 REQUEST_UNSUPPORTED'],
 ])('a member and the agent both respond to %s %s with %s', async (method, rest, outcome) => {
   const url = `/v1/environments/shop/${rest}`;
-  const servedOf = (name: string): Served =>
-    name === 'shop/web'
-      ? { kind: 'values', variables: [{ name: 'SECRET', value: 'a\nb' }], revision: 2, source: 'cluster', ageMs: 0 }
-      : { kind: 'missing', why: '' };
   const { status, body } = await replyTo(
     { method, url, headers: { host: 'localhost', 'x-env-cli-agent': 'true' } },
     { environments: [], prefixes: [{ prefix: 'shop/', servedOf }], password: null, isReady: () => true },

@@ -178,9 +178,10 @@ test('the renewal of a token without an end reports a lease that has not expired
   }
 });
 
+const outcomeOf = async (token: string, authorization: string): Promise<string> =>
+  (await new VaultUser(root, token).send(read, undefined, { authorization })).outcome;
+
 test('a bearer token counts if the header of Vault is absent', async () => {
-  const outcomeOf = async (token: string, authorization: string): Promise<string> =>
-    (await new VaultUser(root, token).send(read, undefined, { authorization })).outcome;
   expect(await outcomeOf('', `Bearer ${consumer.token}`)).toBe('200');
   expect(await outcomeOf(consumer.token, 'Bearer of-a-proxy')).toBe('200');
   expect(await outcomeOf('wrong', `Bearer ${consumer.token}`)).toBe('403 TOKEN_REJECTED');
