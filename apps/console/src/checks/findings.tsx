@@ -36,7 +36,7 @@ export function FrozenNotes({ findings }: { readonly findings: readonly Finding[
               <strong>{environment} is frozen:</strong> {problem}.
             </p>
             <p>
-              It gets no changes until you fix the cause. To keep its values without links, run{' '}
+              It gets no changes from its sources until you fix the cause. To keep its values without links, run{' '}
               <code>{commandOf('link', 'detach', environment)}</code>.
             </p>
           </Callout>

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import {
   type Federation,
   isInside,
@@ -111,7 +113,7 @@ export async function configure(
 ): Promise<void> {
   const { id, settings } = placement;
   const after = { ...settings, ...changes };
-  if (JSON.stringify(after) === JSON.stringify(settings)) return;
+  if (isDeepStrictEqual(after, settings)) return;
   if (after.spread !== undefined) {
     const federation = (await local.federation('any'))!;
     const { table } = targetsOf(federation, placement) ?? after.spread;

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import { readProgress } from '@env-cli/keyspace';
 import {
   type Federation,
@@ -131,7 +133,7 @@ async function moveSlots(
     // A region that has missed a wider jurisdiction does not accept it from a home outside.
     const report = reportOf(slot, home);
     if (report?.state === 'copy' && report.stamp < slot.settings.stamp) settings.stay = each.targets.settings.stay;
-    if (JSON.stringify(settings) === JSON.stringify(slot.settings)) return [];
+    if (isDeepStrictEqual(settings, slot.settings)) return [];
     const stamp = nextStamp(settings.stamp, local.ports.random());
     return [{ kind: 'configure', id: slot.id, replaces: settings.stamp, settings: { ...settings, stamp } }];
   });

@@ -46,3 +46,15 @@ test(
     await expect(world.force('us')).rejects.toThrow('the region eu, responds');
   }),
 );
+
+test(
+  'equal settings change nothing, although the state sorts their keys',
+  scenario(async (world) => {
+    const place = async (): Promise<number> => {
+      await world.place('eu', { delays: [{ region: 'us', ms: 1_000 }] });
+      return world.cluster('eu').federation!.placements[0]!.settings.stamp;
+    };
+    const stamp = await place();
+    expect(await place()).toBe(stamp);
+  }),
+);

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import { PolicySet } from '@env-cli/environments';
 import { regionStateOf } from '@env-cli/federation';
 import { readChangesAfter, toRevision } from '@env-cli/keyspace';
@@ -46,8 +48,7 @@ function disagreementOf({ id, settings, tenure }: Placement, clusters: readonly 
   for (const { name, identity, federation } of clusters) {
     const other = placedById(federation!, id)?.placement;
     if (other === undefined && (settings.isRemoved || (settings.outside === 'hide' && !isWithin(settings, identity)))) continue;
-    if (JSON.stringify([other?.settings, other?.tenure]) !== JSON.stringify([settings, tenure]))
-      return `has another record in ${name}`;
+    if (!isDeepStrictEqual([other?.settings, other?.tenure], [settings, tenure])) return `has another record in ${name}`;
   }
   return null;
 }

@@ -43,7 +43,7 @@ test(
   scenario(async (world) => {
     await spread(world, 2);
     const name = names.find((each) => placedAt(world.cluster('eu').federation!, namespace, each)!.holding.kind === 'home')!;
-    const force = (region: string): Promise<void> => takeSlots(world.admin(region), { ...shops, acceptsIncomplete: false });
+    const force = (region: string): Promise<string[]> => takeSlots(world.admin(region), { ...shops, acceptsIncomplete: false });
     await expect(force('us')).rejects.toThrow('all homes of shops/ respond');
     world.links.isolate('eu');
     world.set('eu', name, 'lost');
