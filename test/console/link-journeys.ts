@@ -79,6 +79,7 @@ export function linkJourneys(stage: Stage): void {
     await visitor.save();
     const line = visitor.page.getByLabel('Last save').locator('p', { hasText: 'prod-json · 1 dependent' });
     await line.getByText('Paused').waitFor();
+    expect(await line.getByText('Delivered').count()).toBe(0);
     await mirrors.resume('prod-json');
     await line.getByText('Delivered').waitFor();
   });

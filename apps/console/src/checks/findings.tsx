@@ -7,7 +7,7 @@ import { enumName } from '../base/wording.ts';
 import { Tag } from '../controls/labels.tsx';
 import { Callout } from '../controls/states.tsx';
 
-const warnings = new Set<FindingKind>([FindingKind.EXPIRING, FindingKind.AGE_UNKNOWN]);
+const warnings = new Set<FindingKind>([FindingKind.EXPIRING, FindingKind.AGE_UNKNOWN, FindingKind.DOUBTFUL]);
 
 export function FindingTag({ finding: { kind, problem } }: { readonly finding: Finding }): ReactNode {
   return (

@@ -37,7 +37,10 @@ function useDependents(purpose: 'review' | 'receipt', sources: readonly Shown[])
       for (const { name } of sources) byName.delete(name);
       return {
         uses: [...byName.values()],
-        isComplete: pages.every(({ nextPageToken, hidden, isEventual }) => nextPageToken === '' && hidden === 0 && !isEventual),
+        // A dependent that the user cannot read has only a name and a state.
+        isComplete:
+          [...byName.values()].every(({ variables, mirrors }) => variables.length + mirrors.length > 0) &&
+          pages.every(({ nextPageToken, hidden, isEventual }) => nextPageToken === '' && hidden === 0 && !isEventual),
       };
     },
     refetchInterval: purpose === 'receipt' && pollMs,

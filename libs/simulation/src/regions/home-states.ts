@@ -20,8 +20,6 @@ export class HomeStates {
   check({ cluster, body }: Applied, { placement, holding }: Placed, earlier: Holding | undefined, steps: readonly Step[]): void {
     const what = `${placement.prefix} in ${cluster.name}`;
     if (body.kind === 'take-changes' && positionOf(cluster.first.tables).featureLevel >= correctionsLevel) {
-      const isDivided = (a: Step, b: Step): boolean =>
-        a.write !== null && a.write.command === b.write?.command && a.revision !== b.revision;
       if ('name' in body.reaches && steps.some((a) => steps.some((b) => isDivided(a, b))))
         throw new Violation('a page of a fill keeps a write in one revision', what);
     }
@@ -35,4 +33,8 @@ export class HomeStates {
       throw new Violation('a home never serves a state that no home had', what);
     for (const revision of new Set([Infinity, ...steps.map((step) => step.revision)])) this.#states.add(stateAt(revision));
   }
+}
+
+function isDivided(a: Step, b: Step): boolean {
+  return a.write !== null && a.write.command === b.write?.command && a.revision !== b.revision;
 }

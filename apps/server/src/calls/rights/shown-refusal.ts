@@ -18,8 +18,15 @@ export function shownRefusal(
     if (!refusal.isDependent || rights.allows('read', place)) return refusal;
     // The refusal does not show which of the written environments is its source.
     const grantsSource =
-      body.kind === 'write' && body.operations.every(({ environment }) => seesDependents(rights, { namespace, name: environment }));
-    return { ...refusal, environment: grantsSource || rights.allows('list', place) ? place.name : '', variable: '', source: '', detail: '' };
+      body.kind === 'write' &&
+      body.operations.every(({ environment }) => seesDependents(rights, { namespace, name: environment }));
+    return {
+      ...refusal,
+      environment: grantsSource || rights.allows('list', place) ? place.name : '',
+      variable: '',
+      source: '',
+      detail: '',
+    };
   }
   if (refusal.code === 'too-large' && body.kind === 'write') {
     // The size of an environment includes its secrets.

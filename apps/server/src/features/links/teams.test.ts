@@ -72,6 +72,8 @@ test.each([
   const { uses } = await api.calls.call(Environments.method.uses, { name: 'infra/db' }, caller);
   expect(uses.slice(1)).toMatchObject(dependents);
   expect(await findings(caller)).toEqual([`FROZEN_DEPENDENT infra/db has 1 frozen dependent that you cannot read${names}`]);
+  expect(await findings(caller, 'infra/')).toEqual(await findings(caller));
+  expect(await findings(caller, 'infra/other/')).toEqual([]);
 });
 
 test('a check reports a dependent until the change of its source has reached it', async () => {

@@ -59,7 +59,6 @@ export function respondToCheck(
     for (const step of check.steps(environment, environment.name === begun ? { policy, variable } : null))
       if (work.isUsedUp) return respond(at, [finished, environment.name, step.policy, step.variable].join(' '));
   }
-  if (page.next === null && candidate === null && names === '')
-    check.findings.push(...hiddenDependentFindings(snapshot, namespace));
+  if (page.next === null && candidate === null) check.findings.push(...hiddenDependentFindings(snapshot, namespace, names));
   return respond(page.environments.length, page.next);
 }

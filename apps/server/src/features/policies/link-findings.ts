@@ -1,6 +1,7 @@
 import {
   deliveryFactsOf,
   hasLinks,
+  isInScope,
   isMarkedFrozen,
   linkLists,
   readFrozen,
@@ -41,10 +42,11 @@ export function linkFinding(tables: ReadTables, { namespace, name, properties }:
   return { variable: '', kind: FindingKind.FROZEN, problem: 'does not follow its sources; a check at its home shows the cause' };
 }
 
-/** One finding for each source that the caller can read, if it has frozen dependents that the caller cannot read. */
+/** One finding for each source in a scope that the caller can read, if it has frozen dependents that the caller cannot read. */
 export function hiddenDependentFindings(
   { tables, rights }: Snapshot,
   namespace: string,
+  scope: string,
 ): Pick<Finding, 'environment' | 'kind' | 'problem'>[] {
   if (rights.rangesOf('read', { namespace, name: '' }).some(({ names }) => names === '')) return [];
   const frozen = readLinkList(tables, linkLists.frozen(namespace), '', searchedMax + 1);
@@ -54,7 +56,7 @@ export function hiddenDependentFindings(
     .flatMap((name) => readSources(tables, namespace, name).map((source) => ({ source, name })));
   const kind = FindingKind.FROZEN_DEPENDENT;
   const findings = [...Map.groupBy(links, ({ source }) => source)]
-    .filter(([source]) => reads(source))
+    .filter(([source]) => reads(source) && isInScope(scope, source))
     .slice(0, sourcesShownMax)
     .map(([environment, dependents]) => {
       const count = `has ${dependents.length} frozen dependent${dependents.length === 1 ? '' : 's'} that you cannot read`;

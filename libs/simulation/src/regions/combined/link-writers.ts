@@ -43,7 +43,6 @@ export class LinkWriters {
       set(name, 'OWN'),
       { kind: 'set-parents', environment: name, parents: [base] },
     ];
-    const unset = (name: string): Operation => ({ kind: 'unset', environment: name, variables: ['KEY'] });
     if (liveIn(cluster, base) === null)
       return [[set(base, 'KEY'), set(base, 'POOL'), grantOf(base)], ...dependents.map((each) => inherit(folder + each))];
     const marked = random.pick([base, base, environment]);
@@ -60,7 +59,7 @@ export class LinkWriters {
       () => [[...markOf(cluster, marked), set(marked, 'OWN')]],
       () => [
         [...markOf(cluster, marked), set(marked, 'OWN')],
-        [unset(marked), set(marked, 'OWN')],
+        [{ kind: 'unset', environment: marked, variables: ['KEY'] }, set(marked, 'OWN')],
       ],
     ])();
   }
