@@ -1,6 +1,6 @@
 export { isGivenUp, lostRegionsOf, lostSlotsOf } from './admin/lost-slots.ts';
 export { addRegion, rejoin, removeRegion } from './admin/membership.ts';
-export { moveHome, outsideError, takeHome, takeSlots } from './admin/moves.ts';
+export { mayHaveBeenForced, moveHome, outsideError, takeHome, takeSlots } from './admin/moves.ts';
 export { activeFederation, findPlacement, type Operation, regionNamed, requirePlacement, scopeWords } from './admin/operation.ts';
 export { adoptPlacement, catchUp, type PlacementRequest, removePlacement, setPlacement } from './admin/placements.ts';
 export { runGossip } from './gossip.ts';

@@ -60,7 +60,10 @@ export function followedHome(mirror: Mirror, federation: Federation | null): Pla
 
 /** Whether a mirror delivers nothing until its region becomes the home. */
 export function isStandby(mirror: Mirror, federation: Federation | null): boolean {
-  return mirror.definition.regions === 'follow-home' && followedHome(mirror, federation) === null;
+  if (mirror.definition.regions !== 'follow-home') return false;
+  const tenure = followedHome(mirror, federation)?.tenure;
+  // A home that has removed its placement can learn of a forced move afterwards. It must not write with the epoch of that move.
+  return tenure === undefined || (tenure.start !== null && tenure.homeName !== federation!.name);
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 
+import { isMarkedFrozen } from '../links/link-properties.ts';
 import { followsGap } from './history-gaps.ts';
 
 /** Whether a plain variable of an earlier revision, its origin or one of its parts became a secret afterwards. */
@@ -131,12 +132,13 @@ export class LaterSecrets {
       const now = present.variables?.find(name) ?? null;
       if (now !== null && (now.secret || now.changedRevision === changedRevision)) return now.secret;
       if (this.#wasSecret(present, name, revision, revision, search)) return true;
+      const copied = variable.origin !== '' && this.#mayBeFrozen(present, changedRevision) ? 0 : changedRevision;
       return this.#someSource(place, variable, (source, part) => {
         const defined = source.variables?.find(part.name) ?? null;
-        if (defined !== null && (defined.secret || defined.changedRevision <= changedRevision)) return defined.secret;
+        if (defined !== null && (defined.secret || defined.changedRevision <= copied)) return defined.secret;
         // A frozen dependent has also missed the marks between its copy of the value and `revision`.
-        if (this.#wasSecret(source, part.name, Math.max(changedRevision, this.#floor), revision, search)) return true;
-        return search === 'possible' && this.#endedUnseen(source, part, changedRevision);
+        if (this.#wasSecret(source, part.name, Math.max(copied, this.#floor), revision, search)) return true;
+        return search === 'possible' && this.#endedUnseen(source, part, copied);
       });
     };
   }
@@ -144,6 +146,13 @@ export class LaterSecrets {
   /** For the variables that a preview derives from this state: whether their origin or one of their parts is a secret in it. */
   inPreview(place: Place): IsLaterSecret {
     return (variable) => this.#someSource(place, variable, ({ variables }, part) => variables?.find(part.name)?.secret === true);
+  }
+
+  /** During a freeze, a new template or a fill stores values of sources whose age is unknown. */
+  #mayBeFrozen({ row }: Present, revision: number): boolean {
+    if (revision <= this.#floor) return true;
+    const change = changeAt(this.#tables, row, toRevision(revision), this.#floor);
+    return change === null || change === 'compacted' || isMarkedFrozen(change.propertiesAfter);
   }
 
   /** Whether a secret ended after the revision `secretsAfter`, or can have ended in a gap after `gapsAfter`, which is not lower. */

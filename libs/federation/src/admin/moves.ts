@@ -38,6 +38,11 @@ const incomplete = 'is not complete';
 /** A forced move outranks this many planned ones that the other side of a cut has made. */
 const forcedSteps = 1_024;
 
+/** False if no move of a placement was ever forced. */
+export function mayHaveBeenForced({ epoch }: Placement['tenure']): boolean {
+  return epoch >= nextStamp(0, 0, forcedSteps);
+}
+
 /** A planned move, at the home. It loses no write, and resolves when the target is the home. */
 export async function moveHome(operation: Operation, scope: Scope, to: string): Promise<void> {
   const { local, propose } = operation;

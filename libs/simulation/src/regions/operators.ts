@@ -1,3 +1,4 @@
+import { PolicySet } from '@env-cli/environments';
 import {
   addRegion,
   adoptPlacement,
@@ -85,6 +86,9 @@ async function recoverPlacements(world: World, cluster: Cluster): Promise<void> 
     const hasNoHome = !exists(tenure.home) || (tenure.start === null && (isExcluded || !exists(tenure.previous!.home)));
     if (holding.kind === 'blocked') {
       if (holding.by === 'placement') continue;
+      // The refusal of `adopt` asks for this.
+      for (const { name, scope } of new PolicySet(cluster.first.tables).overlapping(placement))
+        cluster.commit({ kind: 'set-policy', name, policy: null, scopeBefore: scope });
       if (isSlot(placement) || isAllowed(settings, cluster.identity))
         await request(world, cluster, 'adopt', (operation) => adoptPlacement(operation, placement));
     } else if (hasNoHome && isWithin(settings, cluster.identity))

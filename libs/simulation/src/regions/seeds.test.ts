@@ -53,6 +53,18 @@ test.each([2807, 3023])(
   120_000,
 );
 
+test.each([
+  ['a template that is written during a freeze hides a part that was marked before', 469],
+  ['a frozen environment that arrives in a fill hides a value that was marked before', 43],
+  ['the mirror of a removed placement does not write with the epoch of a later home', 201],
+])(
+  '%s (seed %i)',
+  async (_rule, seed) => {
+    expect((await runRegionSeeds(seed, (runs) => runs < 1)).failed).toBeNull();
+  },
+  120_000,
+);
+
 async function traceOf(seed: number): Promise<string[]> {
   const lines: string[] = [];
   await runRegionSeeds(

@@ -37,6 +37,7 @@ type Environment struct {
 	Labels            map[string]string
 	Variables         []Variable
 	Links             struct {
+		Frozen  bool
 		Parents []string
 		Grants  []struct {
 			Scope     string

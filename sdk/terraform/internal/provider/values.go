@@ -50,6 +50,9 @@ func (r valuesResource) Open(ctx context.Context, req ephemeral.OpenRequest, res
 	if failed(err, &resp.Diagnostics) {
 		return
 	}
+	if live.Links.Frozen {
+		resp.Diagnostics.AddWarning("The environment "+key.Name+" is frozen", "Its values can be outdated. 'env-cli check' shows the cause.")
+	}
 	model.Values = map[string]string{}
 	for _, variable := range live.Variables {
 		model.Values[variable.Name] = variable.Value

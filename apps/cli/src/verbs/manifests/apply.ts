@@ -7,6 +7,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
+import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
 import { withNothingWritten } from './located-error.ts';
 import { makePlan } from './make-plan.ts';
@@ -74,6 +75,8 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
       ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`
       : outcomeOf(writer, invocation.settings.namespace);
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
+    for (const { manifest } of dryRun ? [] : plan.environments)
+      if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
     writer.wait.assertMirrored();
     await writer.wait.warn(invocation.io);
   });

@@ -25,7 +25,10 @@ export class Autoscaler {
   async run(turn: Turn, ready: boolean): Promise<Finding | null> {
     const { kube, store, seen } = turn;
     const { metadata, spec } = store;
-    const hasAlarm = seen.cluster?.members.some(({ alarms }) => alarms.length > 0);
+    // The links and mirrors of one team must not stop the scaling.
+    const hasAlarm = seen.cluster?.members.some(({ alarms }) =>
+      alarms.some((kind) => kind !== 'frozen' && !kind.startsWith('mirror-')),
+    );
     if (!spec.autoscaling.enabled || !ready || hasAlarm) {
       this.#samples = [];
       return spec.autoscaling.enabled

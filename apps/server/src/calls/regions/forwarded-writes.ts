@@ -54,8 +54,11 @@ export class ForwardedWrites {
     const response = await this.#send(attempt);
     const { changed, replayed, dependents, mirrorsBehind, mirrorsStuck } = response;
     const mark = { region: route.home.number, revision: Number(response.revision) };
+    // Dependents can change in later revisions, up to that of the header.
+    const resolved = request.awaitMirrors === undefined ? 0 : Number(response.header?.revision ?? 0);
+    const awaited = { ...mark, revision: Math.max(mark.revision, resolved) };
     try {
-      return await this.#afterArrival(attempt, mark, (state, hasArrived) => {
+      return await this.#afterArrival(attempt, awaited, (state, hasArrived) => {
         const { appliedIndex, revision: stateRevision } = readProgress(state.tables);
         if (!hasArrived) this.#parts.seen.note(context, mark);
         const result = { changed, replayed, dependents, mirrorsBehind, mirrorsStuck, appliedIndex, stateRevision };

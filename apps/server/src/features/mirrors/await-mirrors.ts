@@ -16,7 +16,7 @@ import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { milliseconds } from '../../calls/requests/duration.ts';
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import { mirrorWaitMsDefault, type ProposalResult, type StuckMirror } from '../../calls/writes/proposal-result.ts';
-import { DependentDeliveries } from './dependent-deliveries.ts';
+import { DependentDeliveries, reachesPrefix } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
 import { hiddenMirror, stuckInDrill, stuckOf } from './stuck.ts';
 import { isOver, pollUntil, type WaitServices } from './wait.ts';
@@ -86,6 +86,8 @@ export async function awaitMirrors(
   const stuck = [...seen.stuck, ...elsewhere].toSorted((a, b) => Number(a.mirror > b.mirror) - Number(a.mirror < b.mirror));
   return {
     ...done,
+    // The calling region needs the changes of all dependents before it can judge its own mirrors.
+    ...(context.viaRegion !== null && !hasNoDependents && { stateRevision: dependents.resolvedRevision ?? revision }),
     dependents: isForwarded ? done.dependents : done.dependents && { ...done.dependents, pending: !dependents.isResolved },
     mirrorsBehind: [...new Set([...seen.behind, ...seen.unknown, ...elsewhere.flatMap(({ mirror }) => mirror || [])])].toSorted(),
     mirrorsStuck: stuck,
@@ -154,7 +156,10 @@ function verdictOfWritten(
   if (verdict !== 'frozen' && !isSettled(verdict)) return verdict;
   const { federation } = facts;
   const { prefix, regions } = mirror.definition;
-  const placed = federation && name.startsWith(prefix) ? placedAt(federation, mirror.namespace, name) : null;
+  const placed =
+    federation && reachesPrefix(facts.tables, mirror.namespace, name, prefix)
+      ? placedAt(federation, mirror.namespace, name)
+      : null;
   if (placed === null || isHome(federation!, placed)) return 'delivered';
   // The rows say nothing about a write that has not arrived, or whose delivery a move has dropped during the wait.
   const isUnknown = regions === 'copies' ? revision === 0 && placed.holding.kind === 'copy' : !isForwarded;

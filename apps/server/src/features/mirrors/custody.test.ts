@@ -185,3 +185,29 @@ test('a fenced mirror ends waits and has an alarm, until it takes its target bac
   expect(await write(eu, 'two')).toMatchObject(settled);
   expect([atTarget(), await alarms()]).toEqual(['two', []]);
 });
+
+test('a write reports the mirror of an earlier home after a forced move to a region without a copy', async () => {
+  await start();
+  await define(eu, 'create', RegionPolicy.HOME);
+  await write(eu, '1');
+  await setPlacement(eu.operation, { ...scope, copies: [], force: false });
+  await holds(us, 'remote');
+  regions.cut('eu');
+  const forced = { ...scope, to: 'us', forceReason: 'lost', acceptIncomplete: true };
+  await us.client.call(Regions, 'movePlacement', forced, { deadlineMs: 30_000 });
+  expect((await write(us, '2')).mirrorsStuck).toMatchObject([{ reason: StuckReason.UNCHECKED }]);
+}, 60_000);
+
+test('a write to a base is not mirrored while the copy lacks the change of its dependent', async () => {
+  await start();
+  const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base'), ...childOperations('p/a', 'p/base')];
+  await eu.client.call(Environments, 'write', { operations });
+  await move('us');
+  await define(eu, 'create', RegionPolicy.COPIES);
+  expect(await write(eu, '2', 'p/base')).toMatchObject(settled);
+  const feeds = Promise.withResolvers<void>();
+  regions.network.beforeResponse = (method) => (method === 'feed' ? feeds.promise : Promise.resolve());
+  const request = { operations: [setOperation('p/base', { A: '3' })], awaitMirrors: { timeout: { seconds: 1n } } };
+  const { mirrorsBehind } = await eu.client.call(Environments, 'write', request).finally(feeds.resolve);
+  expect([mirrorsBehind, atTarget()]).toEqual([['files'], '2']);
+}, 60_000);

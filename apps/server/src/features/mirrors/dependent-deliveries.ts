@@ -1,5 +1,5 @@
 import { linkLimits, linkLists, readDue, readLinkList } from '@env-cli/environments';
-import type { Revision } from '@env-cli/keyspace';
+import type { ReadTables, Revision } from '@env-cli/keyspace';
 import { type DeliveryFacts, deliveryVerdict, isSettled, type MirrorRow, mirrorVerdict } from '@env-cli/mirroring';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
@@ -17,6 +17,11 @@ interface Scan {
   lagging: string[];
 }
 
+/** Whether an environment or one of its dependents has a prefix. */
+export function reachesPrefix(tables: ReadTables, namespace: string, name: string, prefix: string): boolean {
+  return name.startsWith(prefix) || readLinkList(tables, linkLists.dependents(namespace, name) + prefix, '', 1).length > 0;
+}
+
 /** Follows the dependents of a write to the targets of mirrors. It reads each dependent only until it is delivered. */
 export class DependentDeliveries {
   readonly #lists: readonly string[];
@@ -31,6 +36,10 @@ export class DependentDeliveries {
   constructor(namespace: string, sources: readonly string[], writeRevision: number) {
     this.#lists = sources.map((source) => linkLists.dependents(namespace, source));
     this.#writeRevision = writeRevision;
+  }
+
+  get resolvedRevision(): number | null {
+    return this.#resolvedRevision;
   }
 
   get isResolved(): boolean {
@@ -59,7 +68,9 @@ export class DependentDeliveries {
 
       return this.#lists.some((list) => readLinkList(tables, list + mirror.definition.prefix, '', 1).length > 0) ? [] : null;
     }
-    if (this.#lists.length === 0 || isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
+    if (this.#lists.length === 0) return null;
+    // A copy has no list of its frozen environments, so only their rows show them.
+    if (mirror.definition.regions !== 'copies' && isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
     const scan = this.#scans.get(mirror.id) ?? {
       lists: this.#lists.map((list) => list + mirror.definition.prefix),
       after: '',

@@ -1,9 +1,10 @@
-import { linkLists, positionOf, readLinkList } from '@env-cli/environments';
+import { positionOf } from '@env-cli/environments';
 import {
   admitRegion,
   destinationOf,
   envelopeOf,
   type LocalRegion,
+  mayHaveBeenForced,
   orError,
   type Received,
   RegionError,
@@ -32,6 +33,7 @@ import { exchange, requestOf } from '../../calls/regions/region-exchange.ts';
 import type { MemberRegion } from '../../calls/regions/region.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import type { MonotonicMs } from '../../member/member.ts';
+import { reachesPrefix } from './dependent-deliveries.ts';
 import { canSee } from './mirror-rights.ts';
 import { obstacleMessage } from './obstacle-messages.ts';
 import { hiddenMirror } from './stuck.ts';
@@ -152,10 +154,10 @@ async function* serve(local: LocalRegion, { peer, body }: Received): AsyncGenera
   });
 }
 
-/** A home that was restored has another number now, so any region can be that one. */
+/** A restored home has another number now, and a forced move can forget the earlier homes. Any region can then be one. */
 function earlierHomes(federation: Federation, { tenure }: Placement): Region[] {
   const numbers = tenure.lineage.map(({ region }) => region);
-  const isAnyUnknown = numbers.some((number) => regionNumbered(federation, number) === null);
+  const isAnyUnknown = mayHaveBeenForced(tenure) || numbers.some((number) => regionNumbered(federation, number) === null);
   return otherRegions(federation).filter(({ number }) => isAnyUnknown || numbers.includes(number));
 }
 
@@ -169,8 +171,7 @@ function abandonedBy(
   return mirrors.flatMap((mirror): StuckMirror | [] => {
     const { name, prefix, regions } = mirror;
     if (regions !== undefined && readMirror(tables, namespace, name)?.definition.regions === regions) return [];
-    const reaches = (written: string): boolean =>
-      written.startsWith(prefix) || readLinkList(tables, linkLists.dependents(namespace, written) + prefix, '', 1).length > 0;
+    const reaches = (written: string): boolean => reachesPrefix(tables, namespace, written, prefix);
     const isSeen = rights.rangesOf('read', { namespace, name: prefix }).length > 0;
     if (!environments.some(reaches) || (names.length > 0 && !(isSeen && names.includes(name)))) return [];
     return isSeen

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { deliveryFactsOf } from '@env-cli/environments';
+import { deliveryFactsOf, linkLists, readLinkList } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
 import { type DeliveryFacts, firstWithVerdict, isSettled, mirrorVerdict, readMirrors } from '@env-cli/mirroring';
 import type { MirrorsWaitRequest } from '@env-cli/wire';
@@ -107,8 +107,10 @@ export async function pollUntil<T>(
 /** The awaited revision rises until the changes up to the requested one have reached their dependents. */
 function outcomesOf(request: MirrorsWaitRequest, requested: number): (snapshot: Snapshot) => WaitOutcome {
   let revision = requested;
-  let isPropagating = false;
+  let isPropagating: boolean | undefined;
   return (snapshot) => {
+    // A propagation can have ended before the call, in later revisions.
+    isPropagating ??= readLinkList(snapshot.tables, linkLists.linked(namespaceOf(request)), '', 1).length > 0;
     if (isPropagating) ({ revision } = snapshot.progress);
     const facts = deliveryFactsOf(snapshot.tables);
     const hasPendingDependents = (namespace: string, prefix: string): boolean =>

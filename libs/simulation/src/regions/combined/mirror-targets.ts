@@ -4,6 +4,7 @@ import {
   followedHome,
   isResponsible,
   isSettled,
+  isStandby,
   type MirrorRow,
   readDelivery,
   readMirrors,
@@ -118,5 +119,5 @@ function mirrorsOf({ first }: Cluster): MirrorRow[] {
 }
 
 function epochOf({ federation }: Cluster, mirror: MirrorRow): number {
-  return mirror.definition.regions === 'follow-home' ? (followedHome(mirror, federation)?.tenure.epoch ?? -1) : 0;
+  return isStandby(mirror, federation) ? -1 : (followedHome(mirror, federation)?.tenure.epoch ?? 0);
 }
