@@ -140,14 +140,14 @@ function assertNoTools(inputs) {
 const ownShareMax = 0.1;
 
 /**
- * Returns the path and the content of an output file. A file that contains mostly code of other packages loses its white space, which
- * saves 2 MB. Its names stay, and its lines stay short, so a stack trace remains readable.
+ * Returns the path and the content of an output file. A file that contains mostly code of other packages loses its white space and
+ * gets shorter syntax, which saves over 2 MB. Its names stay, and its lines stay short, so a stack trace remains readable.
  */
 async function compacted({ path, contents }, { outputs }) {
   const name = relative('.', path).replaceAll('\\', '/');
   const own = Object.entries(outputs[name].inputs).filter(([input]) => !input.includes('node_modules/'));
   const isForeign = own.reduce((bytes, [, { bytesInOutput }]) => bytes + bytesInOutput, 0) <= contents.length * ownShareMax;
-  const options = { minifyWhitespace: true, lineLimit: 130, target };
+  const options = { minifyWhitespace: true, minifySyntax: true, lineLimit: 130, target };
   return [relative('.', path), isForeign ? Buffer.from((await transform(contents, options)).code) : contents];
 }
 

@@ -402,6 +402,13 @@ test('two parents with one base give a warning that names the lost overrides', a
   expect(await ok('create two/app --parents two/prod,two/eu')).toContain(
     'DB_HOST, DEBUG from two/base, and not the overrides of two/prod',
   );
+  const manifest = {
+    apiVersion: 'env-cli.io/v1',
+    kind: 'Environment',
+    metadata: { name: 'applied', namespace: 'two' },
+    spec: { parents: ['two/prod', 'two/eu'] },
+  };
+  expect(await ok('apply -f -', JSON.stringify(manifest))).toContain('not the overrides of two/prod');
   expect(await ok('get two/app DEBUG')).toBe('true\n');
   expect(await ok('link parents two/app two/eu two/prod')).toContain('gets REGION from two/base');
   await ok('link parents two/eu --none');

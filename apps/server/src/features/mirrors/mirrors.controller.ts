@@ -30,6 +30,7 @@ import {
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
+import { drillProblem } from '../../base/drill.ts';
 import { PROVIDER_SETTINGS } from '../../base/options/provider-settings.ts';
 import { afterCommit, type CallContext } from '../../calls/admission/call-context.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
@@ -181,6 +182,7 @@ export class MirrorsController {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
     const check = await this.#checked(() => this.#requireControl(context, request));
     const { name: mirror, takeBack, forgetAbandoned } = request;
+    if (takeBack && this.member.isDrill) throw invalid('take_back', `is not possible: ${drillProblem}`);
     const change =
       (takeBack || forgetAbandoned) &&
       (await this.reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) =>
