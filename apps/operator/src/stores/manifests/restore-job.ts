@@ -4,7 +4,8 @@ import { labels, memberAddress, metadataOf, partName } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import { backupClaimName } from './backup-job.ts';
 import { claimVolume, jobPod } from './job.ts';
-import { dataFolder, dataMount } from './pod.ts';
+import { masterKeyFile, masterKeyMount, masterKeyOf } from './member-options.ts';
+import { dataFolder, dataMount, secretVolume } from './pod.ts';
 
 const sourceMount = '/source';
 /** The pod of a finished Job prevents the deletion of its claims. The operator deletes the Job earlier if the cluster has a leader. */
@@ -40,6 +41,7 @@ export function restoreSourceClaim(store: Store): string {
 export function restoreJob(store: Store, id: number, claim: KubeObject): Manifest {
   const { metadata, spec } = store;
   const file = spec.restoreFrom?.file;
+  const masterKey = masterKeyOf(store);
   const template = jobPod(store, {
     // The directory gets its name last, so that a repeated Job never touches the data of a member.
     script: [
@@ -52,15 +54,21 @@ export function restoreJob(store: Store, id: number, claim: KubeObject): Manifes
     ],
     variables: {
       ...(file && { FILE: file }),
+      ...(masterKey && { ENV_CLI_SECURITY_MASTER_KEY_FILE: `${masterKeyMount}/${masterKeyFile}` }),
       SOURCE: sourceMount,
       DATA: `${dataMount}/${dataFolder}`,
       ENV_CLI_SERVER_MEMBER_ID: String(id),
       ENV_CLI_SERVER_MEMBERS: `${id}=${memberAddress(metadata, id, 'peer')}`,
     },
-    volumes: [claimVolume('data', claim.metadata.name), claimVolume('source', restoreSourceClaim(store))],
+    volumes: [
+      claimVolume('data', claim.metadata.name),
+      claimVolume('source', restoreSourceClaim(store)),
+      ...(masterKey ? [secretVolume('master-key', masterKey.name, [{ key: masterKey.key, path: masterKeyFile }])] : []),
+    ],
     volumeMounts: [
       { name: 'data', mountPath: dataMount },
       { name: 'source', mountPath: sourceMount },
+      ...(masterKey ? [{ name: 'master-key', mountPath: masterKeyMount, readOnly: true }] : []),
     ],
   });
   return {
