@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 
 import { createAuthority, issue } from '@env-cli/certificates';
+import type * as httpApi from '@env-cli/http-api';
 import { expect, test } from '@jest/globals';
 
 import { describeWhere } from '../support/capability.ts';
@@ -12,8 +13,9 @@ import { HttpUser } from './requests.ts';
 const node = condaPrograms('nodejs=22.19.0');
 const bin = 'bin' in node ? node.bin : '';
 
+const imported: readonly (keyof typeof httpApi)[] = ['ApiListener', 'healthRoute'];
 const program = `
-  import { ApiListener, healthRoute } from '@env-cli/http-api';
+  import { ${imported.join()} } from '@env-cli/http-api';
   const tls = { options: { cert: process.env.CERT, key: process.env.KEY }, onReloaded() {} };
   const listener = new ApiListener({ routes: [healthRoute(() => true)], tls, publicUrl: null, trustedProxies: [], onFault: console.error });
   await listener.listen({ host: '127.0.0.1', port: 0 });

@@ -200,7 +200,7 @@ test('a write reports the mirror of an earlier home after a forced move to a reg
 
 test('a write to a base is not mirrored while the copy lacks the change of its dependent', async () => {
   await start();
-  const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base'), ...childOperations('p/a', 'p/base')];
+  const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base', 'p/'), ...childOperations('p/a', 'p/base')];
   await eu.client.call(Environments, 'write', { operations });
   await move('us');
   await define(eu, 'create', RegionPolicy.COPIES);
