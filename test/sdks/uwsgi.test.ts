@@ -15,46 +15,84 @@ import { pythonEnv } from './tools.ts';
 // This build contains its interpreter, and cannot load the modules of a later patch version.
 const uwsgi = condaPrograms('uwsgi=2.0.31=py313*_2', 'python=3.13.11');
 const bin = 'bin' in uwsgi ? uwsgi.bin : '';
-const flags = '--master --processes 2 --enable-threads --die-on-term --need-app --wsgi-file sdk/python/tests/uwsgi_app.py';
+const flags = '--processes 2 --enable-threads --need-app --wsgi-file sdk/python/tests/uwsgi_app.py';
 const changeMsMax = 30_000;
 
-/** Resolves with the number of workers, when two have responded with the level. */
-async function workersWith(address: string, level: string): Promise<number> {
-  const workers = new Set<unknown>();
+/** Resolves with the process ids of the workers, when two have responded with the level. */
+async function workersWith(address: string, level: string): Promise<number[]> {
+  const workers = new Set<number>();
   const ask = async (): Promise<boolean> => {
     const replies = await Promise.all([1, 2, 3, 4].map(() => new HttpUser(`http://${address}`).send('/')));
-    for (const { text, headers } of replies) if (text === level) workers.add(headers['worker']);
+    for (const { text, headers } of replies) if (text === level) workers.add(Number(headers['worker']));
     return workers.size >= 2;
   };
   await eventually(`both workers serve the level ${level}`, ask, changeMsMax);
-  return workers.size;
+  return [...workers];
+}
+
+type SetLevel = (level: string) => Promise<unknown>;
+
+async function withUwsgi(
+  reads: string,
+  options: readonly string[],
+  use: (address: string, setLevel: SetLevel) => Promise<void>,
+): Promise<void> {
+  const api = await ServedApi.start();
+  const user = new HttpUser(api.origin);
+  await user.call('Environments/Write', writeOf('create', 'web', { LEVEL: '0' }));
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const env = { ...pythonEnv, PYTHONHOME: dirname(bin), ENV_CLI_URL: api.origin, READS: reads };
+  const server = spawn(join(bin, 'uwsgi'), [...flags.split(' '), ...options, '--http-socket', address], {
+    env,
+    stdio: 'ignore',
+    detached: true,
+  });
+  const exited = once(server, 'exit');
+  try {
+    await use(address, (level) => user.call('Environments/Write', writeOf('set', 'web', { LEVEL: level })));
+  } finally {
+    // Without a master, no process stops the workers.
+    if (server.pid !== undefined && server.exitCode === null) process.kill(-server.pid, 'SIGKILL');
+    await exited;
+    await api.close();
+  }
 }
 
 describeWhere('the Python SDK under uWSGI', 'missing' in uwsgi ? uwsgi.missing : null, () => {
   test.each([
-    ['only uses a callback', 'callback'],
-    ['has its own hook for forks', 'current'],
+    ['the application only uses a callback', 'callback', ['--master'], '1'],
+    ['the application has its own hook for forks', 'current', ['--master'], '1'],
+    ['there is no master', 'callback', [], '1'],
+    ['uWSGI runs the hooks of Python', 'callback', ['--master', '--py-call-uwsgi-fork-hooks'], '1'],
+    ['each worker loads the application', 'callback', ['--master', '--lazy-apps'], '2'],
   ])(
-    'all workers of uWSGI get each change if the application %s',
-    async (_how, reads) => {
-      const api = await ServedApi.start();
-      const user = new HttpUser(api.origin);
-      await user.call('Environments/Write', writeOf('create', 'web', { LEVEL: '0' }));
-      const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-      const env = { ...pythonEnv, PYTHONHOME: dirname(bin), ENV_CLI_URL: api.origin, READS: reads };
-      const server = spawn(join(bin, 'uwsgi'), [...flags.split(' '), '--http-socket', address], { env, stdio: 'ignore' });
-      const exited = once(server, 'exit');
-      try {
+    'all workers of uWSGI get each change, and no thread runs during a fork, if %s',
+    (_how, reads, options, threadsAfterLoad) =>
+      withUwsgi(reads, options, async (address, setLevel) => {
         for (const level of ['0', '1', '2']) {
-          await user.call('Environments/Write', writeOf('set', 'web', { LEVEL: level }));
-          expect(await workersWith(address, level)).toBe(2);
+          await setLevel(level);
+          expect(await workersWith(address, level)).toHaveLength(2);
         }
-      } finally {
-        server.kill();
-        await exited;
-        await api.close();
-      }
-    },
+        expect((await new HttpUser(`http://${address}`).send('/')).headers['threads']).toBe(threadsAfterLoad);
+      }),
+    4 * changeMsMax,
+  );
+
+  test(
+    'a replaced worker of uWSGI serves the current values from its first request on',
+    () =>
+      withUwsgi('current', ['--master'], async (address, setLevel) => {
+        await workersWith(address, '0');
+        await setLevel('1');
+        for (const worker of await workersWith(address, '1')) process.kill(worker, 'SIGKILL');
+        let level = '';
+        await eventually(
+          'a new worker responds',
+          async () => (level = (await new HttpUser(`http://${address}`).send('/')).text) !== '',
+          changeMsMax,
+        );
+        expect(level).toBe('1');
+      }),
     4 * changeMsMax,
   );
 });

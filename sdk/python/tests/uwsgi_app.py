@@ -2,6 +2,7 @@
 
 import os
 import sys
+import threading
 from collections.abc import Callable
 
 import env_cli
@@ -9,6 +10,7 @@ import env_cli
 live = env_cli.live("web")
 levels: list[str] = []
 live.on_change(lambda change: levels.append(change.values["LEVEL"]))
+threads_after_load = threading.active_count()
 
 if os.environ["READS"] == "current":
     # An import of uwsgidecorators does the same.
@@ -17,5 +19,5 @@ if os.environ["READS"] == "current":
 
 def application(_: object, start_response: Callable[[str, list[tuple[str, str]]], object]) -> list[bytes]:
     level = live.current["LEVEL"] if os.environ["READS"] == "current" else levels[-1]
-    start_response("200 OK", [("Connection", "close"), ("Worker", str(os.getpid()))])
+    start_response("200 OK", [("Connection", "close"), ("Worker", str(os.getpid())), ("Threads", str(threads_after_load))])
     return [level.encode()]

@@ -87,7 +87,11 @@ class Live:
             connection.close()
             raise
         warn_if_frozen(name, self._snapshot.values)
-        self._start(connection)
+        self._use(connection)
+        if _pid is None:
+            connection.close()
+        else:
+            self._start()
         _open.add(self)
 
     @property
@@ -130,10 +134,12 @@ class Live:
     def __repr__(self) -> str:
         return f"Live({self._name!r})"
 
-    def _start(self, connection: Connection) -> None:
+    def _use(self, connection: Connection) -> None:
         self._connection = connection
         self._notifying = threading.RLock()
-        threading.Thread(target=self._follow, args=[connection], name=f"env-cli {self._name}", daemon=True).start()
+
+    def _start(self) -> None:
+        threading.Thread(target=self._follow, args=[self._connection], name=f"env-cli {self._name}", daemon=True).start()
 
     def _follow(self, connection: Connection) -> None:
         failures = 0
@@ -179,10 +185,21 @@ class Live:
                     listener.notify(snapshot)
 
 
+def _following_pid() -> int | None:
+    """The id of this process, or None if uWSGI forks its workers from it.
+
+    uWSGI forks without the lock of the interpreter. If a thread holds that lock at this moment, the worker never starts.
+    """
+    uwsgi = sys.modules.get("uwsgi")
+    if uwsgi and hasattr(uwsgi, "worker_id") and uwsgi.worker_id() == 0 and uwsgi.masterpid() in (0, os.getpid()):
+        return None
+    return os.getpid()
+
+
 _open: set[Live] = set()
 _forking = threading.local()
 # The process in which the threads of `_open` run.
-_pid = os.getpid()
+_pid = _following_pid()
 # One lock for each process, because a fork can copy a held one.
 _restarting: "dict[int, threading.Lock]" = {}
 
@@ -204,22 +221,27 @@ def _continue_in_parent() -> None:
 def _continue_in_child(*, is_late: bool = False) -> None:
     global _pid
     with _restarting.setdefault(os.getpid(), threading.Lock()):
-        if _pid == os.getpid():
+        if _pid == _following_pid():
             return
         for live in tuple(_open):
             live._connection.abandon()
             for listener in live._listeners:
                 listener.continue_in_child(None if is_late else threading.get_ident())
-            if is_late:
+            live._use(Connection(live._members.config))
+            if _pid is None:
+                # uWSGI can replace a worker long after it has loaded the application.
+                live._snapshot = live._poll(live._connection)
+                warn_if_frozen(live._name, live._snapshot.values)
+            elif is_late:
                 problem = EnvCliError("UNREACHABLE", "a fork has interrupted the updates. Call live after the fork")
                 live._snapshot = live._snapshot.failed(problem, time.monotonic(), has_issued_token=False)
-            live._start(Connection(live._members.config))
+            live._start()
         _pid = os.getpid()
 
 
 def _notice_fork() -> None:
     """A server that forks in C runs no hook of Python."""
-    if _pid != os.getpid():
+    if _pid != _following_pid():
         _continue_in_child(is_late=True)
 
 
