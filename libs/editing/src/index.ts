@@ -21,4 +21,5 @@ export {
 export { planWrite } from './planned-write.ts';
 export { promotionRecord } from './promotion-record.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
+export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';

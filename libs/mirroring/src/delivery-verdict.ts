@@ -14,8 +14,12 @@ export interface DeliveryFacts {
   readonly linkStateOf: (namespace: string, environment: string, revision: number) => 'current' | 'pending' | 'frozen';
   /** Whether a change up to a revision may not have reached a dependent with a prefix yet. */
   readonly hasPendingDependents: (namespace: string, prefix: string, revision: number) => boolean;
-  /** The first frozen environments with a prefix. */
-  readonly frozenNames: (namespace: string, prefix: string, limit: number) => readonly string[];
+  /** The first frozen environments with a prefix. Copies count only for the policy `copies`. */
+  readonly frozenNames: (
+    namespace: string,
+    scope: Pick<MirrorRow['definition'], 'prefix' | 'regions'>,
+    limit: number,
+  ) => readonly string[];
 }
 
 export type DeliveryVerdict =

@@ -28,7 +28,7 @@ export function mirrorVerdict(facts: DeliveryFacts, mirror: MirrorRow, revision:
     )
   )
     return 'pending';
-  const frozen = facts.frozenNames(namespace, prefix, scanMax + 1);
+  const frozen = facts.frozenNames(namespace, definition, scanMax + 1);
   if (frozen.some((name) => deliveryVerdict(facts, mirror, name, revision) === 'frozen')) return 'frozen';
   return frozen.length > scanMax ? 'pending' : 'delivered';
 }
@@ -42,7 +42,7 @@ export function firstWithVerdict(
 ): string | undefined {
   const names =
     verdict === 'frozen'
-      ? facts.frozenNames(mirror.namespace, mirror.definition.prefix, scanMax)
+      ? facts.frozenNames(mirror.namespace, mirror.definition, scanMax)
       : readDeliveries(facts.tables, mirror.id, '', scanMax).map(({ environment }) => environment);
   return names.find((name) => deliveryVerdict(facts, mirror, name, Infinity) === verdict);
 }

@@ -45,7 +45,8 @@ export function addDryRunOption(command: Command): Command {
 
 /** Adds the options of a verb that changes environments. */
 export function addWaitOption(command: Command): Command {
-  const text = 'wait until all mirrors have delivered the change (at most 30 s), or until all dependents are resolved (60 s)';
+  const text =
+    'wait until all mirrors have delivered the change (at most 30 s), or until all dependents are resolved or frozen (60 s)';
   return command
     .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved']))
     .option('--freeze', 'freeze the dependents that would refuse the change')

@@ -1,3 +1,4 @@
+import { rowsOfCheck } from '@env-cli/editing';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
@@ -17,9 +18,9 @@ export function Checks({ scope }: { readonly scope: string }): ReactNode {
   const query = usePages(
     ['links', 'check', scope],
     (pageToken) => read((options, call) => api.policies.check({ namespace, scope, pageToken, options }, call)),
-    { pollMs: slowPollMs, isEmpty: ({ findings, doubts }) => findings.length + doubts.length === 0 },
+    { pollMs: slowPollMs, isEmpty: (page) => rowsOfCheck(page).length === 0 },
   );
-  const rows = query.pages.flatMap((page) => [...page.findings, ...page.doubts]);
+  const rows = query.pages.flatMap((page) => rowsOfCheck(page));
   const { home = '', remotePrefixes = [] } = query.pages[0] ?? {};
   const checked = counted(
     query.pages.reduce((sum, page) => sum + page.checked, 0),

@@ -1,3 +1,4 @@
+import { showsAllMirrors } from '@env-cli/editing';
 import type { PreviewResponse, Use } from '@env-cli/wire/messages';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { CloudUpload } from 'lucide-react';
@@ -33,15 +34,10 @@ function useDependents(purpose: 'review' | 'receipt', sources: readonly Shown[])
           read((options, call) => api.environments.uses({ namespace, name, pageSize, options }, call), home),
         ),
       );
-      const byName = new Map(pages.flatMap(({ uses }) => uses).map((use) => [use.environment, use]));
+      const byName = new Map(pages.flatMap((page) => page.uses).map((use) => [use.environment, use]));
       for (const { name } of sources) byName.delete(name);
-      return {
-        uses: [...byName.values()],
-        // A dependent that the user cannot read has only a name and a state.
-        isComplete:
-          [...byName.values()].every(({ variables, mirrors }) => variables.length + mirrors.length > 0) &&
-          pages.every(({ nextPageToken, hidden, isEventual }) => nextPageToken === '' && hidden === 0 && !isEventual),
-      };
+      const uses = [...byName.values()];
+      return { uses, isComplete: showsAllMirrors(pages, uses) };
     },
     refetchInterval: purpose === 'receipt' && pollMs,
     gcTime: 0,

@@ -68,7 +68,10 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly atomic?: boolean;
   /** Freezes the dependents that cannot be resolved. By default, they refuse the write. */
   readonly freezeDependents?: boolean;
-  /** Waits after the write until the leader has resolved all dependents, by default for 60,000 ms. If the wait fails, `dependents.pending` is true. */
+  /**
+   * Waits after the write until the leader has resolved or frozen all dependents, by default for 60,000 ms.
+   * If the wait fails, `dependents.pending` is true.
+   */
   readonly awaitResolved?: { readonly timeoutMs?: number };
 }
 

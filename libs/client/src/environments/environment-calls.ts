@@ -91,7 +91,10 @@ export interface WriteAnswer {
   readonly replayed: boolean;
   /** The awaited mirrors that had not delivered the write at the end of the wait, sorted by name. */
   readonly mirrorsBehind: readonly string[];
-  /** The mirrors of `mirrorsBehind` that need an operator. They ended the wait at once. */
+  /**
+   * The mirrors of `mirrorsBehind` that need an operator. They ended the wait at once.
+   * The reason `unchecked` warns of an earlier home, also if `mirrorsBehind` is empty.
+   */
   readonly mirrorsStuck: readonly StuckMirror[];
   /** Only with `dryRun`: the masked changes. If they are `truncated`, variables or earlier values are missing. */
   readonly preview?: {

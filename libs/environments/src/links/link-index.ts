@@ -47,7 +47,12 @@ export class LinkIndex {
    * The rows that change after an attempt to resolve an environment. `read` is null if it has no links. A frozen environment also keeps
    * its earlier sources, because it still has their values.
    */
-  editsOf(name: string, read: ReadonlySet<string> | null, failure: LinkRefusal | null): LinkEdit[] {
+  editsOf(
+    name: string,
+    read: ReadonlySet<string> | null,
+    failure: LinkRefusal | null,
+    { isFrozenCopy = false } = {},
+  ): LinkEdit[] {
     const { links } = this.#transaction;
     const key = linkLists.linked(this.#namespace, name);
     const stored = links.get(key);
@@ -70,6 +75,7 @@ export class LinkIndex {
     }
     if (failure !== null) writeRefusal(writer, failure);
     editIfDifferent(linkLists.frozen(this.#namespace, name), failure && writer.take());
+    editIfDifferent(linkLists.frozenCopies(this.#namespace, name), isFrozenCopy ? present : null);
     return edits;
   }
 

@@ -15,6 +15,8 @@ export const linkLists = {
   linked: (namespace: string, prefix = ''): string => `s\0${namespace}\0${prefix}`,
   /** The frozen environments whose names have a prefix. Each row has the failure. */
   frozen: (namespace: string, prefix = ''): string => `f\0${namespace}\0${prefix}`,
+  /** The copies with the frozen mark whose names have a prefix. Like the mark, it exists from feature level 5 on. */
+  frozenCopies: (namespace: string, prefix = ''): string => `c\0${namespace}\0${prefix}`,
 } as const;
 
 /** The frozen environments of all namespaces. */

@@ -165,7 +165,9 @@ export class LinkedChanges {
     if (!this.index.isFrozen(name)) return [];
     const live = this.#command.transaction.environments.get(this.#command.namespace, name)?.live ?? null;
     this.budget.spendRows(rowsOfBytes(live?.lengthBytes ?? 0));
-    return this.index.editsOf(name, sourcesOfCopy(live), null);
+    return this.index.editsOf(name, sourcesOfCopy(live), null, {
+      isFrozenCopy: live !== null && isMarkedFrozen(live.properties),
+    });
   }
 
   #resolutionOf(name: string, keepsParts = false): Resolution {

@@ -8,7 +8,6 @@ import { type Due, linkLists, nextDue, readDue, readFrozen, readLinkList, readSo
 /** With more propagations than this in a namespace, any dependent can be pending. */
 const propagationsMax = 1_000;
 
-/** Only the home has a list of its frozen environments. */
 function hasFrozenMark(tables: ReadTables, namespace: string, name: string): boolean {
   const row = tables.get('environments', bytesOfBinaryString(environmentKey(namespace, name)));
   const live = row === undefined ? null : readLive(namespace, name, row);
@@ -73,6 +72,9 @@ export function deliveryFactsOf(tables: ReadTables, federation = new FederationR
         )
       );
     },
-    frozenNames: (namespace, prefix, limit) => readLinkList(tables, linkLists.frozen(namespace, prefix), '', limit),
+    frozenNames: (namespace, { prefix, regions }, limit) =>
+      [linkLists.frozen, ...(regions === 'copies' ? [linkLists.frozenCopies] : [])]
+        .flatMap((listOf) => readLinkList(tables, listOf(namespace, prefix), '', limit))
+        .slice(0, limit),
   };
 }

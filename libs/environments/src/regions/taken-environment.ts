@@ -2,7 +2,7 @@ import type { EnvironmentDraft, EnvironmentRow, NetChange, Revision, StateTransa
 import { type Federation, type KnownPlacement, type Origin, originOf, withOrigin } from '@env-cli/regions';
 
 import { LinkIndex } from '../links/link-index.ts';
-import { hasLinks } from '../links/link-properties.ts';
+import { hasLinks, isMarkedFrozen } from '../links/link-properties.ts';
 import type { WriteApplier } from '../writes/write-applier.ts';
 import { sourcesOfCopy } from './copied-sources.ts';
 import { withLinks } from './placed-links.ts';
@@ -66,6 +66,9 @@ export function commitTaken({ transaction, writer }: TakeContext, changes: reado
   for (const { namespace, name, before, propertiesAfter } of changes) {
     if (!hasLinks(propertiesAfter) && (before === null || !hasLinks(before.properties))) continue;
     const index = new LinkIndex(transaction, namespace);
-    index.store(index.editsOf(name, sourcesOfCopy(transaction.environments.get(namespace, name)!.live), null));
+    const { live } = transaction.environments.get(namespace, name)!;
+    index.store(
+      index.editsOf(name, sourcesOfCopy(live), null, { isFrozenCopy: live !== null && isMarkedFrozen(live.properties) }),
+    );
   }
 }

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { StuckReason } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
@@ -18,7 +19,6 @@ beforeAll(async () => {
     'Environments.Get': () => ({ environment: { name: 'a', modifyRevision: 3n } }),
     'Environments.BatchGet': () => ({}),
     'Environments.Preview': () => ({}),
-    'Environments.Write': ({ awaitMirrors }) => ({ revision: 4n, changed: true, mirrorsBehind: awaitMirrors ? ['files'] : [] }),
   });
 });
 afterAll(() => {
@@ -26,7 +26,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test.each([
+const writes = [
   ['set a A=1', ''],
   ['unset a A', ''],
   ['mark a A --secret', ''],
@@ -39,15 +39,46 @@ test.each([
   ['import - --format jsonl', '{"name":"a","variables":{}}'],
   ['import FOLDER shop --create', ''],
   ['apply -f -', manifest],
-])('%s --wait mirrored ends with exit code 5 if a mirror has not delivered the change', async (line, stdin) => {
+];
+
+function runLine(line: string, stdin = ''): ReturnType<typeof run> {
   const args = line.split(' ').map((word) => (word === 'FOLDER' ? join(folder, 'all') : word));
   const options = { env: { ENV_CLI_ENDPOINT: member.address, EDITOR: 'echo A=1 >', PATH: process.env['PATH']! }, stdin };
-  expect(await run(args, options)).toMatchObject({ exitCode: 0 });
-  expect(await run([...args, '--wait', 'mirrored'], options)).toMatchObject({
+  return run(args, options);
+}
+
+test.each(writes)('%s --wait mirrored ends with exit code 5 if a mirror has not delivered the change', async (line, stdin) => {
+  member.handlers['Environments.Write'] = ({ awaitMirrors }) => ({
+    revision: 4n,
+    changed: true,
+    mirrorsBehind: awaitMirrors ? ['files'] : [],
+  });
+  expect(await runLine(line, stdin)).toMatchObject({ exitCode: 0 });
+  expect(await runLine(`${line} --wait mirrored`, stdin)).toMatchObject({
     exitCode: 5,
     stderr: expect.stringContaining(
       "the change was written, but not delivered to all mirrors within 30 s. To see the reason, run 'env-cli mirror status files'",
     ),
+  });
+});
+
+test.each([...writes, ['set a A=1 -o json', ''], ['apply -f - -o json', manifest]])(
+  '%s --wait mirrored warns of an unchecked region, and claims no delivery',
+  async (line, stdin) => {
+    const mirrorsStuck = [{ reason: StuckReason.UNCHECKED, error: 'mirrors of the region eu were not checked' }];
+    member.handlers['Environments.Write'] = () => ({ revision: 4n, changed: true, mirrorsStuck });
+    const { exitCode, stdout, stderr } = await runLine(`${line} --wait mirrored`, stdin);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('Warning: mirrors of the region eu were not checked.')]);
+    expect(stdout + stderr).not.toMatch(/mirrored|delivered/i);
+  },
+);
+
+test.each(writes)('%s --wait resolved succeeds with a notice for frozen dependents', async (line, stdin) => {
+  member.handlers['Environments.Write'] = () => ({ revision: 4n, changed: true, dependents: { frozen: 2 } });
+  member.handlers['Environments.Uses'] = () => ({});
+  expect(await runLine(`${line} --wait resolved`, stdin)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('2 dependents are frozen'),
   });
 });
 

@@ -51,7 +51,8 @@ export async function awaitMirrors(
   const isForwarded = done.mirrorsBehind !== undefined;
   if (isForwarded && (done.mirrorsBehind.length > 0 || request.home !== undefined)) return done;
   const namespace = namespaceOf(request);
-  const { revision, appliedIndex } = done;
+  const { appliedIndex } = done;
+  const revision = isForwarded && done.dependents?.pending ? 0 : done.revision;
   const timeoutMs = awaited.timeout === undefined ? mirrorWaitMsDefault : milliseconds(awaited.timeout, 'await_mirrors.timeout');
   const untilMs = Math.min(performance.now() + timeoutMs, deadline === null ? Number.POSITIVE_INFINITY : deadline - marginMs);
   const environments = [...new Set(request.operations.map(({ environment }) => environment))];
@@ -84,11 +85,13 @@ export async function awaitMirrors(
     done.mirrorsStuck ?? services.otherRegions.abandonedAtEarlierHomes(read, wait, untilMs),
   ]);
   const stuck = [...seen.stuck, ...elsewhere].toSorted((a, b) => Number(a.mirror > b.mirror) - Number(a.mirror < b.mirror));
+  // The calling region must also learn of the pending dependents of a repeated write.
+  const counts = done.dependents ?? (context.viaRegion === null || dependents.isResolved ? undefined : { changed: 0, frozen: 0 });
   return {
     ...done,
     // The calling region needs the changes of all dependents before it can judge its own mirrors.
     ...(context.viaRegion !== null && !hasNoDependents && { stateRevision: dependents.resolvedRevision ?? revision }),
-    dependents: isForwarded ? done.dependents : done.dependents && { ...done.dependents, pending: !dependents.isResolved },
+    dependents: isForwarded ? done.dependents : counts && { ...counts, pending: !dependents.isResolved },
     mirrorsBehind: [...new Set([...seen.behind, ...seen.unknown, ...elsewhere.flatMap(({ mirror }) => mirror || [])])].toSorted(),
     mirrorsStuck: stuck,
   };
@@ -96,7 +99,9 @@ export async function awaitMirrors(
 
 /** Whether any dependent is frozen, or waits for its new home. */
 function hasStaleDependents(facts: DeliveryFacts, namespace: string): boolean {
-  return facts.frozenNames(namespace, '', 1).length > 0 || facts.hasPendingDependents(namespace, '', 0);
+  return (
+    facts.frozenNames(namespace, { prefix: '', regions: 'copies' }, 1).length > 0 || facts.hasPendingDependents(namespace, '', 0)
+  );
 }
 
 interface Wait {
@@ -105,7 +110,7 @@ interface Wait {
   readonly names: readonly string[];
   readonly environments: readonly string[];
   readonly dependents: DependentDeliveries;
-  /** 0 if a forwarded write has not arrived in this region. */
+  /** 0 if a forwarded write has not arrived in this region, or if its home has not resolved all dependents. */
   readonly revision: number;
   readonly isForwarded: boolean;
   /** Called for each delivery that is behind. */

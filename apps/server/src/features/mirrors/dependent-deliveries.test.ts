@@ -76,6 +76,16 @@ test('a mirror with an empty outbox is behind until a propagation has ended', as
   expect((await waiting).behind).toEqual([]);
 });
 
+test('a wait for an earlier revision includes the later revisions of its dependents', async () => {
+  const { revision } = await write('wide', 'earlier', short);
+  await deliver();
+  await resolve();
+  const behind = async () => (await calls.call(Mirrors.method.wait, { ...short, revision }, 'root')).behind;
+  expect(await behind()).toEqual(['files']);
+  await deliver();
+  expect(await behind()).toEqual([]);
+});
+
 test('a write waits for a mirror that its author cannot see, and does not name it', async () => {
   const request = { operations: [setOperation('small', { B: '1' }, false)], awaitMirrors: short };
   expect((await calls.call(Environments.method.write, request, 'eve')).mirrorsBehind).toEqual(['(hidden)']);

@@ -68,9 +68,7 @@ export class DependentDeliveries {
 
       return this.#lists.some((list) => readLinkList(tables, list + mirror.definition.prefix, '', 1).length > 0) ? [] : null;
     }
-    if (this.#lists.length === 0) return null;
-    // A copy has no list of its frozen environments, so only their rows show them.
-    if (mirror.definition.regions !== 'copies' && isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
+    if (this.#lists.length === 0 || isSettled(mirrorVerdict(facts, mirror, revision, 1))) return null;
     const scan = this.#scans.get(mirror.id) ?? {
       lists: this.#lists.map((list) => list + mirror.definition.prefix),
       after: '',

@@ -46,11 +46,15 @@ const requestShape = object({ federation: idShape, to: natural, id: natural });
 const responseShape = object({
   /** The mirrors that follow the home, and those with abandoned objects. */
   mirrors: list(
-    object({ name: text(64, /^[a-z0-9._-]+$/), prefix: boundShape, regions: optional(oneOf('follow-home')) }),
+    object({
+      name: text(64, /^[a-z0-9._-]+$/),
+      prefix: boundShape,
+      regions: optional(oneOf('follow-home')),
+      /** Whether only the prefix is known to match, because the feature level of the region is too low to record abandoned objects. */
+      isAssumed: flag,
+    }),
     mirrorsCeiling,
   ),
-  /** False if the feature level of the region is too low to know its abandoned objects. */
-  isComplete: flag,
 });
 type Response = shape.Of<typeof responseShape>;
 
@@ -88,8 +92,12 @@ export class OtherRegions {
         earlierHomes(federation, placement).map(async (region) => {
           const response = await this.#ask(federation, region, placement, timeoutMs);
           if (response instanceof RegionError) return [unchecked(region, response.message)];
-          const stuck = await read((snapshot) => abandonedBy(snapshot, region, response, write));
-          return response.isComplete ? stuck : [...stuck, unchecked(region, `its feature level is below ${custodyLevel}`)];
+          const wasHome = placement.tenure.lineage.some((earlier) => earlier.region === region.number);
+          const mirrors = response.mirrors.filter(({ isAssumed }) => wasHome || !isAssumed);
+          const stuck = await read((snapshot) => abandonedBy(snapshot, region, { mirrors }, write));
+          return mirrors.length === response.mirrors.length
+            ? stuck
+            : [...stuck, unchecked(region, `its feature level is below ${custodyLevel}`)];
         }),
       ),
     );
@@ -138,19 +146,20 @@ async function* serve(local: LocalRegion, { peer, body }: Received): AsyncGenera
   yield await local.read('strong', (state, tables): Response => {
     const federation = admitRegion(state, request, peer);
     const placed = placedById(federation, request.id);
-    if (placed === null || !maySee(placed.placement.settings, peer)) return { mirrors: [], isComplete: true };
+    if (placed === null || !maySee(placed.placement.settings, peer)) return { mirrors: [] };
     const { placement } = placed;
     const isSharing = placement.settings.merge !== null && isHome(federation, placed);
     const all = homeMirrorsOf(tables, placement).filter(({ definition }) => definition.regions || !isSharing);
-    const listed = all.filter((mirror) => mirror.definition.regions || hasRowsIn(tables, mirror, placement));
-    return {
-      mirrors: listed.map(({ definition: { name, prefix, regions } }) => ({
+    const mirrors = all.map((mirror) => {
+      const { name, prefix, regions } = mirror.definition;
+      return {
         name,
         prefix,
         ...(regions === 'follow-home' && { regions }),
-      })),
-      isComplete: listed.length === all.length || positionOf(tables).featureLevel >= custodyLevel,
-    };
+        isAssumed: !regions && !hasRowsIn(tables, mirror, placement),
+      };
+    });
+    return { mirrors: mirrors.filter(({ isAssumed }) => !isAssumed || positionOf(tables).featureLevel < custodyLevel) };
   });
 }
 
@@ -174,8 +183,9 @@ function abandonedBy(
     const reaches = (written: string): boolean => reachesPrefix(tables, namespace, written, prefix);
     const isSeen = rights.rangesOf('read', { namespace, name: prefix }).length > 0;
     if (!environments.some(reaches) || (names.length > 0 && !(isSeen && names.includes(name)))) return [];
+    const note = mirror.isAssumed ? `. That region needs feature level ${custodyLevel} to list or forget the objects` : '';
     return isSeen
-      ? { mirror: name, reason, error: `in the region ${region.name}, ${obstacleMessage('abandoned', mirror)}` }
+      ? { mirror: name, reason, error: `in the region ${region.name}, ${obstacleMessage('abandoned', mirror)}${note}` }
       : { mirror: hiddenMirror, reason };
   });
 }
