@@ -122,3 +122,13 @@ test('invalid JSON is refused with its line also with the parser message of Node
   expect(() => parseJson('{\n"A" 1,\n"B": 2\n}')).toThrow(expect.objectContaining({ line: 2 }));
   parser.mockRestore();
 });
+
+test.each([
+  ['json', '{"$schema": "settings.schema.json", "PORT": 80}'],
+  ['yaml', '$schema: settings.schema.json\nPORT: 80'],
+] as const)('a flat %s file is read without the field for its schema, with a warning', async (format, text) => {
+  expect(await parseVariables('a.file', Buffer.from(text), { format, resolveReferences: false })).toEqual({
+    values: { PORT: '80' },
+    warnings: [{ name: '$schema', line: 1, problem: 'not imported, because it describes the file for editors.' }],
+  });
+});

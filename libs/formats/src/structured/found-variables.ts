@@ -16,6 +16,8 @@ export interface StructureOptions {
 /** Adds the variables of a document and returns true, if the document has the form of one program. Throws a {@link LineError}. */
 export type ExportReader = (root: Tree, found: FoundVariables, options: StructureOptions) => boolean;
 
+export const schemaField = '$schema';
+
 const nestedAdvice = '. For names such as A__B, add --nested flatten. To keep it as JSON, add --nested json';
 
 /** In the settings of .NET, a colon separates levels. Throws a {@link LineError} for an invalid name. */
@@ -67,7 +69,7 @@ export class FoundVariables {
   /** Adds a value that can be a list or an object. */
   addNested(name: string, tree: Tree, isSecret: boolean): void {
     const { line } = tree;
-    if (name === '$schema') return this.skip(name, line, 'it describes the file for editors.');
+    if (name === schemaField) return this.skip(name, line, 'it describes the file for editors.');
     if (this.#nested === undefined || tree.kind === 'scalar' || tree.kind === 'invalid')
       return this.add({ name, value: textOf(name, tree, nestedAdvice), line }, isSecret);
     if (this.#nested === 'json') {

@@ -4,7 +4,7 @@ import { LineError } from '../line-error.ts';
 import { Assignments } from '../variable-limits.ts';
 import { readParameterStore, readSecretsManager, secretFieldOf } from './aws.ts';
 import { readCompose } from './compose.ts';
-import { FoundVariables, type StructureOptions, variableNameOf } from './found-variables.ts';
+import { FoundVariables, schemaField, type StructureOptions, variableNameOf } from './found-variables.ts';
 import { readConsul, readVault } from './hashicorp.ts';
 import { readDoppler, readInfisical } from './hosted-stores.ts';
 import { jsonTreeOf } from './json-tree.ts';
@@ -29,7 +29,7 @@ export async function parseStructured(
   // An object of scalars is never an export, whatever its names are. Earlier versions read only these files.
   if (second === undefined && root.kind === 'object' && [...root.fields.values()].every(({ kind }) => kind === 'scalar')) {
     assertNoSelection(options.select, root.line);
-    return flatVariables(root.fields, options);
+    return flatVariables(root.fields, found, options);
   }
   const encrypted = documents.find((document) => hasFields(fieldOf(document, 'sops'), 'mac'));
   if (encrypted !== undefined) throw new LineError(encrypted.line, "the file is encrypted by SOPS. Decrypt it with 'sops -d'");
@@ -45,15 +45,18 @@ export async function parseStructured(
   return found;
 }
 
-function flatVariables(fields: ReadonlyMap<string, Tree>, { nested }: StructureOptions): FlatVariables {
+function flatVariables(fields: ReadonlyMap<string, Tree>, found: FoundVariables, { nested }: StructureOptions): FlatVariables {
   const assignments = new Assignments();
-  for (const [name, tree] of fields) assignments.add(variableNameOf(name, tree.line, nested), textOf(name, tree), tree.line);
+  for (const [name, tree] of fields) {
+    if (name === schemaField) found.addNested(name, tree, false);
+    else assignments.add(variableNameOf(name, tree.line, nested), textOf(name, tree), tree.line);
+  }
   const { variables } = assignments;
   const name = secretFieldOf(fields);
-  if (name === null) return { variables, warnings: [] };
+  if (name === null) return { variables, warnings: found.warnings };
   const problem = 'this is a part of an export of AWS, and was read as names and values. Import the whole export instead.';
   const warnings = variables.filter((each) => each.name === name).map((each) => warning(each, problem));
-  return { variables, warnings, secretNames: new Set([name]) };
+  return { variables, warnings: [...found.warnings, ...warnings], secretNames: new Set([name]) };
 }
 
 function conversionOf({ kind }: Tree, format: 'json' | 'yaml'): string {
