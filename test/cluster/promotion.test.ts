@@ -85,6 +85,16 @@ test.each([
   expect((await client.environments.get('dry')).header.revision).toBe(revision);
 });
 
+test('a dry run shows that a secret and its templates would become plain, without their values', async () => {
+  const variables = { KEY: { value: 'hush', secret: true }, URL: { template: 'x:${KEY}' }, HOST: 'h' };
+  await client.environments.create('marks', { variables });
+  const { output } = await cli('mark marks KEY --no-secret --dry-run');
+  expect(output).toMatch(/~ KEY: .*, no longer a secret\n/);
+  expect(output).toContain('Masked here, but plain in marks after the write: KEY, URL.');
+  expect(output).not.toContain('hush');
+  expect((await cli('mark marks HOST --secret --dry-run')).output).toMatch(/, marked as secret\nNothing was written/);
+});
+
 test('a secret moves only by its name, is never printed, and then fails the check as reused', async () => {
   await cli('create keys/dev --generate KEY:hex:16');
   const { KEY } = await valuesOf('keys/dev');

@@ -62,10 +62,16 @@ export function variableLine({ name, before, after }: VariableChange, style: Sty
   if (before === null && after === null) return '';
   if (before === null) return `${style.green(`+ ${shownName}`)}=${formatValue(after!, style)}${originNote([after!], style)}\n`;
   if (after === null) return `${style.red(`- ${shownName}`)}=${formatValue(before, style)}${originNote([before], style)}\n`;
-  const values = `${formatValue(before, style)} → ${formatValue(after, style)}`;
+  // Both sides are masked if one is a secret, so the values do not show a change of the mark.
+  const values = [`${formatValue(before, style)} → ${formatValue(after, style)}`, ...markChanges(before, after)].join(', ');
   const attributeChanges =
     before.value === after.value && before.valueHash === after.valueHash ? formatAttributeChanges(before, after) : '';
   return `${style.yellow(`~ ${shownName}`)}: ${attributeChanges === '' ? values : attributeChanges}${originNote([before, after], style)}\n`;
+}
+
+function markChanges(before: Variable, after: Variable): string[] {
+  if (before.secret === after.secret) return [];
+  return [after.secret ? 'marked as secret' : 'no longer a secret'];
 }
 
 /** Formats changes of the properties of a variable whose value stays. */
@@ -73,8 +79,7 @@ function formatAttributeChanges(
   before: NonNullable<VariableChange['before']>,
   after: NonNullable<VariableChange['after']>,
 ): string {
-  const parts: string[] = [];
-  if (before.secret !== after.secret) parts.push(after.secret ? 'marked as secret' : 'no longer a secret');
+  const parts = markChanges(before, after);
   if (before.type !== after.type) parts.push(`type ${before.type ?? 'none'} → ${after.type ?? 'none'}`);
   if (before.comment !== after.comment)
     parts.push(`comment ${oneLine(before.comment) || 'none'} → ${oneLine(after.comment) || 'none'}`);

@@ -4,6 +4,7 @@ import type { Invocation } from '../../invocation.ts';
 import { formatDataLine, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
+import { oneLine } from '../../output/text.ts';
 import { changeLines } from './change-lines.ts';
 
 /** Prints the result of `--dry-run` for a single write. */
@@ -24,6 +25,9 @@ export async function printPreview(
       (await formatDataLine(output, change)) ??
         `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style)}`,
     );
+    const plain = change.variables.filter(({ after }) => after?.value === null && !after.secret).map(({ name }) => name);
+    if (plain.length > 0)
+      await printMessage(io, oneLine(`Masked here, but plain in ${change.environment} after the write: ${plain.join(', ')}.`));
   }
   const note = preview && dependents && formatDependents(dependents, settings.namespace, { isDry: true });
   if (note) await printMessage(io, preview.frozen === undefined ? note : `${note} Frozen: ${preview.frozen.join(', ')}.`);
