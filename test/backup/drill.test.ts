@@ -148,7 +148,7 @@ test('a drill calls nothing after a restart, or with a leader that joined it', a
 test('an ordinary restore with the same options names its target, and makes all these calls', async () => {
   await drill.close();
   const [cluster, output] = await restored();
-  expect(output).toContain(`"file${path('target')}" (mirror files of the namespace default)`);
+  expect(output).toContain(`file "${path('target')}" (mirror files of the namespace default)`);
   for (const command of ['get live/app --reveal', 'region rejoin'])
     await run([...command.split(' '), '-e', cluster.member(1).apiAddress]);
   await until(

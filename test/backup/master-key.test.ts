@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, copyFileSync, existsSync, rmSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { type Client, connect } from '@env-cli/client';
@@ -7,14 +7,18 @@ import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { restoreJob, restoreSourceClaim } from '../../apps/operator/src/stores/manifests/restore-job.ts';
+import { exampleStore } from '../../apps/operator/src/testing/example-store.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { restoreInto } from '../support/restore.ts';
+import { runJobPod } from './job-pod.ts';
 
 let cluster: LocalCluster;
 let client: Client;
 let oldId: string;
 let newId: string;
 
+const asksForOldKey = expect.stringContaining('does not exist. Specify the file that the cluster had at the time of the backup');
 const path = (name: string): string => join(cluster.directory, name);
 const keyFlag = (name: string): string => `--master-key-file=${path(name)}`;
 const verify = (name: string, ...flags: readonly string[]) => run(['backup', 'verify', path(name), ...flags]);
@@ -67,7 +71,7 @@ test('verify fails with the key from before the rotation, and with a missing key
   expect(await verify('new.backup', keyFlag('old.key'))).toMatchObject({ exitCode: 1, stdout: '', stderr });
   expect(await verify('new.backup', keyFlag('none.key'))).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringContaining('does not exist'),
+    stderr: asksForOldKey,
   });
 });
 
@@ -75,10 +79,28 @@ test('a restore refuses a wrong master key, confirms the right one, and says if 
   const restored = await LocalCluster.create({ memberCount: 1, directory: path('restored') });
   const restore = (...flags: readonly string[]) => restoreInto(restored, path('new.backup'), ...flags);
   await expect(restore(keyFlag('old.key'))).rejects.toMatchObject({ code: 5, stderr: expect.stringContaining(newId) });
+  await expect(restore(keyFlag('none.key'))).rejects.toMatchObject({ code: 5, stderr: asksForOldKey });
   expect(existsSync(restored.member(1).dataDir)).toBe(false);
   expect(await restore(keyFlag('master.key'))).toContain(`${newId}, and this member has it`);
   rmSync(restored.member(1).dataDir, { recursive: true });
   expect(await restore()).toContain(`${newId}, which was not checked`);
+}, 180_000);
+
+test('the restore Job of the operator leaves its volume empty until the Store names the right master key', async () => {
+  mkdirSync(path('volume'));
+  const runJob = (key: string): Promise<string> => {
+    const store = exampleStore({ restoreFrom: { file: 'new.backup' }, masterKey: { secretKeyRef: { name: 'keys', key } } });
+    const job = restoreJob(store, 1, { metadata: { ...store.metadata, name: 'volume' } });
+    const sources = { volume: path('volume'), keys: cluster.directory, [restoreSourceClaim(store)]: cluster.directory };
+    return runJobPod(job['spec'], path(`pod-${key}`), sources);
+  };
+  await expect(runJob('old.key')).rejects.toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining(`needs the master key ${newId}`),
+  });
+  expect(readdirSync(path('volume'))).toEqual([]);
+  expect(await runJob('master.key')).toContain(`${newId}, and this member has it`);
+  expect(readdirSync(path('volume'))).toHaveLength(1);
 }, 180_000);
 
 test('a member with the key from before the rotation is added only after it has the new one', async () => {

@@ -8,6 +8,7 @@ export {
   masterKeyOf,
   MasterKeyProblem,
   type MasterKeySource,
+  type MasterKeyUse,
   noLocalMasterKeys,
   type OpenMasterKey,
   readRecoveryKey,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { afterAll, describe, expect, test } from '@jest/globals';
 
-import { masterKeyCommand, masterKeyFile } from './master-key.ts';
+import { masterKeyCommand, masterKeyFile, readRecoveryKey } from './master-key.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-keys-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -61,6 +61,10 @@ describe('a master key file', () => {
       expect.objectContaining({ name: 'MasterKeyProblem', message: expect.stringMatching(words) }),
     );
   });
+});
+
+test('the refusal of a missing recovery key file proposes no new key', () => {
+  expect(() => readRecoveryKey(join(folder, 'none'))).toThrow(/does not exist\. Specify the file .* printed$/);
 });
 
 describe('a master key command', () => {

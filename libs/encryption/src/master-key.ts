@@ -40,20 +40,27 @@ export const noLocalMasterKeys: MasterKeySource = { where: 'security.master_key_
 /** Reads a recovery key from a private file: the line that `env-cli cluster keys add` printed. */
 export function readRecoveryKey(path: string): Uint8Array {
   const where = `the recovery key file ${path}`;
-  const [key] = keysOf(readKeyFile(path, where), where);
+  const [key] = keysOf(readKeyFile(path, where, "Specify the file with the line that 'env-cli cluster keys add' printed"), where);
   return key!;
 }
+
+/** What a master key must open. Only a member can start with a new key. */
+export type MasterKeyUse = 'member' | 'backup';
 
 /**
  * Reads master keys from a private file (`isKeyFilePrivate`): 32 raw bytes, or one base64 key on each line, the newest last. The
  * file is read again for each use.
  */
-export function masterKeyFile(path: string): MasterKeySource {
+export function masterKeyFile(path: string, use: MasterKeyUse = 'member'): MasterKeySource {
   const where = `the master key file ${path}`;
-  return { where, keys: () => keysOf(readKeyFile(path, where), where).map(masterKeyOf) };
+  const ifMissing =
+    use === 'backup'
+      ? 'Specify the file that the cluster had at the time of the backup. A new key cannot open its secrets'
+      : `Copy it from another member. For a new cluster, create it: (umask 077; head -c 32 /dev/urandom | base64 > ${shellWord(path)})`;
+  return { where, keys: () => keysOf(readKeyFile(path, where, ifMissing), where).map(masterKeyOf) };
 }
 
-function readKeyFile(path: string, where: string): Buffer {
+function readKeyFile(path: string, where: string, ifMissing: string): Buffer {
   let file: number;
   try {
     file = openSync(path, 'r');
@@ -61,7 +68,7 @@ function readKeyFile(path: string, where: string): Buffer {
     const { code } = error as NodeJS.ErrnoException;
     throw new MasterKeyProblem(
       code === 'ENOENT'
-        ? `${where} does not exist. Copy it from another member. For a new cluster, create it: (umask 077; head -c 32 /dev/urandom | base64 > ${path})`
+        ? `${where} does not exist. ${ifMissing}`
         : `${where} cannot be read (${code}). Allow only the user of this member to read it`,
     );
   }

@@ -45,7 +45,7 @@ async function check(invocation: Invocation, file: string, { masterKeyFile: keyF
   let progress: ReturnType<typeof byteProgress> | undefined;
   let keys: BackupKeys | null = null;
   try {
-    const source = keyFile === undefined ? null : masterKeyFile(keyFile);
+    const source = keyFile === undefined ? null : masterKeyFile(keyFile, 'backup');
     // An unusable key file fails before the long read.
     source?.keys();
     const facts = await checkBackup(

@@ -3,6 +3,7 @@ import {
   masterKeyFile,
   MasterKeyProblem,
   type MasterKeySource,
+  type MasterKeyUse,
   noLocalMasterKeys,
   readRecoveryKey,
 } from '@env-cli/encryption';
@@ -20,11 +21,12 @@ import type { MasterKeySources } from './usable-master-keys.ts';
 export function masterKeySourcesOf(
   options: OptionValues,
   clusterId: Uint8Array,
+  use: MasterKeyUse = 'member',
 ): (MasterKeySources & { readonly keyHolders: KeyHolders }) | null {
   const { 'security.master_key_kms': names, 'security.recovery_key_file': recoveryFile } = options;
   const problem = names.map((name) => keyServiceProblem(name)).find((each) => each !== null);
   if (problem !== undefined) throw new StartRefused('options', `security.master_key_kms ${problem}`);
-  const local = localSourceOf(options);
+  const local = localSourceOf(options, use);
   if (local === null && names.length === 0 && recoveryFile === '') return null;
   try {
     local?.keys();
@@ -40,9 +42,9 @@ export function masterKeySourcesOf(
   }
 }
 
-function localSourceOf(options: OptionValues): MasterKeySource | null {
+function localSourceOf(options: OptionValues, use: MasterKeyUse): MasterKeySource | null {
   const { 'security.master_key_file': file, 'security.master_key_command': command } = options;
-  if (file !== '') return masterKeyFile(file);
+  if (file !== '') return masterKeyFile(file, use);
   return command === '' ? null : masterKeyCommand(command);
 }
 

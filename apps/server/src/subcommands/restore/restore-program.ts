@@ -84,9 +84,11 @@ function aboutTargets(mirrors: readonly MirrorRow[]): string {
   if (mirrors.length === 0) return '';
   return [
     'After its start, the cluster takes these targets from the old cluster, and overwrites them with the values of the backup:',
-    ...mirrors.map(({ namespace, deleting, definition: { name, targetKey, paused } }) => {
+    ...mirrors.map(({ namespace, deleting, definition: { name, provider, targetKey, paused } }) => {
       const state = `${paused ? ', paused' : ''}${deleting ? ', being deleted' : ''}`;
-      return `  ${JSON.stringify(targetKey)} (mirror ${name} of the namespace ${namespace}${state})`;
+      // A key starts with its provider. For files, the slash after it belongs to the path.
+      const place = targetKey.slice(provider.length + (provider === 'file' ? 0 : 1));
+      return `  ${provider} ${JSON.stringify(place)} (mirror ${name} of the namespace ${namespace}${state})`;
     }),
     'For a test, do not start it. Delete the data directory, and restore with --drill.\n',
   ].join('\n');

@@ -19,7 +19,7 @@ export async function checkRestoredKeys(
 ): Promise<string> {
   const needed = keyring.masterKey.length === 0 ? 'the master key of a command' : `the master key ${hexOf(keyring.masterKey)}`;
   const unchecked = `The secrets need ${needed}, which was not checked`;
-  const sources = masterKeySourcesOf(options, clusterId);
+  const sources = masterKeySourcesOf(options, clusterId, 'backup');
   if (sources === null) return `${unchecked}: the options name no master key.`;
   try {
     if ((await unwrapWithAny(await mastersOf(keyring, sources), hashKeyPurpose, keyring.hashKey)) !== null)
