@@ -155,6 +155,7 @@ export type ApiOnlyRefusal =
    */
   | {
       readonly code: 'access-denied';
+      readonly neededFor?: string;
       readonly principal: string;
       readonly verb: Verb;
       readonly namespace: string;

@@ -391,8 +391,8 @@ export const refusalRows: Rows = {
   },
   'access-denied': {
     reason: 'ACCESS_DENIED',
-    problem: ({ principal, verb, namespace, environments, target, isPrefix = false }) =>
-      `${principal} does not have the right "${verb}"${placeOf(namespace, isPrefix ? environments.map(namesWith) : environments)}${target === '' ? '' : ` with the target ${target}`}`,
+    problem: ({ principal, verb, namespace, environments, target, isPrefix = false, neededFor }) =>
+      `${principal} does not have the right "${verb}"${placeOf(namespace, isPrefix ? environments.map(namesWith) : environments)}${target === '' ? '' : ` with the target ${target}`}${neededFor === undefined ? '' : `. It is needed for ${neededFor}`}`,
     metadata: ({ principal, verb, namespace, environments, target }) => ({
       principal,
       verb,

@@ -104,6 +104,7 @@ export class CallerRights {
       environments,
       target,
       isPrefix: first.reach === 'all',
+      ...(first.neededFor !== undefined && { neededFor: first.neededFor }),
     });
   }
 

@@ -9,6 +9,8 @@ export interface Demand extends Place {
   readonly reach: 'one' | 'all' | 'some';
   /** Only with the verb `mirror`: the key of the target. The same grant must name the target and give the right. */
   readonly target?: string;
+  /** For the refusal, if the need for this right is not obvious. */
+  readonly neededFor?: string;
 }
 
 /** The rights that a request needs. They are determined only if there are rules, and can depend on the present mirrors. */

@@ -61,8 +61,11 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     const environment = writtenName(operation.environment, `operations[${at}].environment`);
     const verb = action.case === 'delete' ? 'delete' : action.case === 'linkGrants' ? 'grant' : 'write';
     demands.push(forOne(verb, namespace, environment));
-    // Such a deletion ends link grants that are in use, like a revocation.
-    if (action.case === 'delete' && request.freezeDependents === true) demands.push(forOne('grant', namespace, environment));
+    if (action.case === 'delete' && request.freezeDependents === true)
+      demands.push({
+        ...forOne('grant', namespace, environment),
+        neededFor: 'a deletion that freezes dependents, because it ends their link grants',
+      });
     const selects = mirrors.selectsBy({ namespace, name: environment }, changedLabelsOf(operation));
     if (selects || readsKeptValue(operation) || movesValues(operation)) demands.push(forOne('reveal', namespace, environment));
   }

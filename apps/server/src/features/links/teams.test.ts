@@ -1,6 +1,7 @@
 import { Environments, FindingKindSchema, Policies, UseState } from '@env-cli/wire';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import type { Refused } from '../../calls/errors/refusal.ts';
 import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi } from '../../testing/guarded-api.ts';
@@ -61,6 +62,20 @@ test('a deletion that freezes needs the right grant, and the check then names th
   await freeze('dba', remove('infra/db'));
   await api.write('ed', set('infra/db', { HOST: 'h' }));
   expect(await findings('max')).toEqual([expect.stringContaining('no link grant of HOST for shop/prod')]);
+});
+
+test('the refusal of a deletion that freezes says why it needs the right grant', async () => {
+  const message = await freeze('ed', remove('infra/db')).catch(({ refusal }: Refused) => rpcStatusOf(refusal).message);
+  expect(message).toMatch(/the right "grant".*infra\/db.*because it ends their link grants\. /);
+});
+
+test.each([
+  ['deletion', remove('infra/db')],
+  ['revocation', revoke('infra/db')],
+])('after a %s, a check names the next steps for a missing source and a missing link grant', async (_cause, operation) => {
+  await freeze('dba', operation);
+  const steps = /'env-cli rollback'.*'env-cli link grant infra\/db shop\/prod --only HOST'$/;
+  expect(await findings('root')).toEqual([expect.stringMatching(steps)]);
 });
 
 test.each([

@@ -3,12 +3,14 @@ import {
   hasLinks,
   isInScope,
   isMarkedFrozen,
+  type LinkFailure,
   linkLists,
   readFrozen,
   readLinkList,
   readSources,
 } from '@env-cli/environments';
 import type { EnvironmentReader, ReadTables } from '@env-cli/keyspace';
+import { shellWord } from '@env-cli/support';
 import { type Finding, FindingKind } from '@env-cli/wire';
 
 import { problemOfFailure } from '../../calls/errors/link-problems.ts';
@@ -28,7 +30,15 @@ export function frozenFinding(tables: ReadTables, namespace: string, name: strin
   if (failure === null) return null;
   // A deleted source can exist again, without its link grants.
   const code = failure.code === 'source-in-use' ? 'link-not-granted' : failure.code;
-  return { variable: failure.variable, kind: FindingKind.FROZEN, problem: problemOfFailure({ ...failure, code }) };
+  const next = code === 'link-not-granted' ? `. ${grantAdvice(namespace, failure)}` : '';
+  return { variable: failure.variable, kind: FindingKind.FROZEN, problem: problemOfFailure({ ...failure, code }) + next };
+}
+
+/** Covers both causes, because a reader of the dependent must not learn whether the source exists. */
+function grantAdvice(namespace: string, { environment, source, detail }: LinkFailure): string {
+  const options = [...(detail === '' ? [] : ['--only', detail]), ...(namespace === 'default' ? [] : ['--namespace', namespace])];
+  const command = `env-cli link grant ${[source, environment, ...options].map(shellWord).join(' ')}`;
+  return `If ${source} was deleted, first restore it with 'env-cli rollback'. A maintainer of ${source} can run '${command}'`;
 }
 
 /** Why an environment can lack the present values of its sources, or null. */
