@@ -328,6 +328,17 @@ function providerTests(): void {
     expect(await valuesOf('after/b')).toEqual({ KEY: 'SECRET' });
   });
 
+  test('the values of an environment come with a warning while it is frozen', async () => {
+    const workspace = await machine.workspace('ice', 'developer');
+    await cli('create ice/base A=1');
+    await cli('link grant ice/base ice/app');
+    await machine.admin.environments.create('ice/app', { parents: ['ice/base'] });
+    workspace.write('ephemeral "envcli_values" "a" { environment = "ice/app" }');
+    expect(await workspace.run('tofu plan')).not.toContain('frozen');
+    await cli('link revoke ice/base ice/app');
+    expect(await workspace.run('tofu plan')).toContain('Warning: The environment ice/app is frozen');
+  });
+
   test('a state of the released provider plans without changes', async () => {
     const workspace = await machine.workspace('released', 'maintainer');
     await cli('grant service:default/released maintainer released/ --namespace staging');

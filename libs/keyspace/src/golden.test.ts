@@ -92,6 +92,7 @@ function content(parts = partsOf(variables)): Uint8Array {
 
 const linked = PropertySection.none.with('parents', encodeUtf8('base')).with('linkGrants', none);
 const placed = linked.with('origin', fill(3, 5));
+const frozen = linked.with('frozen', Uint8Array.of(1));
 
 function change(
   kind: 'updated' | 'deleted',
@@ -208,6 +209,8 @@ const propertySamples = {
   'change row 2, same properties (change-row.ts)': change('updated', null, [linked, linked]),
   'change row 2, other properties, keyframe (change-row.ts)': change('updated', content(), [linked, placed]),
   'change row 2, deleted (change-row.ts)': change('deleted', null, [linked, PropertySection.none]),
+  'environment row 2, frozen (environment-row.ts)': row(true, frozen),
+  'change row 2, frozen (change-row.ts)': change('updated', null, [linked, frozen]),
 };
 
 function goldenOf(name: string, written: Record<string, Uint8Array>): Record<string, Uint8Array> {
@@ -240,6 +243,11 @@ describe('rows of every earlier format are readable', () => {
       { key: 'region', value: 'eu' },
       { key: 'tier', value: '' },
     ]);
+  });
+
+  test('the property frozen is readable', () => {
+    const { live } = new EnvironmentRow('default', 'shop/prod', read('environment row 2, frozen (environment-row.ts)'));
+    expect(live?.properties.get('frozen')).toEqual(Uint8Array.of(1));
   });
 
   test('a tombstone is readable', () => {

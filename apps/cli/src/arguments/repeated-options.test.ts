@@ -1,8 +1,9 @@
+import { Readable } from 'node:stream';
+
 import { expect, test } from '@jest/globals';
 import type { Command, Option } from 'commander';
 
 import { createProgram } from '../program.ts';
-import type { ProgramState } from '../verb-action.ts';
 
 /** Each parser accepts one of these pairs. */
 const samples = [
@@ -20,8 +21,16 @@ const samples = [
 const withVerbs = (command: Command): Command[] => [command, ...command.commands.flatMap(withVerbs)];
 
 function commandsOf(messages: string[]): Command[] {
-  const io = { env: {}, stderr: { write: (text: string) => messages.push(text) } };
-  return withVerbs(createProgram({ io } as unknown as ProgramState));
+  const sink = { write: (text: string) => messages.push(text) > 0 };
+  const io = {
+    env: {},
+    stdout: sink,
+    stderr: sink,
+    stdin: Readable.from([]),
+    now: () => new Date(0),
+    interrupted: new AbortController().signal,
+  };
+  return withVerbs(createProgram({ io, invocation: null, verb: '', exitCode: 0, color: 'auto' }));
 }
 
 function accepts(command: Command, { long }: Option, text: string): boolean {

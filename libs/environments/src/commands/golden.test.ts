@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { env } from 'node:process';
 import { describe, expect, test } from '@jest/globals';
-import type { Revision } from '@env-cli/keyspace';
+import { PropertySection, type Revision } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
 import { decodeCommand, encodeCommand } from './command-codec.ts';
@@ -11,11 +11,13 @@ import { decodeHeldMasterKey, encodeHeldMasterKey, type HeldMasterKey } from '..
 import { decodeKeyring, encodeKeyring, type KeyringRow } from '../secrets/keyring-row.ts';
 import { defaultLimits } from '../limits/cluster-limits.ts';
 import { encodeLimitsRow, limitsOf } from '../limits/limits-codec.ts';
+import { withFrozenMark } from '../links/link-properties.ts';
 import { decodeResult, encodeResult } from '../results/result-codec.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { commandOf } from '../testing/commands.ts';
 import { formatGolden, parseGolden } from '../testing/golden.ts';
 import { sampleBodies, sampleLimits } from '../testing/sample-bodies.ts';
+import { TestMember } from '../testing/test-member.ts';
 
 const at = (revision: number): Revision => revision as Revision;
 const fill = (length: number, byte: number): Uint8Array => new Uint8Array(length).fill(byte);
@@ -68,6 +70,15 @@ const results: Record<string, CommandResult> = {
   'refused, entry-full': { kind: 'refused', refusal: { code: 'entry-full' } },
 };
 
+/** The row with the author of a schema, as the state machine writes it. Its key is part of the format. */
+function authorRowAt(featureLevel: number): Uint8Array {
+  const member = TestMember.bootstrapped();
+  member.apply({ kind: 'raise-level', featureLevel });
+  const policy = { kind: 'schema', name: 'shop', scope: 'shop/', partial: [], closed: false, variables: [] } as const;
+  member.apply({ kind: 'set-policy', name: policy.name, policy, scopeBefore: null }, { principal: 'zoë' });
+  return member.tables.get('policies', encodeUtf8('h\0default\0shop\0shop/'))!;
+}
+
 const samples: Record<string, Uint8Array> = {};
 for (const [name, command] of Object.entries(commands)) samples[`command 1, ${name} (command-codec.ts)`] = encodeCommand(command);
 samples['entry data 1 (entry-data.ts)'] = encodeEntryData(entryData);
@@ -76,6 +87,8 @@ samples['keyring row (keyring-row.ts)'] = encodeKeyring(keyring);
 samples['master key row (key-holders.ts)'] = encodeHeldMasterKey(heldMasterKey);
 samples['integrity row (integrity-row.ts)'] = encodeIntegrity(integrity);
 for (const [name, result] of Object.entries(results)) samples[`result, ${name} (result-codec.ts)`] = encodeResult(result);
+for (const level of [4, 5]) samples[`author of a schema, level ${level} (set-policy.ts)`] = authorRowAt(level);
+samples['property frozen (link-properties.ts)'] = withFrozenMark(PropertySection.none, true).get('frozen')!;
 
 const file = new URL('./golden/commands-1.hex', import.meta.url);
 if (env['GOLDEN'] === 'write') writeFileSync(file, formatGolden(samples));

@@ -20,7 +20,9 @@ test.each([
   delaysMs.length = 0;
   const refuse = (): Promise<unknown> => Promise.reject(new EnvCliError({ reason, message: 'refused' }));
   const get = jest.fn(refuse).mockResolvedValueOnce({ environment: { variables: [] }, header: { revision: 1 } });
-  const client = { environments: { get, watch: () => ({ started: refuse() }) } } as unknown as Client;
+  const client = {
+    environments: { get: (_name: string) => get(), watch: (_options: object) => ({ started: refuse() }) },
+  } as Client;
   const [source] = await ClusterSource.readAll({ settings: {} } as Invocation, client, ['a']);
   const listener = {
     signal: new AbortController().signal,

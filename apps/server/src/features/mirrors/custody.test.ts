@@ -19,7 +19,7 @@ import {
 } from '@env-cli/wire';
 import { afterEach, expect, test } from '@jest/globals';
 
-import type { Log } from '../../base/observability/log.ts';
+import { makeLog } from '../../base/observability/log.ts';
 import { noAudit } from '../../calls/audit/audit.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
@@ -32,7 +32,7 @@ import { MemberOutbox } from './outbox.ts';
 
 const scope = { namespace: 'default', prefix: 'p/' };
 const files = { name: 'files' };
-const log = { debug: () => undefined, warn: () => undefined, error: () => undefined } as unknown as Log;
+const log = makeLog({ level: 'fatal', format: 'json', memberId: 1, write: () => undefined });
 const settled = { mirrorsBehind: [], mirrorsStuck: [] };
 const stuckBy = (reason: StuckReason) => ({ mirrorsBehind: ['files'], mirrorsStuck: [{ mirror: 'files', reason }] });
 
