@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { linkLimits, linkLists, readLinkList } from '@env-cli/environments';
 import { removePlacement, setPlacement } from '@env-cli/federation';
 import { allPlaced, type Holding } from '@env-cli/regions';
 import { until } from '@env-cli/support/testing';
@@ -25,9 +26,10 @@ import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { plainSecrets } from '../../calls/secrets/secrets.ts';
 import { PROVIDER_SETTINGS } from '../../base/options/provider-settings.ts';
 import { FakeMember } from '../../testing/fake-member.ts';
-import { childOperations, grantOperation } from '../../testing/link-operations.ts';
+import { childOperations, grantOperation, revokeOperation } from '../../testing/link-operations.ts';
 import { setOperation } from '../../testing/operations.ts';
 import { type TestRegion, TestRegions } from '../../testing/test-regions.ts';
+import { DueWorker } from '../environments/due-worker.ts';
 import { MemberOutbox } from './outbox.ts';
 
 const scope = { namespace: 'default', prefix: 'p/' };
@@ -46,6 +48,8 @@ const faults: unknown[] = [];
 const write = ({ client }: TestRegion, value: string, name = 'p/a') =>
   client.call(Environments, 'write', { operations: [setOperation(name, { A: value })], awaitMirrors: {} });
 const move = async (to: string) => (await us.client.call(Regions, 'movePlacement', { ...scope, to })).stoppedMirrors;
+const resolve = ({ member }: TestRegion) => new DueWorker(member, plainSecrets, log).run();
+const revoke = () => eu.client.call(Environments, 'write', { operations: [revokeOperation('p/base', 'p/')] });
 const atTarget = (): string => (JSON.parse(readFileSync(join(directory, 'p/a.json'), 'utf8')) as { A: string }).A;
 const alarms = async () => (await eu.client.call(Cluster, 'alarms', {})).alarms.map(({ kind }) => kind);
 const holds = (region: TestRegion, kind: Holding['kind']) =>
@@ -89,6 +93,24 @@ async function startDelivered(level = 5): Promise<void> {
 async function startMoved(level = 5): Promise<void> {
   await startDelivered(level);
   expect(await move('us')).toEqual(['files']);
+}
+
+/** `eu` mirrors its copy of `p/a`, which inherits from `p/base`. */
+async function startLinkedCopy(level = 5): Promise<void> {
+  await start(level);
+  const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base', 'p/'), ...childOperations('p/a', 'p/base')];
+  await eu.client.call(Environments, 'write', { operations });
+  await move('us');
+  await resolve(us);
+  await define(eu, 'create', RegionPolicy.COPIES);
+  expect(await write(eu, '2', 'p/base')).toMatchObject(settled);
+}
+
+/** Adds dependents before `p/a`, so that it changes in a later revision than its base. */
+async function addDependents(): Promise<void> {
+  for (let n = 0; n < linkLimits.dependentsMax; n++)
+    await us.client.call(Environments, 'write', { operations: childOperations(`p/${n}`, 'p/base') });
+  await write(eu, '2', 'p/base');
 }
 
 afterEach(async () => {
@@ -153,10 +175,11 @@ test('a write warns of an earlier home that does not respond', async () => {
   expect(await write(us, 'two')).toMatchObject({ mirrorsBehind: [], mirrorsStuck: [{ reason: StuckReason.UNCHECKED }] });
 });
 
-test('at feature level 4 a move stores nothing new and writes warn, and at level 5 a scan finds the objects', async () => {
+test('at feature level 4 a move stores nothing new and waits fail by the prefix, and at level 5 a scan finds the objects', async () => {
   await startMoved(4);
   expect((await eu.client.call(Mirrors, 'status', files)).environments).toEqual([]);
-  expect((await write(eu, 'two')).mirrorsStuck).toMatchObject([{ reason: StuckReason.UNCHECKED }]);
+  expect(await write(eu, 'two')).toMatchObject(stuckBy(StuckReason.ABANDONED));
+  expect(await write(eu, 'two', 'p/other')).toMatchObject(settled);
   await expect(eu.client.call(Mirrors, 'retry', { ...files, takeBack: true })).rejects.toThrow(/feature level/);
   await eu.member.propose(internalProposal({ kind: 'raise-level', featureLevel: 5 }, { principal: 'test' }), Infinity);
   await until(async () => (await alarms()).length > 0);
@@ -199,15 +222,62 @@ test('a write reports the mirror of an earlier home after a forced move to a reg
 }, 60_000);
 
 test('a write to a base is not mirrored while the copy lacks the change of its dependent', async () => {
-  await start();
-  const operations = [setOperation('p/base', { A: '1' }), grantOperation('p/base', 'p/'), ...childOperations('p/a', 'p/base')];
-  await eu.client.call(Environments, 'write', { operations });
-  await move('us');
-  await define(eu, 'create', RegionPolicy.COPIES);
-  expect(await write(eu, '2', 'p/base')).toMatchObject(settled);
+  await startLinkedCopy();
   const feeds = Promise.withResolvers<void>();
   regions.network.beforeResponse = (method) => (method === 'feed' ? feeds.promise : Promise.resolve());
   const request = { operations: [setOperation('p/base', { A: '3' })], awaitMirrors: { timeout: { seconds: 1n } } };
   const { mirrorsBehind } = await eu.client.call(Environments, 'write', request).finally(feeds.resolve);
   expect([mirrorsBehind, atTarget()]).toEqual([['files'], '2']);
 }, 60_000);
+
+test('a write at a copy is not mirrored until the later revisions of its dependents have arrived', async () => {
+  await startLinkedCopy();
+  await addDependents();
+  const { revision } = eu.member;
+  const request = { operations: [setOperation('p/base', { A: '3' })], awaitMirrors: { timeout: { seconds: 2n } } };
+  const writing = eu.client.call(Environments, 'write', request);
+  await until(() => eu.member.revision > revision);
+  const feeds = Promise.withResolvers<void>();
+  regions.network.beforeResponse = (method) => (method === 'feed' ? feeds.promise : Promise.resolve());
+  await resolve(us);
+  const { mirrorsBehind } = await writing.finally(feeds.resolve);
+  expect([mirrorsBehind, atTarget()]).toEqual([['files'], '2']);
+  expect(await write(eu, '3', 'p/base')).toMatchObject(settled);
+  expect(atTarget()).toBe('3');
+}, 60_000);
+
+test('a write at a copy is not mirrored while its home has pending dependents, also when it is sent again', async () => {
+  await startLinkedCopy();
+  await addDependents();
+  const request = { operations: [setOperation('p/base', { A: '3' })], awaitMirrors: { timeout: { nanos: 1_000_000 } } };
+  for (const changed of [true, false])
+    expect(await eu.client.call(Environments, 'write', request)).toMatchObject({ changed, mirrorsBehind: ['files'] });
+  expect(atTarget()).toBe('2');
+}, 60_000);
+
+test('a frozen dependent fails both waits at a copy, until it is repaired', async () => {
+  await startLinkedCopy();
+  await revoke();
+  expect(await write(eu, '3', 'p/base')).toMatchObject(stuckBy(StuckReason.FROZEN));
+  expect((await eu.client.call(Mirrors, 'wait', {})).stuck).toMatchObject([{ reason: StuckReason.FROZEN, environment: 'p/a' }]);
+  expect(await eu.client.call(Mirrors, 'status', files)).toMatchObject({ mirror: { behind: true }, deliveredRevision: 0n });
+  await eu.client.call(Environments, 'write', { operations: [grantOperation('p/base', 'p/')] });
+  expect([(await eu.client.call(Mirrors, 'wait', {})).behind, atTarget()]).toEqual([[], '3']);
+});
+
+test.each([
+  [4, []],
+  [5, ['p/a']],
+])(
+  'at feature level %i, the list of frozen copies is %j at the copy and empty at the home, also after a move',
+  async (level, names) => {
+    const lists = () => [eu, us].map(({ member }) => readLinkList(member.tables, linkLists.frozenCopies('default'), '', 2));
+    await startLinkedCopy(level);
+    await revoke();
+    expect(lists()).toEqual([names, []]);
+    await move('eu');
+    await holds(us, 'copy');
+    for (const region of [eu, us]) await resolve(region);
+    expect(lists()).toEqual([[], names]);
+  },
+);
