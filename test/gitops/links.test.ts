@@ -166,3 +166,10 @@ test('the examples of links and schemas in the manual apply', async () => {
   expect(await cli('apply -f -', examples)).toMatchObject(ends(0, 'Applied 1 schema, and the environments'));
   expect(await cli('diff -f -', examples)).toMatchObject(matches);
 });
+
+test('a plan names a secret that becomes plain through an override or the end of its template', async () => {
+  await cli('apply -f -', base('bare'), child('bare'));
+  const plain = { value: 'x', secret: false };
+  const { stdout } = await cli('apply -f - --dry-run', environmentYaml('bare/prod', { KEY: plain, URL: plain }));
+  expect(stdout).toMatch(/overrides bare\/base, no longer a secret\n.*no longer a template, no longer a secret/);
+});

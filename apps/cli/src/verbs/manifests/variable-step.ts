@@ -60,10 +60,12 @@ function changeOf(
   const secret = 'sealed' in update || 'generate' in update || (update.secret ?? wasSecret);
   const note = ['generate' in update && 'generated', secret && 'secret', isTemplate && 'template'].filter(Boolean).join(' ');
   if (stored === undefined) return { action: 'create', note };
-  if (stored.origin !== undefined) return { action: 'create', note: `${note && `${note}, `}overrides ${stored.origin}` };
+  const unmarked = wasSecret && !secret ? ', no longer a secret' : '';
+  if (stored.origin !== undefined)
+    return { action: 'create', note: `${note && `${note}, `}overrides ${stored.origin}${unmarked}` };
   if ('generate' in update) return null;
   if (isTemplate !== (stored.template !== undefined))
-    return { action: 'update', note: isTemplate ? note : 'no longer a template' };
+    return { action: 'update', note: `${isTemplate ? note : 'no longer a template'}${unmarked}` };
   if (wasSecret !== secret) return { action: 'update', note: secret ? 'marked as secret' : 'no longer a secret' };
   if (comparison?.match === 'hidden' || stored.template?.text === null)
     return { action: 'unknown', note: 'a comparison needs the right reveal' };
