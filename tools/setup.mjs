@@ -21,7 +21,7 @@ const purposes = {
   test: {
     flags: [
       '--include-workspace-root',
-      ...['apps', 'libs', 'libs/providers', 'test', 'tools/build'].map((path) => `--workspace=${path}`),
+      ...['apps', 'libs', 'libs/operator', 'libs/providers', 'test', 'tools/build'].map((path) => `--workspace=${path}`),
     ],
     tools: ['tools/build', '.', 'test'],
   },

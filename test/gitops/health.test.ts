@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 
 import { isFullRun } from '../support/full-run.ts';
 import { mergedConditions, progressOf } from '../../apps/operator/src/stores/conditions.ts';
-import { nextStatus } from '../../libs/delivering/src/index.ts';
+import { nextStatus } from '../../libs/operator/delivering/src/index.ts';
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
 import { buildGo } from '../support/go-build.ts';

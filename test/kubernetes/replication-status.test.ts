@@ -4,7 +4,7 @@ import { afterAll, expect, test } from '@jest/globals';
 
 import { readReplication } from '../../apps/operator/src/environments/replication.ts';
 import { TestRegions } from '../../apps/server/src/testing/test-regions.ts';
-import { replicationStatusOf } from '../../libs/delivering/src/replication.ts';
+import { replicationStatusOf } from '../../libs/operator/delivering/src/replication.ts';
 
 const regions = await TestRegions.federated(['eu', 'us', 'ap']);
 const client = await connect(regions.get('eu').server.address, { followLeader: false });
