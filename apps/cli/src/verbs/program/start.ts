@@ -1,4 +1,5 @@
 import { exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { requireFullPackage } from '../../installation.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 
@@ -38,6 +39,7 @@ interface TrialClusterModule {
 
 /** Resolved at run time, because the command line must not depend on the server at build time. */
 async function trialModule(): Promise<TrialClusterModule> {
+  requireFullPackage('a trial cluster');
   return (await import(import.meta.resolve('@env-cli/server/trial-cluster'))) as TrialClusterModule;
 }
 

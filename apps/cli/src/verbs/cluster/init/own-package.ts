@@ -1,8 +1,8 @@
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 
 import { refusedError } from '../../../errors/cli-error.ts';
+import { installationRoot, requireFullPackage } from '../../../installation.ts';
 
 /** The package `env-cli` that this program runs from. A built clone has the same files. */
 export class OwnPackage {
@@ -10,8 +10,8 @@ export class OwnPackage {
 
   /** Throws if the program runs from something else, such as the container image. */
   constructor() {
-    let root = dirname(fileURLToPath(import.meta.url));
-    while (!existsSync(join(root, 'apps/cli/bin')) && root !== dirname(root)) root = dirname(root);
+    requireFullPackage('the set-up of a cluster');
+    const root = installationRoot();
     if (!['dist/lib/main.js', 'deploy/machine'].every((path) => existsSync(join(root, path))))
       throw refusedError(
         "this installation has no package for the machines. Install the package env-cli, or run 'npm run build' in a clone",
