@@ -1,11 +1,12 @@
 import { escapeHidden, unreachable } from '@env-cli/support';
 
 import { formatEnvFileAssignment, formatDotenvAssignment } from './dotenv-export.ts';
+import { formatPowerShellAssignment } from './powershell-export.ts';
 import { formatProperty } from './properties-export.ts';
 import { formatShellAssignment } from './shell-assignment.ts';
 import { formatSystemdAssignment } from './systemd-export.ts';
 
-export const exportFormats = ['dotenv', 'env-file', 'json', 'yaml', 'shell', 'systemd', 'properties'] as const;
+export const exportFormats = ['dotenv', 'env-file', 'json', 'yaml', 'shell', 'systemd', 'properties', 'powershell'] as const;
 export type ExportFormat = (typeof exportFormats)[number];
 
 /** A variable with a visible value. */
@@ -29,6 +30,8 @@ export async function formatExport(variables: readonly RevealedVariable[], forma
     }
     case 'shell':
       return variables.map(({ name, value }) => formatShellAssignment(name, value)).join('');
+    case 'powershell':
+      return variables.map(({ name, value }) => formatPowerShellAssignment(name, value)).join('');
     case 'systemd':
       return variables.map(({ name, value }) => formatSystemdAssignment(name, value)).join('');
     case 'properties':

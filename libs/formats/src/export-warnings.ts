@@ -7,6 +7,7 @@ const namesShownMax = 20;
 
 /** Names the variables that a usual reader of the format would misread, and a format that works for it. No warning contains a value. */
 export function exportWarnings(variables: readonly RevealedVariable[], format: ExportFormat): readonly string[] {
+  if (format === 'powershell') return powerShellWarnings(variables);
   if (format !== 'dotenv') return [];
   const misreaders = variables.map(({ name, value }) => misreadersOf(name, value));
   const readersByText = new Map<string, string[]>();
@@ -23,6 +24,20 @@ export function exportWarnings(variables: readonly RevealedVariable[], format: E
     ...warnings,
     `godotenv and docker compose reject the backslash at the end of ${listOf(open)}. Use the format env-file there.`,
   ];
+}
+
+function powerShellWarnings(variables: readonly RevealedVariable[]): readonly string[] {
+  const empty = variables.filter(({ value }) => value === '').map(({ name }) => name);
+  const emptyWarning = `PowerShell before 7.5 removes a variable with an empty value: ${listOf(empty)}. Use 'env-cli run' there.`;
+  return [...(empty.length === 0 ? [] : [emptyWarning]), ...caseWarnings(variables)];
+}
+
+/** Names the variables whose value is lost on Windows, because a later name differs only in case. */
+export function caseWarnings(variables: readonly RevealedVariable[]): readonly string[] {
+  const last = new Map(variables.map(({ name, value }) => [name.toUpperCase(), value]));
+  const lost = variables.filter(({ name, value }) => last.get(name.toUpperCase()) !== value).map(({ name }) => name);
+  if (lost.length === 0) return [];
+  return [`Windows ignores the case of names, so another variable replaces ${listOf(lost)}. Keep one spelling of each name.`];
 }
 
 /** A format that can contain all variables. */

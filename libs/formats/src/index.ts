@@ -3,7 +3,7 @@ export { misreadersOf } from './dotenv-export.ts';
 export { parseDotenv, quotedDotenvAssignment } from './dotenv.ts';
 export { assertNotEncoded } from './encoded-file.ts';
 export { type ExportFormat, exportFormats, formatExport, type RevealedVariable } from './export-format.ts';
-export { exportWarnings } from './export-warnings.ts';
+export { caseWarnings, exportWarnings } from './export-warnings.ts';
 export { foreignFormatOf, formatByEnding } from './file-endings.ts';
 export type { FileWarning } from './file-warnings.ts';
 export { FormatError } from './format-error.ts';

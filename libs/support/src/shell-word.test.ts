@@ -12,6 +12,7 @@ test.each([
   ['service:prod/*', '"service:prod/*"'],
   ['x;touch pwned;', '"x;touch pwned;"'],
   ['$(id)', "'$(id)'"],
+  ['C:\\Users\\ada', '"C:\\Users\\ada"'],
   ['', '""'],
   ['a\nb', '"a?b"'],
 ])('the argument %j of a proposed command is written as %s', (text, word) => {

@@ -11,7 +11,9 @@ const literalPattern = /^[\w@%+:,./-][\w@%+=:,./-]*$/;
 export function shellWord(text: string): string {
   if (literalPattern.test(text)) return text;
   const shown = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?');
-  if (!/["$`\\!']/.test(shown)) return `"${shown}"`;
+  // Single backslashes stay literal in double quotes, which are the only form that cmd.exe and PowerShell share with sh.
+  const fitsDoubleQuotes = !/["“”„$`!]|\\(?:\\|$)/.test(shown);
+  if (fitsDoubleQuotes && (!shown.includes("'") || /^[A-Za-z]:\\/.test(shown))) return `"${shown}"`;
   // fish reads a backslash in single quotes as an escape, so it stays outside of them too.
   return `'${shown.replace(/['\\]/g, (character) => `'\\${character}'`)}'`;
 }

@@ -96,7 +96,7 @@ function variableFileOf(
 
 function templateFileOf(text: string, environments: readonly string[]): NamedFile {
   // The template can be on a drive of Windows.
-  const [, named, source, path] = /^(?:([^=:]*)=)?((?:[A-Za-z]:\\)?[^:]+):(.+)$/s.exec(text) ?? [];
+  const [, named, source, path] = /^(?:([^=:]*)=)?((?:[A-Za-z]:[\\/])?[^:]+):(.+)$/s.exec(text) ?? [];
   if (source === undefined || path === undefined) throw usageError(`--template ${text}: write TEMPLATE:PATH`);
   const format = readTemplate(source, named ?? onlyOf(environments), (name) => isFollowed(name, environments));
   const names = referencesOf(format).map(({ environment }) => environment);
@@ -109,7 +109,7 @@ function fileOf(text: string, environments: readonly string[]): NamedFile {
   const environment = environmentOf(named, environments, `--file ${text}: write ENVIRONMENT=PATH`);
   if (path === '') throw usageError(`--file ${text}: the path is missing`);
   const wanted = formatName ?? formatByEnding(path) ?? foreignFormatOf(path) ?? 'dotenv';
-  const format = formatNamed(wanted);
+  const format = formatNamed(wanted === 'PS1' ? 'powershell' : wanted);
   if (format !== undefined) return { environment, format, path, endingWarning: null };
   if (formatName !== undefined) throw usageError(`--file ${text}: the formats are ${exportFormats.join(', ')}`);
   const explicit = shellWord(`${named === undefined ? '' : `${named}=`}dotenv:${path}`);
