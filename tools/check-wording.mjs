@@ -1,23 +1,33 @@
 /**
- * Finds words that docs/glossary.md replaces: those in `code` style in its last column. Looks at names, comments, messages and documentation.
+ * Finds unusual words for which the project has a standard term. Looks at names, comments, messages and documentation.
  * `--count` prints how many each folder has instead.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
-const glossary = 'docs/glossary.md';
+const ownFile = 'tools/check-wording.mjs';
 
-/** The refused words, each with the term to use. */
-function refusedWords() {
-  const words = new Map();
-  for (const row of readFileSync(glossary, 'utf8').matchAll(/^\| (?<term>[^|]+?) +\|[^|]+\| (?<others>[^|]+?) +\|$/gm)) {
-    for (const [, word] of row.groups.others.matchAll(/`([^`]+)`/g)) words.set(word, row.groups.term);
-  }
-  return words;
-}
+/** Each term, with the words that it replaces. A final "s" is found too. */
+const refusedWords = {
+  peer: ['neighbour'],
+  'unverified peer': ['guest'],
+  'peer admission': ['door'],
+  leader: ['whoever'],
+  term: ['reign'],
+  bootstrap: ['founding', 'founder'],
+  incarnation: ['life', 'lives'],
+  request: ['wish', 'wishes'],
+  'fake, simulated': ['twin'],
+  'mirror worker': ['lane'],
+  'retry queue': ['waiting room'],
+  'rate limit': ['pace'],
+  'space, slots': ['room'],
+  'trusted CA': ['believed'],
+  fix: ['mend', 'mended'],
+  again: ['anew'],
+};
 
-const words = refusedWords();
-if (words.size === 0) throw new Error(`${glossary} has no table with words in code style`);
+const words = new Map(Object.entries(refusedWords).flatMap(([term, refused]) => refused.map((word) => [word, term])));
 const pattern = new RegExp(`\\b(?:${[...words.keys()].join('|')})s?\\b`, 'gi');
 
 const patterns = ['*.md', '*.ts', '*.tsx', '*.mjs', '*.js', '*.proto'];
@@ -25,7 +35,7 @@ const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   encoding: 'utf8',
 })
   .split('\n')
-  .filter((file) => file !== glossary && !/^proto\/(?:google|grpc)\//.test(file) && existsSync(file));
+  .filter((file) => file !== ownFile && !/^proto\/(?:google|grpc)\//.test(file) && existsSync(file));
 
 /** Names that clients and data directories rely on: a reason of the API, and quoted names of files. They are never renamed. */
 const fixedNames = /backup.no.room|(?<quote>['`])found(?:ing|er)\k<quote>/gi;
@@ -54,7 +64,7 @@ if (process.argv.includes('--count')) {
 } else {
   for (const { file, line, word } of findings) {
     process.stderr.write(
-      `${file}:${line}: write "${words.get(word) ?? words.get(word.replace(/s$/, ''))}" instead of "${word}" (${glossary})\n`,
+      `${file}:${line}: write "${words.get(word) ?? words.get(word.replace(/s$/, ''))}" instead of "${word}"\n`,
     );
   }
 }

@@ -28,6 +28,7 @@ function commandsIn(text: string): readonly string[] {
 
 const page = readFileSync('docs/first-cluster.md', 'utf8');
 const [steps = [], [joinCommand = '', ...ciCommands] = []] = page.split('## Use the cluster').map(commandsIn);
+const [upgradeScript = '', rollCommand = ''] = readFileSync('docs/upgrading.md', 'utf8').match(/(?<=```sh\n)[^`]+/g) ?? [];
 const secret = 'sk_planted_4711';
 /** The ports are fixed, so each run has its own loopback addresses. */
 const network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}.`;
@@ -170,14 +171,21 @@ describeWhere('the cluster of docs/first-cluster.md', namespacesMissing, () => {
     expect(await state()).toBe(before);
   });
 
+  test('the check of docs/upgrading.md accepts the installed configuration', async () => {
+    const [check] = /^cd .*(?=^systemctl start)/ms.exec(upgradeScript)!;
+    expect(await onMachine(hosts[0]!, check)).toBe('The configuration is accepted.\n');
+  });
+
   if (!isFullRun) return;
 
-  test('a member starts after the upgrade of the page', async () => {
-    const commands = [...page.matchAll(/`((?:tar -|npm install --prefix).*?)`/g)].map(([, command]) => command!);
-    expect(commands).toHaveLength(2);
-    const upgrade = commands.join(' && ').replace('FILE', path('env-cli.tgz')).replace('x64', process.arch);
-    await onMachine(hosts[0]!, `systemctl stop env-cli-server && ${upgrade}`);
-    expect(await onMachine(hosts[0]!, path('safe/prod/member-1/install'))).toContain('The member runs');
+  test('the commands of docs/upgrading.md install the package on each member, and the cluster keeps its data', async () => {
+    writeFileSync(path('upgrade'), upgradeScript.replace('/root', folder).replace('x64', process.arch));
+    const output = await as(
+      'alice',
+      `npx ${rollCommand.replace('/root', folder).replace(' -- ', ' --context prod --settle 1s -- ')}`,
+    );
+    expect(output.match(/The configuration is accepted/g)).toHaveLength(hosts.length);
+    expect(await as('ci', ciCommands[0]!)).toContain(secret);
   });
 
   test('an installation keeps unknown data, and starts no empty member after the loss of a machine', async () => {
