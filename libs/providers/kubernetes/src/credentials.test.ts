@@ -130,8 +130,8 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
 
   test('the Role in docs/mirrors-kubernetes.md is sufficient for all operations of a mirror', async () => {
     const page = readFileSync(new URL('../../../../docs/mirrors-kubernetes.md', import.meta.url), 'utf8');
-    const [, manifest = ''] = /```yaml\n( *apiVersion: rbac[\s\S]*?)```/.exec(page) ?? [];
-    const [role, binding] = parseAllDocuments(manifest.replaceAll(/^ {3}/gm, '')).map(
+    const [, manifest = ''] = /```yaml\n(apiVersion: rbac[\s\S]*?)```/.exec(page) ?? [];
+    const [role, binding] = parseAllDocuments(manifest).map(
       (document) => document.toJS() as { metadata: object; subjects: object[] },
     );
     const store = await kubernetesUnderTest(server, 'secret', { restart: 'on', restart_interval_ms: '0' });
