@@ -78,7 +78,7 @@ test('an administrator switches access control on after a dry run, and a client 
   }
   const denials = await cli('root', 'access', 'denials');
   expect(denials).toMatch(/alice +read +default +shop\/web +3 .* would be denied/);
-  expect(await cli('root', 'access', 'on')).toContain("'env-cli grant alice viewer shop/web'");
+  expect(await cli('root', 'access', 'on')).toContain("'env-cli access grant alice viewer shop/web'");
   expect(await cli('root', 'grant', 'alice', 'editor', 'shop/')).toContain('alice now has the role editor for shop/');
   expect(await cli('root', 'access', 'denials')).toMatch(/alice .* allowed by now/);
   expect(await cli('root', 'access', 'on')).toContain('Access control is on');

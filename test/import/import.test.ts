@@ -115,6 +115,27 @@ describeWhere('a terminal', hasScript ? null : 'script of util-linux is not inst
     expect(screen).not.toContain(secret);
     expect(await variablesOf('asked')).toMatchObject([{ name: 'KEY', value: secret, secret: true }]);
   });
+
+  test.each([
+    ['y\r', '', 0],
+    ['\r', '', 1],
+    ['\u0004', '', 1],
+    ['\u0003', '', 130],
+    [null, '--yes', 0],
+    [null, '</dev/null', 0],
+  ])('delete with the answer %j and the words "%s" has the exit code %i', async (answer, words, exitCode) => {
+    await client.environments.set('doomed', { A: '1' }, { createIfAbsent: true });
+    const command = `CI= ${process.execPath} apps/cli/bin/env-cli.js delete doomed -e ${cluster.addresses} ${words}`;
+    const terminal = spawn('script', ['-qec', command, '/dev/null']);
+    let screen = '';
+    terminal.stdout.on('data', (text: Buffer) => {
+      screen += text.toString();
+      if (screen.endsWith('[y/N] ')) terminal.stdin.write(answer ?? '\r');
+    });
+    expect(await once(terminal, 'close')).toEqual([exitCode, null]);
+    expect(screen.includes('[y/N]')).toBe(answer !== null);
+    expect((await cli('list doomed --names')).stdout).toBe(exitCode === 0 ? '' : 'doomed\n');
+  });
 });
 
 test('an empty argument changes nothing in a verb that deletes', async () => {

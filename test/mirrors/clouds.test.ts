@@ -62,7 +62,7 @@ const moto = emulatorOrSkip('moto');
   test('cloud import shows the changes first, then writes secrets, and replaces values only with --overwrite', async () => {
     const words = ['import', 'Legacy/Prod', 'legacy/prod', '--aws-ssm'] as const;
     const planned = await cli(...words);
-    expect(planned.stderr).toContain('Nothing was written. To write, add --apply.');
+    expect(planned.stderr).toContain('Nothing was written. To write, add --yes.');
     await expect(client.environments.get('legacy/prod')).rejects.toMatchObject({ reason: 'ENVIRONMENT_NOT_FOUND' });
     expect(await cli(...words, '--apply')).toMatchObject({ exitCode: 0 });
     const { environment } = await client.environments.get('legacy/prod', { view: 'full' });
@@ -194,7 +194,7 @@ const moto = emulatorOrSkip('moto');
       exitCode: 0,
       stdout: expect.stringMatching(/^aws-ssm +many\/one +different +A only-in-store$/m),
     });
-    expect(planned.stderr).toContain('Nothing was written. To write, add --apply.');
+    expect(planned.stderr).toContain('Nothing was written. To write, add --yes.');
 
     // The store also has an environment whose name the cluster does not accept.
     const pulled = await sync('pull', ...names, '--aws-ssm', '--apply', '-o', 'json');

@@ -1259,7 +1259,7 @@ describe('errors', () => {
     ['context set ../x -e a:1', 'is not a valid context name'],
     ['context set x', 'there is nothing to set. Use --endpoint <addresses>'],
     ['get x --max-lag 1s', '--consistency eventual'],
-    ['get x --consistency read-your-writes', 'requires --token'],
+    ['get x --consistency read-your-writes', 'requires --consistency-token'],
     ['set x A', 'the argument after the environment is not NAME=value'],
     ['set x A=1 B', 'argument 2 after the environment is not NAME=value'],
     ['set x A=@', 'For the value @, write A=@@'],

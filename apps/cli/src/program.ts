@@ -16,26 +16,12 @@ import { addProgramVerbs } from './verbs/program/program-commands.ts';
 import { addFederationVerbs } from './verbs/regions/region-commands.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
-import { topics } from './help/topics.ts';
+import { overviewOf } from './help/overview.ts';
 import { addGlobalOptions } from './arguments/command-options.ts';
 import { handleRepeatedOptions } from './arguments/repeated-options.ts';
 import type { ProgramState } from './verb-action.ts';
 
-const topicLines = Object.entries(topics).map(([name, { title }]) => `  env-cli help ${name.padEnd(12)}${title}`);
-
-const afterHelp = `
-Standard output contains only data. Messages go to standard error. Secrets are masked without --reveal.
-Reads are strongly consistent by default. For --consistency read-your-writes, pass the token of an
-earlier response with --token. The output of -o json contains the token.
-
-Examples:
-  $ env-cli create payments/prod --label team=payments
-  $ env-cli set payments/prod DB_URL=postgres://db.internal/payments
-  $ env-cli get payments/prod
-  $ env-cli run payments/prod -- node server.js
-
-More:
-${topicLines.join('\n')}`;
+const optionsHint = "\nFor the connection, the namespace and more, see 'env-cli help options'.";
 
 /** Runs the program. `args` does not contain the program name. Returns the exit code. Rejects only if the program has a bug. */
 export async function runProgram(args: readonly string[], io: Io): Promise<number> {
@@ -71,7 +57,6 @@ function ignoreResult(): void {}
 export function createProgram(state: ProgramState): Command {
   const { io } = state;
   const program = new Command('env-cli')
-    .description('Manages environments, which are named sets of variables in a replicated cluster.')
     .exitOverride()
     .configureOutput({
       writeOut: (text) => void io.stdout.write(text, ignoreResult),
@@ -80,10 +65,10 @@ export function createProgram(state: ProgramState): Command {
       getOutHelpWidth: () => helpColumns(io.stdout),
       getErrHelpWidth: () => helpColumns(io.stderr),
     })
-    .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
+    .configureHelp({ subcommandTerm: (command) => command.name() })
     .showSuggestionAfterError()
     .helpCommand(false)
-    .addHelpText('after', afterHelp);
+    .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : optionsHint));
   addGlobalOptions(program);
   addEnvironmentVerbs(program, state);
   addMirrorVerbs(program, state);
@@ -96,6 +81,8 @@ export function createProgram(state: ProgramState): Command {
   addAuditVerbs(program, state);
   addIdentityVerbs(program, state);
   addProgramVerbs(program, state);
+  // Verbs inherit the settings that exist when they are added.
+  program.configureHelp({ ...program.configureHelp(), formatHelp: overviewOf });
   addHelpHints(program, program.name());
   handleRepeatedOptions(program, (message) => void io.stderr.write(`env-cli: ${message}\n`, ignoreResult));
   return program;
@@ -113,5 +100,5 @@ function addHelpHints(command: Command, path: string): void {
 
 /** Width of the help text: the width of the terminal, but at most 100 columns. */
 function helpColumns({ isTTY, columns }: Io['stdout']): number {
-  return Math.min(isTTY === true ? (columns ?? 80) : 100, 100);
+  return Math.min(isTTY === true ? columns || 80 : 100, 100);
 }

@@ -792,7 +792,7 @@ export const clusterReasons = {
     code: 'UNAUTHENTICATED',
     remedy: 'never',
     meaning: 'An administrator blocked the identity in the client certificate, or all certificates from before a certain time.',
-    next: "Ask an administrator to run 'env-cli unblock NAME', or for a new certificate if only earlier ones are blocked: 'env-cli certs user NAME --renew --start-now'.",
+    next: "Ask an administrator to run 'env-cli access unblock NAME', or for a new certificate if only earlier ones are blocked: 'env-cli certs user NAME --renew --start-now'.",
   },
   TOKEN_EXPIRED: {
     code: 'UNAUTHENTICATED',

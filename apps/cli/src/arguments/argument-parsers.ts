@@ -3,11 +3,23 @@ import { InvalidArgumentError } from 'commander';
 
 import { revisionNumber, revisionRange, wholeNumber } from '../settings/settings.ts';
 
+const daysMax = 3650;
+const dayMs = 86_400_000;
+
 /** A number of days, at most ten years. */
 export function daysArgument(text: string): number {
   const value = wholeNumber(text);
-  if (value === null || value < 1 || value > 3650) throw new InvalidArgumentError('Write a number of days from 1 to 3650.');
+  if (value === null || value < 1 || value > daysMax)
+    throw new InvalidArgumentError(`Write a number of days from 1 to ${daysMax}.`);
   return value;
+}
+
+/** A duration of whole days, at most ten years. Returns days. */
+export function wholeDaysArgument(text: string): number {
+  const days = (parseDurationMs(text) ?? 0) / dayMs;
+  if (!Number.isInteger(days) || days < 1 || days > daysMax)
+    throw new InvalidArgumentError(`Write whole days with their unit, from 1d to ${daysMax}d.`);
+  return days;
 }
 
 /** Returns milliseconds. */

@@ -3,6 +3,7 @@ import { Option, type Command } from 'commander';
 import { usageError } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
 import { durationArgument, ifRevisionArgument, revisionArgument } from './argument-parsers.ts';
+import { addConsistencyTokenOption } from './released-spellings.ts';
 
 /** Adds the options that every verb accepts. */
 export function addGlobalOptions(program: Command): void {
@@ -26,8 +27,8 @@ export function addReadOptions(command: Command, { atRevision = true } = {}): Co
         .choices(['strong', 'read-your-writes', 'eventual'])
         .default('strong'),
     )
-    .option('--max-lag <duration>', 'with eventual: maximum staleness, such as 500ms', durationArgument)
-    .option('--token <token>', 'read a state that is at least as new as the response with this token');
+    .option('--max-lag <duration>', 'with eventual: maximum staleness, such as 500ms', durationArgument);
+  addConsistencyTokenOption(command);
   if (atRevision) command.option('--revision <number>', 'read the state at this revision', revisionArgument);
   return command;
 }
@@ -41,6 +42,11 @@ export function addWriteOptions(command: Command): Command {
 
 export function addDryRunOption(command: Command): Command {
   return command.option('--dry-run', 'show the changes, and write nothing');
+}
+
+/** Adds the option that `confirmDeletion` reads. */
+export function addYesOption(command: Command): Command {
+  return command.option('--yes', 'do not ask first; the question appears only on a terminal');
 }
 
 /** Adds the options of a verb that changes environments. */

@@ -1,13 +1,46 @@
 import { refusedError } from '../errors/cli-error.ts';
-import { type Io, writeTo } from '../output/io.ts';
+import type { Invocation } from '../invocation.ts';
+import { type Io, printMessage, writeTo } from '../output/io.ts';
+
+export interface ConfirmFlags {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Whether a verb that needs `--yes` may make its changes. A dry run never may. */
+export function isConfirmed({ yes = false, dryRun = false }: ConfirmFlags): boolean {
+  return yes && !dryRun;
+}
+
+/**
+ * Lets a user on a terminal cancel a verb that deletes data. `loss` completes "This deletes". Scripts get no question, because the verbs were
+ * released without one. Some CI services give their jobs a terminal that has no user.
+ */
+export async function confirmDeletion({ io, settings }: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
+  const isCiJob = !['', '0', 'false'].includes(io.env['CI'] ?? '');
+  if (flags.yes === true || flags.dryRun === true || isCiJob || !hasTerminal(io)) return;
+  // A flag or a variable can replace the endpoint of the context.
+  const { from } = settings.origins.endpoint;
+  await printMessage(io, `This deletes ${loss}.`);
+  await confirm(io, `Continue ${from.startsWith('context ') ? `in the ${from}` : `at ${settings.endpoint}`}?`);
+}
+
+/** A name for a question, with its namespace unless that is the default one. */
+export function withNamespace({ settings: { namespace } }: Invocation, name: string): string {
+  return namespace === 'default' ? name : `${name} (namespace ${namespace})`;
+}
+
+function hasTerminal(io: Io): boolean {
+  return io.stderr.isTTY === true && 'isTTY' in io.stdin && io.stdin.isTTY === true;
+}
 
 /** Asks on the terminal, and throws unless the user agrees. The verb has the option `--yes` for other cases. */
-export async function confirm({ stdin, stderr }: Io, question: string): Promise<void> {
-  if (stderr.isTTY !== true || !('isTTY' in stdin) || stdin.isTTY !== true)
+export async function confirm(io: Io, question: string): Promise<void> {
+  if (!hasTerminal(io))
     throw refusedError('there is no terminal for a confirmation. Nothing was changed. If the lines above are correct, add --yes');
-  await writeTo(stderr, `${question} [y/N] `);
+  await writeTo(io.stderr, `${question} [y/N] `);
   // A terminal delivers one line at a time.
-  for await (const line of stdin) {
+  for await (const line of io.stdin) {
     if (/^y(es)?$/i.test(Buffer.from(line).toString().trim())) return;
     break;
   }

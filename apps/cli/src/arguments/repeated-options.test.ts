@@ -1,9 +1,7 @@
-import { Readable } from 'node:stream';
-
 import { expect, test } from '@jest/globals';
 import type { Command, Option } from 'commander';
 
-import { createProgram } from '../program.ts';
+import { commandsOf } from '../testing/command-tree.ts';
 
 /** Each parser accepts one of these pairs. */
 const samples = [
@@ -11,27 +9,13 @@ const samples = [
   ['1', '2'],
   ['1h', '2h'],
   ['aa=1h', 'bb=2h'],
+  ['1d', '2d'],
   ['10', '20'],
   ['10m', '20m'],
   ['256', '1024'],
   ['frozen', 'space-low'],
   ['versions', 'secrets'],
 ];
-
-const withVerbs = (command: Command): Command[] => [command, ...command.commands.flatMap(withVerbs)];
-
-function commandsOf(messages: string[]): Command[] {
-  const sink = { write: (text: string) => messages.push(text) > 0 };
-  const io = {
-    env: {},
-    stdout: sink,
-    stderr: sink,
-    stdin: Readable.from([]),
-    now: () => new Date(0),
-    interrupted: new AbortController().signal,
-  };
-  return withVerbs(createProgram({ io, invocation: null, verb: '', exitCode: 0, color: 'auto' }));
-}
 
 function accepts(command: Command, { long }: Option, text: string): boolean {
   try {
@@ -65,6 +49,7 @@ test.each([
   ['list -l a=1 --selector b=2 -o json -o yaml', { selector: 'a=1,b=2', output: 'yaml' }, 0],
   ['update -l a=1 --no-selector -l b=2', { selector: 'b=2' }, 0],
   ['set --reason a --reason a', { reason: 'a' }, 0],
+  ['block --why a --reason b', { reason: 'b' }, 1],
   ['env-cli -e prod:1 -e staging:1', { endpoint: 'staging:1' }, 1],
 ])('%s gives %j and %i warnings', (line, options, warnings) => {
   const [verb, ...args] = line.split(' ');

@@ -14,22 +14,29 @@ const unrepeatable: ReadonlySet<string> = new Set(['select']);
 
 /** Defines the result of a repeated option for all verbs: lists add up, and another value replaces the earlier one with a warning. */
 export function handleRepeatedOptions(command: Command, warn: (message: string) => void): void {
+  // Two spellings of one option share an entry.
+  const lastTexts = new Map<string, string>();
   for (const option of command.options) {
-    if ((option.required || option.optional) && !option.variadic) option.argParser(repeatableParser(command, option, warn));
+    if ((option.required || option.optional) && !option.variadic)
+      option.argParser(repeatableParser(command, option, lastTexts, warn));
   }
   for (const each of command.commands) handleRepeatedOptions(each, warn);
 }
 
 type Parser = (text: string, before: unknown) => unknown;
 
-function repeatableParser(command: Command, option: Option, warn: (message: string) => void): Parser {
+function repeatableParser(
+  command: Command,
+  option: Option,
+  lastTexts: Map<string, string>,
+  warn: (message: string) => void,
+): Parser {
   const parse: Parser = option.parseArg ?? ((text) => text);
-  let lastText: string | null = null;
   return (text, before) => {
-    const [name, value, earlierText] = [option.name(), parse(text, before), lastText];
-    lastText = text;
+    const [name, value, earlierText] = [option.name(), parse(text, before), lastTexts.get(option.attributeName())];
+    lastTexts.set(option.attributeName(), text);
     // False is the result of `--no-NAME`.
-    if (earlierText === null || before === false) return value;
+    if (earlierText === undefined || before === false) return value;
     const isCollected = typeof value === 'object' && !isDeepStrictEqual(value, parse(text, undefined));
     if (isCollected || overridable.has(name)) return value;
     if (earlierText === text) return before;

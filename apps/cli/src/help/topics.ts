@@ -1,18 +1,40 @@
+import type { Command } from 'commander';
+
 import { exitCodeMeanings, exitCodes } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
+import { verbGroupsOf } from './verb-groups.ts';
 
 /** Help that does not belong to a verb: `env-cli help TOPIC`. */
 export interface Topic {
   readonly title: string;
-  readonly text: () => string;
+  readonly text: (program: Command) => string;
 }
 
 export const topics: Readonly<Record<string, Topic>> = {
   'exit-codes': { title: 'Meaning of the exit codes', text: exitCodesHelp },
-  options: { title: 'Options of every verb, and their environment variables', text: optionsHelp },
+  options: { title: 'Connection, namespace and other options of every verb', text: optionsHelp },
   roles: { title: 'Roles for access control, and their rights', text: rolesHelp },
   values: { title: 'Values from files and from standard input', text: valuesHelp },
+  verbs: { title: 'All verbs, with their descriptions', text: verbsHelp },
 };
+
+/** The options that mean the same in each verb that has them. */
+export const conventions = `  --dry-run       shows the changes, and makes none, even with --yes
+  --yes           confirms the changes
+  --reason TEXT   stores the reason for a change
+  --for DURATION  sets the lifetime of a grant, a token or a certificate
+
+Verbs such as 'delete' and 'cluster compact' ask before they delete data.
+They ask only on a terminal, and not if the variable CI is set.`;
+
+function verbsHelp(program: Command): string {
+  const help = program.createHelp();
+  const width = help.longestSubcommandTermLength(program, help);
+  const line = (verb: Command): string => `${help.formatItem(verb.name(), width, verb.description(), help)}\n`;
+  return verbGroupsOf(program)
+    .map(({ title, verbs }) => `${title}:\n${verbs.map(line).join('')}`)
+    .join('\n');
+}
 
 function exitCodesHelp(): string {
   const lines = (Object.keys(exitCodes) as (keyof typeof exitCodes)[]).map(
@@ -28,13 +50,18 @@ and 128 plus the signal number if a signal ended it.
 function optionsHelp(): string {
   const lines = optionNames.map((name) => {
     const { flags, variable, inContext, default: byDefault, text } = globalOptions[name];
-    const sources = [flags, variable, ...(inContext ? [`${name} of the context`] : [])].join(', ');
-    return `  ${name}\n    ${text}\n    ${sources}; default: ${byDefault}`;
+    const sources = [variable, ...(inContext ? [`${name} of the context`] : [])].join(', ');
+    return `  ${flags}  (${sources})\n      ${text}${byDefault === 'none' ? '' : `\n      default: ${byDefault}`}`;
   });
   return `Options of every verb. Precedence: flag, environment variable, context, default.
 'env-cli context show' shows the effective values and their sources.
 
 ${lines.join('\n')}
+
+These options mean the same in each verb that has them:
+${conventions}
+
+Standard output contains only data. Messages go to standard error.
 
 If you repeat an option of a verb, lists such as --secret-names and --selector add up. Of other options, and of
 --endpoint and --region-contexts, the last value counts, with a warning. --output, --timeout and --color have no warning.

@@ -211,7 +211,7 @@ function consistencyOf({ consistency = 'strong', maxLag, token }: Flags): Consis
       if (maxLag !== undefined) throw usageError("--max-lag requires '--consistency eventual'");
       if (consistency === 'read-your-writes' && token === undefined) {
         throw usageError(
-          "'--consistency read-your-writes' requires --token with the token of an earlier response. The output of -o json contains the token",
+          "'--consistency read-your-writes' requires --consistency-token with the token of an earlier response. The output of -o json contains the token",
         );
       }
       return consistency;

@@ -18,6 +18,8 @@ export interface RunOptions {
   readonly rows?: number;
   /** Whether standard error is a terminal. */
   readonly stderrIsTerminal?: boolean;
+  /** Whether standard input is a terminal. */
+  readonly stdinIsTerminal?: boolean;
   readonly interrupted?: AbortSignal;
   /** Defaults to a fixed time. */
   readonly now?: () => Date;
@@ -56,11 +58,14 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
         return true;
       },
     },
-    stdin: (async function* stdin() {
-      const { stdin: given = '' } = options;
-      if (typeof given === 'string' || given instanceof Uint8Array) yield given;
-      else yield* given;
-    })(),
+    stdin: Object.assign(
+      (async function* stdin() {
+        const { stdin: given = '' } = options;
+        if (typeof given === 'string' || given instanceof Uint8Array) yield given;
+        else yield* given;
+      })(),
+      { isTTY: options.stdinIsTerminal ?? false },
+    ),
     env: options.env ?? {},
     now: options.now ?? (() => new Date('2026-11-23T08:02:00Z')),
     interrupted: options.interrupted ?? new AbortController().signal,

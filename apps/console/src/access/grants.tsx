@@ -75,7 +75,7 @@ export function Grants({ scope }: { readonly scope?: string }): ReactNode {
             <Empty
               icon={KeyRound}
               title={filter ? 'No grant matches' : 'No grants'}
-              command={commandOf('grant', 'SUBJECT', 'viewer', scope || 'payments/')}
+              command={commandOf('access', 'grant', 'SUBJECT', 'viewer', scope || 'payments/')}
             />
           ) : (
             <Table

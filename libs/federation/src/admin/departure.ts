@@ -33,7 +33,7 @@ export async function drainRegion(operation: Operation, federation: Federation, 
     throw new RegionError(
       'not-ready',
       `the region ${name} is a home of ${homed.prefix}, and does not respond. If it is lost, first run ` +
-        `\`env-cli placement move ${scopeWords(homed)} --to ${federation.name} --force '${name} is lost'\``,
+        `\`env-cli placement move ${scopeWords(homed)} --to ${federation.name} --force --reason '${name} is lost'\``,
     );
   await setLeaving(operation, federation, region, true);
   await awaitSlots(operation, region);

@@ -20,7 +20,7 @@ export function requireTakeable({ name }: Federation, placed: Placed, accepted: 
     'not-ready',
     `the region ${name} has no complete copy of ${placement.prefix}: ${gap.text}. ` +
       'Choose a region that has one, or restore the home from a backup. To continue with this copy, run ' +
-      `\`env-cli placement move ${scopeWords(placement)} --to ${name} --force REASON --accept-incomplete\``,
+      `\`env-cli placement move ${scopeWords(placement)} --to ${name} --force --reason TEXT --accept-incomplete\``,
   );
 }
 

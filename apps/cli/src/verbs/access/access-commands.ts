@@ -1,7 +1,8 @@
-import { Argument, type Command, Option } from 'commander';
+import { Argument, type Command, type CommandOptions, Option } from 'commander';
 
 import { durationArgument, repeatedArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addDryRunOption } from '../../arguments/command-options.ts';
+import { whyAlias } from '../../arguments/released-spellings.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ApplyFlags } from './apply-rules.ts';
 import type { GrantFlags } from './grant.ts';
@@ -27,10 +28,12 @@ const subjectsNote = `A subject is one of these:
 export function addAccessVerbs(program: Command, state: ProgramState): void {
   addWhoAmIVerb(program, state);
   addCanIVerb(program, state);
-  addGrantVerb(program, state);
-  addRevokeVerb(program, state);
-  addBlockVerbs(program, state);
-  const access = program.command('access').description('Show and switch access control, and keep its rules in a file');
+  const access = program.command('access').description('Give and revoke rights, block users, and switch access control');
+  for (const addVerb of [addGrantVerb, addRevokeVerb, addBlockVerbs]) {
+    addVerb(access, state, { hidden: false });
+    // These verbs were released without `access`.
+    addVerb(program, state, { hidden: true });
+  }
   addStatusVerb(access, state);
   addDenialsVerb(access, state);
   addRemovalVerbs(access, state);
@@ -65,15 +68,16 @@ function addCanIVerb(program: Command, state: ProgramState): void {
   });
 }
 
-function addGrantVerb(program: Command, state: ProgramState): void {
-  const grant = program
-    .command('grant')
+function addGrantVerb(parent: Command, state: ProgramState, options: CommandOptions): void {
+  const grant = parent
+    .command('grant', options)
     .argument('<subject>', subjectText)
     .addArgument(new Argument('<role>', 'the rights').choices(roles))
     .argument('[scope]', scopeText)
     .description('Give the rights of a role to a user, a service or a group')
     .option('--for <duration>', 'end the grant after this time, such as 2h or 30d', durationArgument)
-    .option('--why <text>', 'reason, shown with the grant')
+    .option('--reason <text>', 'reason, shown with the grant')
+    .addOption(whyAlias())
     .option(
       '--target <key>',
       'for maintainer: a target that the subject can mirror to, read and change, or a prefix that ends in /; can be repeated',
@@ -83,10 +87,10 @@ function addGrantVerb(program: Command, state: ProgramState): void {
   addExamples(
     addScopeOption(addOutputOption(grant)),
     [
-      'env-cli grant alice admin',
-      'env-cli grant bob editor payments/ -n prod',
-      "env-cli grant carol consumer payments/prod --for 2h --why 'incident 4711'",
-      "env-cli grant 'service:prod/*' viewer --all-namespaces",
+      'env-cli access grant alice admin',
+      'env-cli access grant bob editor payments/ -n prod',
+      "env-cli access grant carol consumer payments/prod --for 2h --reason 'incident 4711'",
+      "env-cli access grant 'service:prod/*' viewer --all-namespaces",
     ],
     `${subjectsNote}
 
@@ -98,21 +102,22 @@ The roles operator, backup, auditor and admin apply to the whole cluster and hav
   });
 }
 
-function addRevokeVerb(program: Command, state: ProgramState): void {
-  const revoke = program
-    .command('revoke')
+function addRevokeVerb(parent: Command, state: ProgramState, options: CommandOptions): void {
+  const revoke = parent
+    .command('revoke', options)
     .argument('<subject>', 'the subject of the grant')
     .addArgument(new Argument('[role]', 'role of the grant (default: all grants of the subject)').choices(roles))
     .argument('[scope]', `scope of the grant, as 'env-cli access status' shows it (default: all of the namespace)`)
     .description('Remove one grant, or all grants of a subject')
-    .option(
-      '--and-made',
-      'also the grants and tokens that the subject made, and those that depend on them; lists them without --yes',
-    )
+    .option('--and-made', 'also the grants and tokens that the subject made, and those that depend on them; needs --yes')
     .option('--yes', 'revoke the grants and delete the tokens that --and-made lists');
   addExamples(
-    addScopeOption(addOutputOption(revoke)),
-    ['env-cli revoke bob', 'env-cli revoke bob editor payments/ -n prod', 'env-cli revoke bob --and-made'],
+    addScopeOption(addOutputOption(addDryRunOption(revoke))),
+    [
+      'env-cli access revoke bob',
+      'env-cli access revoke bob editor payments/ -n prod',
+      'env-cli access revoke bob --and-made --dry-run',
+    ],
     'With --and-made, a grant stays if another user gave it again, or if its author still has a grant that allows it.\nLink grants are listed and stay, because their revocation would freeze dependents.',
   );
   setAction<RevokeFlags>(revoke, state, async (invocation, { one, optional }, flags) => {
@@ -189,8 +194,9 @@ function addApplyVerb(access: Command, state: ProgramState): void {
     .argument('<file>', 'YAML or JSON file with grants; - for standard input')
     .description('Give the grants of a file')
     .option('--prune', 'revoke the grants that the file does not contain')
-    .option('--dry-run', 'show the changes and make none')
-    .option('--why <text>', 'reason, shown with the grants')
+    .option('--dry-run', 'show the changes, and write nothing')
+    .option('--reason <text>', 'reason, shown with the grants')
+    .addOption(whyAlias())
     .option('--extend-tokens', extendTokensText);
   addExamples(
     addOutputOption(apply),

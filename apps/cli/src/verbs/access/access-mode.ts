@@ -38,7 +38,7 @@ export async function switchOn(invocation: Invocation, force: boolean): Promise<
       throw refusedError('access control needs TLS, because only certificates prove who a client is. See docs/security.md.');
     // While access control is on, a client may not see the grants of the administrators.
     if (admins.length === 0 && mode !== 'on')
-      throw refusedError(`the cluster has no administrator. First run 'env-cli grant ${shellWord(principal)} admin'.`);
+      throw refusedError(`the cluster has no administrator. First run 'env-cli access grant ${shellWord(principal)} admin'.`);
     if (admins.length > 0) await printMessage(invocation.io, `Administrators: ${admins.map(formatAdmin).join(', ')}.`);
     const problem = mode === 'on' ? null : await problemOf(client, mode, invocation.settings.timeoutMs);
     if (problem !== null && !force)

@@ -55,5 +55,5 @@ function emptyMessage(subject: string, mode: AccessMode): string {
   if (subject !== '') return `${oneLine(subject)} has no grants that you can see.`;
   // While access control is on, an administrator exists.
   if (mode === 'on') return 'There are no grants that you can see. Ask an administrator for a grant.';
-  return "There are no grants that you can see. To create the first administrator, run 'env-cli grant NAME admin'.";
+  return "There are no grants that you can see. To create the first administrator, run 'env-cli access grant NAME admin'.";
 }

@@ -143,12 +143,12 @@ describe('the command that access denials proposes', () => {
   ])('no command is proposed for a denial with %s', async (_what, fields) => {
     denials = [{ ...denial, ...fields }];
     expect(await cli('access denials')).toMatchObject({ exitCode: 0, stderr: '' });
-    expect((await cli('access on')).stderr).not.toContain('env-cli grant');
+    expect((await cli('access on')).stderr).not.toContain('env-cli access grant');
   });
 
   test('a principal with special characters is quoted', async () => {
     denials = [{ ...denial, principal: 'corp:~bob' }];
-    expect((await cli('access denials')).stderr).toContain(`'env-cli grant "corp:~bob" editor payments/prod -n prod'`);
+    expect((await cli('access denials')).stderr).toContain(`'env-cli access grant "corp:~bob" editor payments/prod -n prod'`);
   });
 });
 
@@ -204,8 +204,8 @@ describe('grant', () => {
   });
 
   test.each([
-    ['grant alcie viewer', [editor, { ...editor, subject: 'alcie' }], "If you meant alice, run 'env-cli revoke alcie'."],
-    ['grant bob viewer payments', [], "To include them, run 'env-cli grant bob viewer payments/'."],
+    ['grant alcie viewer', [editor, { ...editor, subject: 'alcie' }], "If you meant alice, run 'env-cli access revoke alcie'."],
+    ['grant bob viewer payments', [], "To include them, run 'env-cli access grant bob viewer payments/'."],
     ['grant bob viewer shop/', [], 'Namespace default has no environment below shop/ yet.'],
   ])('"%s" succeeds with a hint at a probable typing error', async (line, grants, hint) => {
     rules = { ...rules, grants };
@@ -329,8 +329,8 @@ describe('can-i', () => {
 describe('access control is switched on only if no client loses rights that it uses', () => {
   const cases = [
     ['before a dry run', AccessMode.OFF, [], [admin], "First run 'env-cli access dry-run'."],
-    ['without an administrator', AccessMode.DRY_RUN, [], [editor], "First run 'env-cli grant root admin'."],
-    ['with denials', AccessMode.DRY_RUN, [denial], [admin], "'env-cli grant ci editor payments/prod -n prod'"],
+    ['without an administrator', AccessMode.DRY_RUN, [], [editor], "First run 'env-cli access grant root admin'."],
+    ['with denials', AccessMode.DRY_RUN, [denial], [admin], "'env-cli access grant ci editor payments/prod -n prod'"],
   ] as const;
   test.each(cases)('access on is refused %s', async (_when, mode, denied, grants, message) => {
     [rules, denials] = [{ mode, grants }, denied];
@@ -363,7 +363,7 @@ test('access denials adds the requests of all members, and names the grant that 
   expect(await cli('access denials')).toMatchInlineSnapshot(`
    {
      "exitCode": 0,
-     "stderr": "To allow the requests of ci, run 'env-cli grant ci editor payments/prod -n prod'.
+     "stderr": "To allow the requests of ci, run 'env-cli access grant ci editor payments/prod -n prod'.
    ",
      "stdout": "PRINCIPAL  RIGHT  NAMESPACE  ENVIRONMENTS   REQUESTS  LAST                  RESULT
    ci         write  prod       payments/prod         4  2026-11-23 08:00:00Z  would be denied
@@ -374,7 +374,7 @@ test('access denials adds the requests of all members, and names the grant that 
 });
 
 test.each([
-  [AccessMode.OFF, "run 'env-cli grant NAME admin'"],
+  [AccessMode.OFF, "run 'env-cli access grant NAME admin'"],
   [AccessMode.ON, 'Ask an administrator for a grant.'],
 ])('access status without visible grants says how to get one in mode %s', async (mode, next) => {
   rules = { mode, grants: [] };

@@ -17,7 +17,7 @@ export interface ApplyFlags {
   /** Revoke the grants that the file does not contain. */
   readonly prune?: boolean;
   readonly dryRun?: boolean;
-  readonly why?: string;
+  readonly reason?: string;
   readonly extendTokens?: true;
 }
 
@@ -29,7 +29,7 @@ export async function exportRules(invocation: Invocation): Promise<void> {
 
 /** `env-cli access apply FILE`. Changes the rules only if they did not change since the command compared them with the file. */
 export async function applyRules(invocation: Invocation, file: string, flags: ApplyFlags): Promise<void> {
-  const { prune = false, dryRun = false, why: reason = '', extendTokens = false } = flags;
+  const { prune = false, dryRun = false, reason = '', extendTokens = false } = flags;
   const from = inputName(file);
   const text = await readText(invocation.io, file, inputLimits.grants);
   const wanted = parseRules(from, text);

@@ -6,7 +6,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { requireOneIdentity } from './one-identity.ts';
 
-/** `env-cli block SUBJECT` and `env-cli unblock SUBJECT`. */
+/** `env-cli access block SUBJECT` and `env-cli access unblock SUBJECT`. */
 export async function block(invocation: Invocation, subject: string, blocked: boolean, reason = ''): Promise<void> {
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: 'env-cli access blocked', fields: { subject: `'${subject}'` } };

@@ -115,5 +115,5 @@ export function proposalFor(all: readonly Denial[]): { readonly principal: strin
   const { principal, verb, namespace, environment: environments } = missing;
   const role = smallestRoles[verb];
   const scope = scopeArguments({ subject: principal, role, namespace, environments });
-  return { principal, command: `env-cli grant ${shellWord(principal)} ${role}${scope}` };
+  return { principal, command: `env-cli access grant ${shellWord(principal)} ${role}${scope}` };
 }

@@ -14,18 +14,18 @@ import { similarWord } from './similar-word.ts';
 export interface GrantFlags extends ScopeFlags {
   /** Milliseconds. */
   readonly for?: number;
-  readonly why?: string;
+  readonly reason?: string;
   readonly target?: readonly string[];
   readonly extendTokens?: true;
 }
 
-/** `env-cli grant SUBJECT ROLE [SCOPE]`. */
+/** `env-cli access grant SUBJECT ROLE [SCOPE]`. */
 export async function grant(
   invocation: Invocation,
   { subject, role, scope }: { readonly subject: string; readonly role: string; readonly scope: string | undefined },
   flags: GrantFlags,
 ): Promise<void> {
-  const { for: durationMs, why: reason = '', target: targets = [], extendTokens = false } = flags;
+  const { for: durationMs, reason = '', target: targets = [], extendTokens = false } = flags;
   requireFilled('the scope', scope, 'To grant the role for all environments of the namespace, omit the scope');
   if (targets.length > 0 && role !== 'maintainer') throw usageError('--target requires the role maintainer');
   const given: NewGrant = {
@@ -60,7 +60,7 @@ async function hintsFor(client: Client, given: NewGrant): Promise<readonly strin
   }
   const isNew = subjects.filter((subject) => subject === given.subject).length === 1;
   const meant = isNew ? similarWord(given.subject, subjects) : null;
-  const undo = `env-cli revoke ${shellWord(given.subject)}`;
+  const undo = `env-cli access revoke ${shellWord(given.subject)}`;
   return [
     ...(meant === null ? [] : [`No other grant names ${oneLine(given.subject)}. If you meant ${oneLine(meant)}, run '${undo}'.`]),
     ...(await scopeHints(client, given)),
@@ -80,7 +80,7 @@ async function scopeHints({ environments }: Client, given: NewGrant): Promise<re
   const first = await hasAny(scope);
   if (first === scope || (first !== null && (scope === '' || scope.endsWith('/')))) return [];
   if (scope !== '' && !scope.endsWith('/') && (await hasAny(`${scope}/`)) !== null) {
-    const wider = `env-cli grant ${shellWord(subject)} ${role}${scopeArguments({ ...given, environments: `${scope}/` })}`;
+    const wider = `env-cli access grant ${shellWord(subject)} ${role}${scopeArguments({ ...given, environments: `${scope}/` })}`;
     return [`The grant does not cover the environments below ${oneLine(scope)}/. To include them, run '${wider}'.`];
   }
   const what =

@@ -6,6 +6,6 @@ export function requireOneIdentity(subject: string): void {
   requireFilled('the subject', subject, 'Name a user or a service');
   if (subject.startsWith('group:') || subject.endsWith('*'))
     throw usageError(
-      "the subject must be one user or service, not a group or a pattern. To remove its grants, run 'env-cli revoke'",
+      "the subject must be one user or service, not a group or a pattern. To remove its grants, run 'env-cli access revoke'",
     );
 }

@@ -1,26 +1,28 @@
-import type { Command } from 'commander';
+import type { Command, CommandOptions } from 'commander';
 
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addDryRunOption } from '../../arguments/command-options.ts';
+import { whyAlias } from '../../arguments/released-spellings.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import type { RemoveFlags } from './remove-person.ts';
 
-const subjectText = "one user or service, with the name that 'env-cli whoami' shows to it";
+const subjectText = "one user or service, with the name that 'env-cli who-am-i' shows to it";
 
-/** Registers `env-cli block` and `env-cli unblock`. */
-export function addBlockVerbs(program: Command, state: ProgramState): void {
+/** Registers `env-cli access block` and `env-cli access unblock`. */
+export function addBlockVerbs(parent: Command, state: ProgramState, options: CommandOptions): void {
   const verbs = [
     ['block', 'Refuse all calls of a user or a service, whatever its grants and groups are'],
     ['unblock', 'Accept the calls of a blocked user or service again'],
   ] as const;
   for (const [name, description] of verbs) {
-    const verb = program
-      .command(name)
+    const verb = parent
+      .command(name, options)
       .argument('<subject>', subjectText)
       .description(description)
-      .option('--why <text>', 'reason');
-    addExamples(addOutputOption(verb), [`env-cli ${name} corp:carol`]);
-    setAction<{ why?: string }>(verb, state, async (invocation, { one }, { why }) => {
-      await (await import('./block.ts')).block(invocation, one(0), name === 'block', why);
+      .option('--reason <text>', 'reason for the audit')
+      .addOption(whyAlias());
+    addExamples(addOutputOption(verb), [`env-cli access ${name} corp:carol`]);
+    setAction<{ reason?: string }>(verb, state, async (invocation, { one }, { reason }) => {
+      await (await import('./block.ts')).block(invocation, one(0), name === 'block', reason);
     });
   }
 }
@@ -33,10 +35,11 @@ export function addRemovalVerbs(access: Command, state: ProgramState): void {
     .description('Remove a person: block the identity, revoke its grants, and delete the tokens that it created')
     .option('--and-made', 'also revoke the grants that the person gave to others')
     .option('--yes', 'make the changes; without it, the command only lists them')
-    .option('--why <text>', 'reason');
+    .option('--reason <text>', 'reason for the audit')
+    .addOption(whyAlias());
   addExamples(
-    addOutputOption(remove),
-    ['env-cli access remove corp:carol', 'env-cli access remove corp:carol --yes'],
+    addOutputOption(addDryRunOption(remove)),
+    ['env-cli access remove corp:carol --dry-run', 'env-cli access remove corp:carol --yes'],
     'The command needs the role admin. It ends with a list of what remains to do.',
   );
   setAction<RemoveFlags>(remove, state, async (invocation, { one }, flags) => {

@@ -1,6 +1,7 @@
 import type { Client, Grant, ServiceToken } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -17,12 +18,10 @@ import { requireOneIdentity } from './one-identity.ts';
 import { formatGrant } from './scope.ts';
 import { similarWord } from './similar-word.ts';
 
-export interface RemoveFlags {
+export interface RemoveFlags extends ConfirmFlags {
   /** Also revoke the grants that the person gave to others. */
   readonly andMade?: true;
-  /** Make the changes instead of only listing them. */
-  readonly yes?: true;
-  readonly why?: string;
+  readonly reason?: string;
 }
 
 /** What the removal of a person changes, and what it leaves. */
@@ -43,7 +42,8 @@ interface Removal {
 
 /** `env-cli access remove SUBJECT`. Without `--yes`, it only lists the changes. A second run completes an interrupted one. */
 export async function removePerson(invocation: Invocation, subject: string, flags: RemoveFlags): Promise<void> {
-  const { andMade = false, yes = false, why: reason = '' } = flags;
+  const { andMade = false, reason = '' } = flags;
+  const yes = isConfirmed(flags);
   requireOneIdentity(subject);
   invocation.attempt = { checkCommand: `env-cli access remove ${shellWord(subject)}`, fields: { subject: `'${subject}'` } };
   let otherRegions: readonly string[] = [];
@@ -96,6 +96,8 @@ export async function removePerson(invocation: Invocation, subject: string, flag
       invocation.io,
       oneLine(`Each region has rules of its own. Run the command in ${otherRegions.join(', ')} too.`),
     );
+  if (flags.dryRun === true)
+    return await printMessage(invocation.io, `Nothing was changed. To remove ${oneLine(subject)}, use --yes without --dry-run.`);
   if (!yes) throw refusedError(`nothing was changed. To remove ${oneLine(subject)}, add --yes.`);
 }
 

@@ -1,6 +1,7 @@
 import type { Client, Grant, GrantKey, ServiceToken } from '@env-cli/client';
 import { shellWord, storedSubject } from '@env-cli/support';
 
+import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -27,14 +28,12 @@ interface Selection {
   readonly scope: string | undefined;
 }
 
-export interface RevokeFlags extends ScopeFlags {
+export interface RevokeFlags extends ScopeFlags, ConfirmFlags {
   /** Also revoke the grants that the subject made. */
   readonly andMade?: true;
-  /** Revoke these grants instead of only listing them. */
-  readonly yes?: true;
 }
 
-/** `env-cli revoke SUBJECT [ROLE] [SCOPE]`. */
+/** `env-cli access revoke SUBJECT [ROLE] [SCOPE]`. */
 export async function revoke(invocation: Invocation, selection: Selection, flags: RevokeFlags): Promise<void> {
   const { role, scope } = selection;
   const subject = storedSubject(selection.subject);
@@ -47,7 +46,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
     throw usageError('name the role too, or omit the namespace to revoke all grants of the subject');
   if (flags.andMade === true) {
     if (role !== undefined) throw usageError('--and-made revokes all grants of the subject. Omit the role');
-    return await revokeWithMade(invocation, subject, flags.yes === true);
+    return await revokeWithMade(invocation, subject, flags);
   }
   invocation.attempt = { checkCommand: `env-cli access status ${shellWord(subject)}` };
   const { revoked, stoppedMirrors, tokens } = await withClient(invocation, async (client) => {
@@ -58,6 +57,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
         (grant.role === role && grant.namespace === place.namespace && grant.environments === place.environments),
     );
     if (selected.length === 0) throw await notFoundError(client, subject, grants, { role, place });
+    if (flags.dryRun === true) return { revoked: selected, stoppedMirrors: [], tokens: [] };
     // The user can lose the right to see tokens with this change. An error in this hint must not prevent it.
     const made =
       invocation.output === 'table'
@@ -70,6 +70,7 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
     );
     return { revoked: selected, stoppedMirrors: stopped, tokens: made };
   });
+  if (flags.dryRun === true) return await printMessage(invocation.io, await printPlan(invocation, { revoked, stoppedMirrors }));
   await printRevoked(invocation, { revoked, stoppedMirrors });
   if (invocation.output !== 'table') return;
   for (const token of tokens) {
@@ -89,8 +90,9 @@ function removalNote(subject: string): string {
   return note === '' ? '' : `${note} To remove the person completely, run 'env-cli access remove ${shellWord(subject)}'.`;
 }
 
-/** `env-cli revoke SUBJECT --and-made`. Without `confirmed`, it only lists the grants. */
-async function revokeWithMade(invocation: Invocation, subject: string, confirmed: boolean): Promise<void> {
+/** `env-cli access revoke SUBJECT --and-made`. Without `--yes`, it only lists the grants. */
+async function revokeWithMade(invocation: Invocation, subject: string, flags: ConfirmFlags): Promise<void> {
+  const confirmed = isConfirmed(flags);
   if (subject.startsWith('group:'))
     throw usageError('--and-made needs a user or a service, because a grant names the user who made it, and no group');
   invocation.attempt = { checkCommand: 'env-cli access status' };
@@ -115,7 +117,14 @@ async function revokeWithMade(invocation: Invocation, subject: string, confirmed
     return await withLinkGrants(stoppedMirrors);
   });
   if (confirmed) return await printRevoked(invocation, result);
-  const { revoked: grants, deletedTokens: tokens, linkGrants } = result;
+  const summary = await printPlan(invocation, result);
+  if (flags.dryRun !== true) throw refusedError(`${summary} To revoke them, add --yes.`);
+  await printMessage(invocation.io, `${summary} To revoke them, use --yes without --dry-run.`);
+}
+
+/** Lists what would be revoked. Returns a summary. */
+async function printPlan(invocation: Invocation, plan: Revoked): Promise<string> {
+  const { revoked: grants, deletedTokens: tokens = [], linkGrants } = plan;
   if (!(await printAsData(invocation, { grants, tokens, ...(linkGrants && { linkGrants }) }))) {
     for (const grant of grants)
       await printData(invocation.io, `- ${oneLine(grant.subject)}: ${formatGrant(grant)}, given by ${oneLine(grant.givenBy)}\n`);
@@ -124,9 +133,7 @@ async function revokeWithMade(invocation: Invocation, subject: string, confirmed
     await printLinkGrants(invocation, linkGrants);
   }
   const deleted = tokens.length === 0 ? '' : `, and ${formatCount(tokens.length, 'token')} would be deleted`;
-  throw refusedError(
-    `${formatCount(grants.length, 'grant')} would be revoked${deleted}. Nothing was changed. To revoke them, add --yes.`,
-  );
+  return `${formatCount(grants.length, 'grant')} would be revoked${deleted}. Nothing was changed.`;
 }
 
 interface Revoked {

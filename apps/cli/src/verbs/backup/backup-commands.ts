@@ -9,7 +9,7 @@ import type { VerifyFlags } from './verify.ts';
 export function addBackupVerbs(program: Command, state: ProgramState): void {
   const backup = program.command('backup').argument('<file>', fileArgumentHelp);
   backup.description('Write the whole state of the cluster, with its history, to a file');
-  setBackupAction(backup, state, 'env-cli backup');
+  setBackupAction(backup, state);
 
   const verify = backup.command('verify <file>').description('Check a backup, and show its properties and its master key');
   verify.option('--master-key-file <file>', 'also decrypt the secrets with a master key in this file');
@@ -22,20 +22,20 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   });
 }
 
-/** Registers `env-cli cluster snapshot`. Users of etcd, Consul and Vault expect this name. */
+/** Registers `env-cli cluster snapshot`, a released name of `env-cli backup`. */
 export function addSnapshotVerb(cluster: Command, state: ProgramState): void {
-  const snapshot = cluster.command('snapshot').argument('<file>', fileArgumentHelp);
+  const snapshot = cluster.command('snapshot', { hidden: true }).argument('<file>', fileArgumentHelp);
   snapshot.description("Write a backup, like 'env-cli backup'");
-  setBackupAction(snapshot, state, 'env-cli cluster snapshot');
+  setBackupAction(snapshot, state);
 }
 
 const fileArgumentHelp = "file to write, or '-' for standard output";
 
-function setBackupAction(command: Command, state: ProgramState, name: string): void {
+function setBackupAction(command: Command, state: ProgramState): void {
   addOutputOption(command).option('--force', 'replace the file if it exists');
   const notes =
     "The file contains secrets in the same form as the cluster stores them. 'env-cli-server restore' creates the members of a\nnew cluster from it.";
-  addExamples(command, [`${name} monday.backup`, `${name} - | gzip > monday.backup.gz`], notes);
+  addExamples(command, ['env-cli backup monday.backup', 'env-cli backup - | gzip > monday.backup.gz'], notes);
   setAction<BackupFlags>(command, state, async (invocation, { one }, flags) => {
     await (await import('./backup.ts')).backup(invocation, one(0), flags);
   });

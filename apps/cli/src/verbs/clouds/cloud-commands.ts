@@ -4,9 +4,11 @@ import { parseDurationMs } from '@env-cli/support';
 import { Argument, InvalidArgumentError, type Command } from 'commander';
 
 import { durationArgument, namesArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addRevealOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRevealOption, addYesOption } from '../../arguments/command-options.ts';
+import { applyAlias } from '../../arguments/released-spellings.ts';
+import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import { addTargetOptions } from '../mirrors/target-options.ts';
+import { addTargetOptions, referToTargetOptions } from '../mirrors/target-options.ts';
 import type { ChangeFlags } from './cloud-change.ts';
 import type { ImportFlags, ReadFlags } from './cloud.ts';
 import type { RouteFlags } from './cloud-route.ts';
@@ -15,14 +17,14 @@ import type { PlaceFlags } from './place.ts';
 
 const syncStrategies: readonly CloudSyncStrategy[] = ['push', 'pull', 'check'];
 
-const placeNote = `Name the place as in 'env-cli mirror create', or name a mirror that writes to it. The leader of the cluster
-calls the store with its own credentials.`;
+const placeNote = 'The leader of the cluster calls the store with its own credentials.';
 
 /** Registers `env-cli cloud …`. */
 export function addCloudVerbs(program: Command, state: ProgramState): void {
   const cloud = program
     .command('cloud')
     .description('Look at environments in cloud stores, change or import them, and compare them with the cluster');
+  referToTargetOptions(cloud);
 
   const list = cloud.command('list').description('List the environments of a store, whether a mirror wrote them or not');
   addExamples(
@@ -103,11 +105,12 @@ export function addCloudVerbs(program: Command, state: ProgramState): void {
 
   const remove = cloud.command('delete <environment>').description('Delete an environment that no mirror owns from a store');
   addExamples(
-    addVersionOption(addPlaceOptions(addOutputOption(remove))),
+    addVersionOption(addPlaceOptions(addOutputOption(addYesOption(remove)))),
     ['env-cli cloud delete legacy/test --mirror params'],
     placeNote,
   );
-  setAction<ChangeFlags>(remove, state, async (invocation, { one }, flags) => {
+  setAction<ChangeFlags & ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+    await confirmDeletion(invocation, flags, `${one(0)} from the cloud store. The cluster cannot restore it`);
     await (await import('./cloud-change.ts')).remove(invocation, one(0), flags);
   });
 
@@ -156,7 +159,9 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
     )
     .argument('[environments...]', 'only these environments');
   addTargetOptions(addOutputOption(sync).option('--mirrors <names>', 'only the stores of these mirrors: A,B,C', namesArgument))
-    .option('--apply', 'with pull: write the changes')
+    .option('--dry-run', 'with pull: show the changes, and write nothing')
+    .option('--yes', 'with pull: make the changes; without it, the command only lists them')
+    .addOption(applyAlias())
     .option('--overwrite', 'with pull: replace values of the cluster that are different')
     .option('--reason <text>', 'with pull: reason for the changes, shown in the history');
   addExamples(
@@ -164,8 +169,8 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
     [
       'env-cli cloud sync check',
       'env-cli cloud sync push payments/prod --mirrors params,vault --timeout 1m',
-      'env-cli cloud sync pull --aws-ssm --account 123456789012 --region eu-west-1',
-      'env-cli cloud sync pull --mirrors params --apply',
+      'env-cli cloud sync pull --aws-ssm --account 123456789012 --region eu-west-1 --dry-run',
+      'env-cli cloud sync pull --mirrors params --yes',
     ],
     `Without stores, push and check use all mirrors. The result lists every environment. The exit code is 0 if all of them are equal or were
 synchronised, 1 if check finds a difference or an environment fails, and 5 if a comparison fails or a delivery is pending.`,
@@ -177,17 +182,19 @@ synchronised, 1 if check finds a difference or an environment fails, and 5 if a 
 
   const importVerb = cloud
     .command('import <environment> [cluster-environment]')
-    .description('Copy an environment of a store into the cluster; shows the changes first, and writes with --apply');
+    .description('Copy an environment of a store into the cluster; writes only with --yes');
   addPlaceOptions(addOutputOption(importVerb))
-    .option('--apply', 'write the changes')
+    .option('--dry-run', 'show the changes, and write nothing')
+    .option('--yes', 'make the changes; without it, the command only lists them')
+    .addOption(applyAlias())
     .option('--overwrite', 'replace values of the cluster that are different')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
     importVerb,
     [
-      'env-cli cloud import payments/prod --mirror params',
-      'env-cli cloud import payments/prod --mirror params --apply',
-      'env-cli cloud import Legacy/Prod payments/prod --aws-ssm --account 123456789012 --region eu-west-1 --apply',
+      'env-cli cloud import payments/prod --mirror params --dry-run',
+      'env-cli cloud import payments/prod --mirror params --yes',
+      'env-cli cloud import Legacy/Prod payments/prod --aws-ssm --account 123456789012 --region eu-west-1 --yes',
     ],
     `New variables become secrets, unless the store keeps them unencrypted. Variables that only the cluster has stay.
 
@@ -199,7 +206,7 @@ ${placeNote}`,
 }
 
 function addPlaceOptions(command: Command): Command {
-  return addTargetOptions(command.option('--mirror <name>', 'the place that this mirror writes to'));
+  return addTargetOptions(command.option('--mirror <name>', 'the target of this mirror, instead of the options of a target'));
 }
 
 function addAgeOption(command: Command): Command {

@@ -1,5 +1,6 @@
 import type { CloudPlace, CloudSyncItem, CloudSyncOutcome, CloudSyncStrategy } from '@env-cli/client';
 
+import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
@@ -10,9 +11,8 @@ import { formatCount } from '../../output/text.ts';
 import { hasTarget, type TargetFlags } from '../mirrors/target-options.ts';
 import { targetWithDefault } from '../mirrors/default-provider.ts';
 
-export interface SyncFlags extends TargetFlags {
+export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly mirrors?: readonly string[];
-  readonly apply?: boolean;
   readonly overwrite?: boolean;
   readonly reason?: string;
 }
@@ -31,10 +31,13 @@ export async function sync(
   environments: readonly string[],
   flags: SyncFlags,
 ): Promise<void> {
-  const { apply = false, overwrite = false, reason } = flags;
-  if (strategy !== 'pull' && (apply || overwrite || reason !== undefined)) {
-    throw usageError(`--apply, --overwrite and --reason cannot be used with ${strategy}`);
+  const apply = isConfirmed(flags);
+  const { yes = false, overwrite = false, reason } = flags;
+  if (strategy !== 'pull' && (yes || overwrite || reason !== undefined)) {
+    throw usageError(`--yes, --overwrite and --reason cannot be used with ${strategy}`);
   }
+  if (strategy === 'push' && flags.dryRun === true)
+    throw usageError("push has no dry run. To see the differences, run 'env-cli cloud sync check'");
   const places = await placesOf(invocation, strategy, flags);
   const { items } = await withClient(invocation, (client) =>
     client.clouds.sync(strategy, {
@@ -55,7 +58,7 @@ export async function sync(
   }
   const failure = failureOf(strategy, items);
   if (failure !== null) throw failure;
-  if (!isData) await printMessage(invocation.io, summaryOf(items, apply, strategy));
+  if (!isData) await printMessage(invocation.io, summaryOf(items, flags, strategy));
 }
 
 async function placesOf(invocation: Invocation, strategy: CloudSyncStrategy, flags: SyncFlags): Promise<readonly CloudPlace[]> {
@@ -89,18 +92,18 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
   return new CliError(exitCodes.refused, `found differences in ${countOf(different, items)}: ${namesOf(different)}.`);
 }
 
-function summaryOf(items: readonly CloudSyncItem[], apply: boolean, strategy: CloudSyncStrategy): string {
+function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strategy: CloudSyncStrategy): string {
   const all = formatCount(items.length, 'environment');
   if (items.length === 0) return 'There is no environment to synchronise.';
   if (strategy === 'check') return `All environments are equal (${all}).`;
   if (strategy === 'push') return `The mirrors have delivered all environments (${all}).`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
-  if (apply) return `Imported ${imported} of ${all}. The others already have all values.`;
+  if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values.`;
   const different = items.filter(({ outcome }) => outcome === 'different');
   const isOverwritten = different.some(({ variables }) => variables.some(({ difference }) => difference === 'changed'));
   if (different.length === 0) return `The cluster already has all values (${all}).`;
-  const flag = isOverwritten ? '--apply --overwrite' : '--apply';
-  return `An import would change ${different.length} of ${all}. Nothing was written. To write, add ${flag}.`;
+  const flag = isOverwritten ? '--yes --overwrite' : '--yes';
+  return `An import would change ${different.length} of ${all}. Nothing was written. To write, add ${flag}${flags.dryRun === true ? ' and omit --dry-run' : ''}.`;
 }
 
 function countOf(some: readonly CloudSyncItem[], all: readonly CloudSyncItem[]): string {

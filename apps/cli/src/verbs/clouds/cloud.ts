@@ -1,6 +1,7 @@
 import type { CloudDifference, CloudEnvironment, CloudVariableDifference } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
+import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
@@ -15,8 +16,7 @@ export interface ReadFlags extends PlaceFlags {
   readonly maxAge?: number;
 }
 
-export interface ImportFlags extends PlaceFlags {
-  readonly apply?: boolean;
+export interface ImportFlags extends PlaceFlags, ConfirmFlags {
   readonly overwrite?: boolean;
   readonly reason?: string;
 }
@@ -106,14 +106,15 @@ export async function compare(
   );
 }
 
-/** `env-cli cloud import ENVIRONMENT [CLUSTER-ENVIRONMENT]`. Writes only with `--apply`. */
+/** `env-cli cloud import ENVIRONMENT [CLUSTER-ENVIRONMENT]`. Writes only with `--yes`. */
 export async function importEnvironment(
   invocation: Invocation,
   name: string,
   environment: string | undefined,
   flags: ImportFlags,
 ): Promise<void> {
-  const { apply = false, overwrite = false, reason } = flags;
+  const apply = isConfirmed(flags);
+  const { overwrite = false, reason } = flags;
   const place = await placeOf(invocation, flags);
   const to = environment ?? name;
   invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
@@ -133,8 +134,11 @@ export async function importEnvironment(
   const sum = `${formatCount(count('only-in-store'), 'new variable')}, ${changed} with another value`;
   if (response.written) return await printMessage(invocation.io, `Imported ${name} into ${to}: ${sum}.`);
   if (apply) return await printMessage(invocation.io, `${to} already has all values. Nothing was written.`);
-  const flag = changed > 0 ? '--apply --overwrite' : '--apply';
-  await printMessage(invocation.io, `An import into ${to} would write ${sum}. Nothing was written. To write, add ${flag}.`);
+  const flag = changed > 0 ? '--yes --overwrite' : '--yes';
+  await printMessage(
+    invocation.io,
+    `An import into ${to} would write ${sum}. Nothing was written. To write, add ${flag}${flags.dryRun === true ? ' and omit --dry-run' : ''}.`,
+  );
 }
 
 async function printDifferences(invocation: Invocation, variables: readonly CloudVariableDifference[]): Promise<void> {

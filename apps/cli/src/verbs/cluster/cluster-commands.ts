@@ -2,14 +2,15 @@ import { Option, type Command } from 'commander';
 
 import { alarmArgument, type AlarmArgument } from '../../arguments/alarm-argument.ts';
 import {
-  daysArgument,
   durationArgument,
   filledNamesArgument,
   memberIdArgument,
   requiredRevisionArgument,
   sizeArgument,
 } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addDryRunOption, addYesOption } from '../../arguments/command-options.ts';
+import { addValidityOption } from '../../arguments/released-spellings.ts';
+import type { ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
 import type { InitFlags } from './init/cluster-plan.ts';
@@ -37,10 +38,9 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
     .requiredOption('--machines <hosts>', 'host names or IP addresses, separated by commas', filledNamesArgument)
     .requiredOption('--admin <name>', 'user name of the first administrator')
     .option('--public-url <address>', 'address of the console for browsers; all certificates contain its host')
-    .option('--directory <directory>', 'folder to create (default: the name)')
-    .option('--days <number>', 'validity of the certificates in days', daysArgument, 365);
+    .option('--directory <directory>', 'folder to create (default: the name)');
   addExamples(
-    init,
+    addValidityOption(init),
     ['env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice'],
     'The script install-all in the folder then installs the members. See docs/first-cluster.md.',
   );
@@ -117,12 +117,16 @@ function addCompactVerb(cluster: Command, state: ProgramState): void {
     .command('compact')
     .argument('[revision]', 'oldest revision that remains readable', requiredRevisionArgument)
     .option('--older-than <duration>', 'delete the changes of at least this age, such as 12h or 30d', durationArgument)
-    .description('Delete the history before a revision, or by age');
-  addExamples(addOutputOption(compact), ['env-cli cluster compact 1000', 'env-cli cluster compact --older-than 30d']);
-  setAction<{ olderThan?: number }>(compact, state, async (invocation, { optional }, { olderThan }) => {
+    .description('Delete the history of all namespaces before a revision, or by age');
+  addExamples(addYesOption(addDryRunOption(addOutputOption(compact))), [
+    'env-cli cluster compact 1000 --dry-run',
+    'env-cli cluster compact --older-than 30d',
+  ]);
+  setAction<ConfirmFlags & { olderThan?: number }>(compact, state, async (invocation, { optional }, flags) => {
+    const { olderThan } = flags;
     const revision = optional(0);
     if ((revision === undefined) === (olderThan === undefined)) compact.error('error: give either a revision or --older-than');
     const limit = olderThan === undefined ? { revision: Number(revision) } : { ageMs: Math.ceil(olderThan) };
-    await (await import('./compact.ts')).compact(invocation, limit);
+    await (await import('./compact.ts')).compact(invocation, limit, flags);
   });
 }

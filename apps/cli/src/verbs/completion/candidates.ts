@@ -1,5 +1,7 @@
 import type { Command, Option } from 'commander';
 
+import { visibleVerbs } from '../../help/verb-groups.ts';
+
 /** The completions for the word at the cursor. */
 export type Completion =
   /** The shell completes file names. */
@@ -43,7 +45,7 @@ export async function findCandidates(program: Command, words: readonly string[],
   }
   if (!onlyOperands && current.startsWith('-')) return filterByPrefix(flagsOf(command), current);
   if (command.commands.length > 0) {
-    const verbs = command.commands.filter((each) => !isHidden(each));
+    const verbs = visibleVerbs(command);
     return filterByPrefix(
       verbs.map((each) => ({ text: each.name(), note: each.description() })),
       current,
@@ -53,11 +55,6 @@ export async function findCandidates(program: Command, words: readonly string[],
 }
 
 const noCandidates: Completion = { kind: 'words', words: [] };
-
-/** Whether a command is left out of help and completion. */
-export function isHidden(command: Command): boolean {
-  return command.name().startsWith('__');
-}
 
 /** Returns the value of an option on the command line. It selects the cluster that provides names. */
 export function optionValueIn(words: readonly string[], flags: readonly string[]): string | undefined {
@@ -95,8 +92,7 @@ function cursorPositionOf(program: Command, before: readonly string[]): CursorPo
 }
 
 function optionsOf(command: Command): readonly Option[] {
-  const own = command.options.filter(({ hidden }) => !hidden);
-  return command.parent === null ? own : [...own, ...optionsOf(command.parent)];
+  return command.parent === null ? command.options : [...command.options, ...optionsOf(command.parent)];
 }
 
 function optionOf(command: Command, flag: string): Option | null {
@@ -104,7 +100,9 @@ function optionOf(command: Command, flag: string): Option | null {
 }
 
 function flagsOf(command: Command): readonly Candidate[] {
-  const flags = optionsOf(command).map(({ long, description }) => ({ text: long ?? '', note: description }));
+  const flags = optionsOf(command)
+    .filter(({ hidden }) => !hidden)
+    .map(({ long, description }) => ({ text: long ?? '', note: description }));
   return [...flags, { text: '--help', note: 'show how it is used' }];
 }
 

@@ -8,7 +8,8 @@ import type { RollFlags } from './roll.ts';
 export function addDeployVerbs(program: Command, state: ProgramState): void {
   const roll = program
     .command('deploy')
-    .description('Update members that Nomad, Swarm or systemd runs')
+    .description('Restart or update the members of the cluster, one at a time')
+    .addHelpText('after', '\nTo bring variables to programs, see the verbs run, promote and mirror.')
     .command('roll <command...>')
     .usage('[options] -- <command> [arguments...]')
     .description('Restart the members with a command, one at a time and the leader last')

@@ -20,7 +20,7 @@ import {
   addUnsetVerb,
 } from './write-commands.ts';
 
-/** Registers the verbs for environments, in the order of the help. */
+/** Registers the verbs for environments. */
 export function addEnvironmentVerbs(program: Command, state: ProgramState): void {
   const verbs = [
     addGetVerb,

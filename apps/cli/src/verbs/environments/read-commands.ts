@@ -120,7 +120,7 @@ export function addExportVerb(program: Command, state: ProgramState): void {
     .command('export')
     .argument('[environment]', "name of an environment; for the dot, see 'env-cli setup'", '.')
     .description('Print the variables in a format for files or for eval');
-  addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell', 'systemd', 'properties')
+  addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell', 'powershell', 'systemd', 'properties')
     .addOption(
       new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts([
         'reveal',

@@ -15,8 +15,10 @@ import {
   addRevealOption,
   addWaitOption,
   addWriteOptions,
+  addYesOption,
   secretFlagsCheck,
 } from '../../arguments/command-options.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { CopyFlags } from './copy.ts';
 import type { MarkFlags } from './mark.ts';
@@ -153,8 +155,13 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
 export function addDeleteVerb(program: Command, state: ProgramState): void {
   const remove = program.command('delete <environment>').description('Delete an environment; its history remains');
   addOutputOption(addWaitOption(addWriteOptions(remove)));
-  addExamples(addDryRunOption(remove), ['env-cli delete payments/old', 'env-cli delete payments/old --if-revision 12']);
-  setAction<WriteFlags>(remove, state, async (invocation, { one }, flags) => {
+  addExamples(addYesOption(addDryRunOption(remove)), [
+    'env-cli delete payments/old',
+    'env-cli delete payments/old --if-revision 12',
+  ]);
+  setAction<WriteFlags & ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+    const loss = `the environment ${withNamespace(invocation, one(0))}. A rollback can restore it until the history is compacted`;
+    await confirmDeletion(invocation, flags, loss);
     await (await import('./write.ts')).remove(invocation, one(0), flags);
   });
 }

@@ -26,7 +26,7 @@ export interface IssuerFlags {
   readonly keys?: string;
   readonly keysUrl?: string;
   readonly issuerCa?: string;
-  readonly why?: string;
+  readonly reason?: string;
 }
 
 const columns: readonly Column[] = [
@@ -58,7 +58,7 @@ const fields = {
 /** `env-cli issuer create NAME`. */
 export async function create(invocation: Invocation, name: string, flags: IssuerFlags): Promise<void> {
   const issuer = definitionOf(name, flags);
-  const { why: reason = '' } = flags;
+  const { reason = '' } = flags;
   invocation.attempt = { fields: { ...fields, name: `'${name}'` } };
   const changed = await withClient(invocation, (client) => client.identities.setIssuer(issuer, { reason }));
   if (!(await printAsData(invocation, { changed }))) {
@@ -129,7 +129,7 @@ export async function list(invocation: Invocation): Promise<void> {
 }
 
 /** `env-cli issuer delete NAME`. */
-export async function remove(invocation: Invocation, name: string, { why: reason = '' }: IssuerFlags): Promise<void> {
+export async function remove(invocation: Invocation, name: string, { reason = '' }: IssuerFlags): Promise<void> {
   const isDeleted = await withClient(invocation, (client) => client.identities.deleteIssuer(name, { reason }));
   if (!isDeleted)
     throw new CliError(exitCodes.notFound, `the issuer ${name} does not exist. To list all issuers, run 'env-cli issuer list'`);

@@ -13,7 +13,7 @@ import { noteIfCertificateRequired } from './issuer-notes.ts';
 export interface TokenFlags {
   /** Milliseconds. */
   readonly for?: number;
-  readonly why?: string;
+  readonly reason?: string;
 }
 
 const columns: readonly Column[] = [
@@ -26,11 +26,7 @@ const columns: readonly Column[] = [
 ];
 
 /** `env-cli token create SERVICE`. Only the token goes to standard output, so that scripts can store it. */
-export async function create(
-  invocation: Invocation,
-  service: string,
-  { for: ageMs, why: reason = '' }: TokenFlags,
-): Promise<void> {
+export async function create(invocation: Invocation, service: string, { for: ageMs, reason = '' }: TokenFlags): Promise<void> {
   const options = {
     ...(ageMs === undefined ? {} : { expireTime: new Date(invocation.io.now().getTime() + ageMs) }),
     reason,
@@ -70,7 +66,7 @@ export async function list(invocation: Invocation, service = ''): Promise<void> 
 }
 
 /** `env-cli token delete ID`. */
-export async function remove(invocation: Invocation, id: string, { why: reason = '' }: TokenFlags): Promise<void> {
+export async function remove(invocation: Invocation, id: string, { reason = '' }: TokenFlags): Promise<void> {
   const { others, isDeleted } = await withClient(invocation, async (client) => ({
     // The caller can delete its own token, so it asks first.
     others: (await otherRegionsOf(client)).join(', '),

@@ -2,7 +2,8 @@ import type { DeliveryFilter } from '@env-cli/client';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { percentArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addReadOptions } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MirrorFlags } from './mirror.ts';
 import { addTargetOptions, addTargetUpdateOptions } from './target-options.ts';
@@ -116,8 +117,13 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     '--abandon',
     'delete the mirror immediately and leave its data at the target, for example if the target no longer exists',
   );
-  addExamples(remove, ['env-cli mirror delete files', 'env-cli mirror delete files --abandon']);
-  setAction<{ abandon?: boolean }>(remove, state, async (invocation, { one }, { abandon = false }) => {
+  addExamples(addYesOption(remove), ['env-cli mirror delete files', 'env-cli mirror delete files --abandon']);
+  setAction<ConfirmFlags & { abandon?: boolean }>(remove, state, async (invocation, { one }, flags) => {
+    const { abandon = false } = flags;
+    const data = abandon
+      ? '. Its data stays at the target'
+      : ', and its data at the target unless its withdrawal policy is leave';
+    await confirmDeletion(invocation, flags, `the mirror ${withNamespace(invocation, one(0))}${data}`);
     await (await import('./mirror.ts')).remove(invocation, one(0), abandon);
   });
 

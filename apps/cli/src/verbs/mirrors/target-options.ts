@@ -4,7 +4,7 @@ import type { Mirror, MirrorTarget } from '@env-cli/client';
 import type { MirrorProvider, TargetOption } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 import { parseDurationMs } from '@env-cli/support';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Help, InvalidArgumentError, Option } from 'commander';
 
 import { usageError } from '../../errors/cli-error.ts';
 
@@ -17,11 +17,23 @@ const providers: readonly MirrorProvider[] = Object.values(mirrorProviders);
 const options = mergedByFlag(providers.flatMap((provider) => provider.options));
 const updatable = options.filter(({ canUpdate }) => canUpdate === true);
 
+export const targetHeading = 'Options of the target:';
+
 /** Adds the flags that select a provider, and the flags of its options. */
 export function addTargetOptions(command: Command): Command {
-  for (const { flag, text } of providers) command.option(flag, text);
-  for (const option of options) if (!providers.some(({ flag }) => flag === option.flag)) command.addOption(flagOf(option));
+  for (const { flag, text } of providers) command.addOption(new Option(flag, text).helpGroup(targetHeading));
+  for (const option of options)
+    if (!providers.some(({ flag }) => flag === option.flag)) command.addOption(flagOf(option).helpGroup(targetHeading));
   return command;
+}
+
+/** Replaces the long list of these flags by one line, in the help of the verbs that `parent` gets afterwards. */
+export function referToTargetOptions(parent: Command): void {
+  parent.configureHelp({
+    ...parent.configureHelp(),
+    formatItemList: (heading, items, helper) =>
+      new Help().formatItemList(heading, heading === targetHeading ? ["  See 'env-cli help mirror create'."] : items, helper),
+  });
 }
 
 /** Adds the flags of those options that an existing mirror can change. */

@@ -1,15 +1,15 @@
 import { Argument, type Command } from 'commander';
 
-import { daysArgument } from '../../arguments/argument-parsers.ts';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addValidityOption } from '../../arguments/released-spellings.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { topics } from '../../help/topics.ts';
+import { visibleVerbs } from '../../help/verb-groups.ts';
 import { printData } from '../../output/io.ts';
 import type { Flags } from '../../settings/settings.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { softwareVersion } from '../../version.ts';
 import { addAgentVerb } from '../agent/agent-command.ts';
-import { isHidden } from '../completion/candidates.ts';
 import { shells, type Shell } from '../completion/shell-scripts.ts';
 import { addConsoleVerb } from '../console/console-command.ts';
 import { addDeployVerbs } from '../deploy/deploy-commands.ts';
@@ -45,11 +45,11 @@ export function addProgramVerbs(program: Command, state: ProgramState): void {
 }
 
 function helpFor(program: Command, words: readonly string[]): string {
-  const topic = words.length === 1 ? topics[words[0]!] : undefined;
-  if (topic !== undefined) return topic.text();
+  const topic = words.length === 1 && Object.hasOwn(topics, words[0]!) ? topics[words[0]!] : undefined;
+  if (topic !== undefined) return topic.text(program);
   let command = program;
   for (const word of words) {
-    const found = command.commands.find((each) => each.name() === word && !isHidden(each));
+    const found = command.commands.find((each) => [each.name(), ...each.aliases()].includes(word));
     if (found === undefined) {
       const known = command === program ? [...Object.keys(topics), ...verbNames(command)] : verbNames(command);
       throw usageError(`there is no help for '${words.join(' ')}'. Choose one of: ${known.join(', ')}`);
@@ -63,7 +63,7 @@ function helpFor(program: Command, words: readonly string[]): string {
 }
 
 function verbNames(command: Command): readonly string[] {
-  return command.commands.filter((each) => !isHidden(each)).map((each) => each.name());
+  return visibleVerbs(command).map((each) => each.name());
 }
 
 function addContextVerbs(program: Command, state: ProgramState): void {
@@ -107,7 +107,7 @@ function addCertsVerb(program: Command, state: ProgramState): void {
   const create = certs
     .command('create')
     .description('Create a CA, and certificates for the members and one user; only you can read the keys');
-  create
+  addValidityOption(create)
     .argument('[directory]', 'directory for the certificates', 'certs')
     .option('--members <numbers>', 'number of members, or their ids separated by commas (default: those in the directory, or 3)')
     .option('--host <names...>', `${hostText} (default: those of the old certificates, or localhost 127.0.0.1 ::1)`)
@@ -115,7 +115,6 @@ function addCertsVerb(program: Command, state: ProgramState): void {
       '--user <name>',
       'user name in the client certificate, shown in the history (default: admin, or none if there are other users)',
     )
-    .option('--days <number>', 'validity in days', daysArgument, 365)
     .option('--renew', 'replace existing certificates, with the same CA');
   addExamples(
     create,
@@ -124,18 +123,19 @@ function addCertsVerb(program: Command, state: ProgramState): void {
       'env-cli certs create /etc/env-cli --host env.internal 10.0.0.7',
       'env-cli certs create certs --renew --user alice',
     ],
-    'Members load new certificates without a restart. See docs/security.md.',
+    `Copy new certificates to the machines. The systemd unit gives a member copies of its files
+at each start, so restart such members with 'env-cli deploy roll'. A member that reads
+the files directly loads them by itself. See docs/security.md.`,
   );
   setAction<CertsFlags>(create, state, async (invocation, { one }, flags) =>
     (await import('./certs.ts')).create(invocation, one(0), flags),
   );
 
   const member = certs.command('member').description('Create certificates for further members, with the CA of certs create');
-  member
+  addValidityOption(member)
     .argument('<ids...>', 'ids of the members')
     .option('--host <names...>', `${hostText} (default: those of the old certificates)`)
     .option('--directory <directory>', 'directory with the CA, and for the certificates', 'certs')
-    .option('--days <number>', 'validity in days', daysArgument, 365)
     .option('--renew', 'replace existing certificates');
   addExamples(member, ['env-cli certs member 4 --host env.internal 10.0.0.4', 'env-cli certs member 2 --renew']);
   setAction<MemberCertsFlags>(member, state, async (invocation, { many }, flags) =>
@@ -143,15 +143,14 @@ function addCertsVerb(program: Command, state: ProgramState): void {
   );
 
   const user = certs.command('user').description('Create client certificates for users, with the CA of certs create');
-  user
+  addValidityOption(user)
     .argument('<names...>', 'user names, as the history and grants name them')
     .option('--directory <directory>', 'directory with the CA, and for the certificates', 'certs')
-    .option('--days <number>', 'validity in days', daysArgument, 365)
     .option('--renew', 'replace existing certificates')
     .option('--start-now', 'start now, not an hour ago; necessary after an administrator blocked older certificates');
   addExamples(user, [
     'env-cli certs user bob carol',
-    'env-cli certs user ci --days 90 --renew',
+    'env-cli certs user ci --for 90d --renew',
     'env-cli certs user bob --renew --start-now',
   ]);
   setAction<UserCertsFlags>(user, state, async (invocation, { many }, flags) =>
@@ -159,11 +158,10 @@ function addCertsVerb(program: Command, state: ProgramState): void {
   );
 
   const region = certs.command('region').description('Create the certificate of a region, with a separate CA for the federation');
-  region
+  addValidityOption(region)
     .argument('<name>', 'name of the region')
     .option('--jurisdiction <names...>', 'jurisdictions whose data the region may hold (default: those of the old certificate)')
     .option('--directory <directory>', 'directory for the CA and the certificates', 'certs')
-    .option('--days <number>', 'validity in days', daysArgument, 365)
     .option('--renew', 'replace an existing certificate');
   addExamples(region, [
     'env-cli certs region us --jurisdiction us',

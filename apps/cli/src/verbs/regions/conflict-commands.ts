@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 
 import { ifRevisionArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addRevealOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addRevealOption, addYesOption } from '../../arguments/command-options.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 
 const conflictText = 'NAME, or NAME@NUMBER from the list if the environment has several conflicts';
@@ -50,13 +51,16 @@ export function addConflictVerbs(program: Command, state: ProgramState): void {
     .argument('[environment]', conflictText)
     .option('--prefix <prefix>', 'dismiss the conflicts of all names with this start')
     .description('Keep the present state, and delete the lost one');
-  addExamples(addOutputOption(dismiss), [
+  addExamples(addYesOption(addOutputOption(dismiss)), [
     'env-cli conflicts dismiss payments/prod',
     'env-cli conflicts dismiss --prefix payments/',
   ]);
-  setAction<{ prefix?: string }>(dismiss, state, async (invocation, { optional }, { prefix }) => {
+  setAction<ConfirmFlags & { prefix?: string }>(dismiss, state, async (invocation, { optional }, flags) => {
+    const { prefix } = flags;
     const name = optional(0);
     if ((name === undefined) === (prefix === undefined)) dismiss.error('error: give either an environment or --prefix');
+    const names = withNamespace(invocation, name ?? `all names that start with ${prefix}`);
+    await confirmDeletion(invocation, flags, `the lost writes of ${names}. You cannot take them afterwards`);
     await (await import('./conflicts.ts')).dismiss(invocation, prefix === undefined ? { name: name! } : { prefix });
   });
 }

@@ -1,7 +1,9 @@
 import { parseDurationMs } from '@env-cli/support';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addYesOption } from '../../arguments/command-options.ts';
+import { acceptReasonAfterForce } from '../../arguments/released-spellings.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MoveFlags, SetFlags } from './placements.ts';
@@ -28,17 +30,26 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
   setAction(wait, state, async (invocation, { one }) => (await import('./placements.ts')).wait(invocation, one(0)));
 
   const remove = verb('remove', 'Remove a placement; the home keeps the environments, and the copies are deleted');
-  addExamples(remove, ['env-cli placement remove payments/']);
-  setAction(remove, state, async (invocation, { one }) => (await import('./placements.ts')).remove(invocation, one(0)));
+  addExamples(addYesOption(remove), ['env-cli placement remove payments/']);
+  setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+    await confirmDeletion(
+      invocation,
+      flags,
+      `the placement ${withNamespace(invocation, one(0))} and its copies. The home keeps the environments`,
+    );
+    await (await import('./placements.ts')).remove(invocation, one(0));
+  });
 
   const move = verb('move', 'Move the home to another region')
     .requiredOption('--to <region>', 'the new home')
-    .option('--force <reason>', 'move without the present home; writes that no reachable copy has become conflicts')
+    .option('--force', 'move without the present home; writes that no reachable copy has become conflicts')
+    .option('--reason <text>', 'with --force, which needs it: reason for the audit')
     .option('--lost <regions>', 'with --force, for a spread placement: the regions whose slots move', listArgument)
     .option('--accept-incomplete', 'with --force: move even if the new home has no complete copy');
+  acceptReasonAfterForce(move);
   addExamples(
     move,
-    ['env-cli placement move payments/ --to us', "env-cli placement move payments/ --to us --force 'eu is lost'"],
+    ['env-cli placement move payments/ --to us', "env-cli placement move payments/ --to us --force --reason 'eu is lost'"],
     'Before a forced move, cut the old home off from its clients. See docs/regions-runbook.md.',
   );
   setAction<MoveFlags>(move, state, async (invocation, { one }, flags) =>

@@ -36,7 +36,9 @@ export interface SetFlags {
 
 export interface MoveFlags {
   readonly to: string;
-  readonly force?: string;
+  /** A string is the reason, in its released spelling. */
+  readonly force?: true | string;
+  readonly reason?: string;
   readonly acceptIncomplete?: true;
   readonly lost?: readonly string[];
 }
@@ -51,7 +53,7 @@ const columns: readonly Column[] = [
   { title: 'OUTSIDE', optional: true },
   { title: 'FOLLOW AFTER', optional: true, wraps: true },
 ];
-const attempt = { checkCommand: 'env-cli region status', fields: { force_reason: '--force' } } as const;
+const attempt = { checkCommand: 'env-cli region status', fields: { force_reason: '--reason' } } as const;
 
 /** `env-cli placement list`. */
 export async function list(invocation: Invocation): Promise<void> {
@@ -195,14 +197,10 @@ export async function remove(invocation: Invocation, prefix: string): Promise<vo
 }
 
 /** `env-cli placement move PREFIX --to REGION`. */
-export async function move(
-  invocation: Invocation,
-  prefix: string,
-  { to, force, acceptIncomplete, lost = [] }: MoveFlags,
-): Promise<void> {
+export async function move(invocation: Invocation, prefix: string, flags: MoveFlags): Promise<void> {
+  const { to, acceptIncomplete, lost = [] } = flags;
   requireFilled('--to', to, 'Name the new home');
-  requireFilled('--force', force, "State the reason for the audit log, such as --force 'eu is lost'");
-  if (force?.startsWith('-')) throw usageError("--force needs a reason, such as --force 'eu is lost'");
+  const force = forceReasonOf(flags);
   if (lost.length > 0 && force === undefined) throw usageError('--lost needs --force');
   if (acceptIncomplete && force === undefined) throw usageError('--accept-incomplete needs --force');
   invocation.attempt = attempt;
@@ -238,7 +236,7 @@ function unlessDenied(error: unknown): null {
 
 function proposeForce(error: unknown): never {
   if (!(error instanceof EnvCliError) || error.reason !== 'REGION_UNREACHED') throw error;
-  const next = 'If the home is lost, add --force REASON (docs/regions-runbook.md).';
+  const next = 'If the home is lost, add --force --reason TEXT (docs/regions-runbook.md).';
   throw new CliError(exitCodes.unavailable, `${oneLine(error.message).replace(/\.$/, '')}. ${next}`);
 }
 
@@ -272,4 +270,14 @@ export async function adopt(invocation: Invocation, prefix: string): Promise<voi
     const next = `'env-cli conflicts list ${placementWords(response.placement)}' shows the replaced environments.`;
     await printChange(invocation, response, `This region follows the home of ${prefix}. ${next}`);
   });
+}
+
+/** Undefined: the move is not forced. */
+function forceReasonOf({ force, reason }: MoveFlags): string | undefined {
+  const example = "such as --force --reason 'eu is lost'";
+  if (force === undefined && reason !== undefined) throw usageError('--reason needs --force');
+  if (force === true ? reason === undefined : force?.startsWith('-')) throw usageError(`--force needs a reason, ${example}`);
+  const [flag, text] = force === true ? ['--reason', reason] : ['--force', force];
+  requireFilled(flag, text, `State the reason for the audit log, ${example}`);
+  return text;
 }

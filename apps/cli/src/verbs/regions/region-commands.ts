@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
-import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { addExamples, addOutputOption, addYesOption } from '../../arguments/command-options.ts';
+import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addConflictVerbs } from './conflict-commands.ts';
 import { addPlacementVerbs } from './placement-commands.ts';
@@ -43,8 +44,11 @@ function addRegionVerbs(program: Command, state: ProgramState): void {
     .command('remove')
     .argument('<region>', 'another region that is no home')
     .description('Remove a region; it deletes its copies when it learns of this');
-  addExamples(addOutputOption(remove), ['env-cli region remove ap']);
-  setAction(remove, state, async (invocation, { one }) => (await import('./regions.ts')).remove(invocation, one(0)));
+  addExamples(addYesOption(addOutputOption(remove)), ['env-cli region remove ap']);
+  setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+    await confirmDeletion(invocation, flags, `all copies in the region ${one(0)}, and removes it from the federation`);
+    await (await import('./regions.ts')).remove(invocation, one(0));
+  });
 
   const rejoin = region
     .command('rejoin')

@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
 
 import { scopeArgument } from '../../arguments/argument-parsers.ts';
-import { addDryRunOption, addExamples, addOutputOption, addReadOptions } from '../../arguments/command-options.ts';
+import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { type ProgramState, setAction } from '../../verb-action.ts';
 import { addReaderOptions } from '../import/reader-options.ts';
 import type { InitFlags } from './init.ts';
@@ -45,10 +46,11 @@ export function addSchemaVerbs(program: Command, state: ProgramState): void {
   setAction(types, state, async (invocation, { one }) => (await import('./schema.ts')).types(invocation, one(0)));
 
   const remove = schema.command('delete <schema>').description('Delete a schema');
-  addExamples(addDryRunOption(addOutputOption(remove)), ['env-cli schema delete payments']);
-  setAction<{ dryRun?: boolean }>(remove, state, async (invocation, { one }, { dryRun }) =>
-    (await import('./schema.ts'))[dryRun ? 'previewRemoval' : 'remove'](invocation, one(0)),
-  );
+  addExamples(addYesOption(addDryRunOption(addOutputOption(remove))), ['env-cli schema delete payments']);
+  setAction<ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+    await confirmDeletion(invocation, flags, `the schema ${withNamespace(invocation, one(0))} with all its rules`);
+    return await (await import('./schema.ts'))[flags.dryRun ? 'previewRemoval' : 'remove'](invocation, one(0));
+  });
 }
 
 export function addCheckVerb(program: Command, state: ProgramState): void {

@@ -105,7 +105,7 @@ function* ofSilence(
   const homed = placements.filter(({ tenure, settings }) => tenure.homeName === name && settings.merge === null);
   const doubt =
     health?.state === 'unreachable' ? 'This region hears no other one, so first check whether it is cut off itself. ' : '';
-  const command = `env-cli placement move ${new Set(homed.map(scopeWords)).size === 1 ? scopeWords(homed[0]!) : 'PREFIX'} --to REGION --force '${name} is lost'`;
+  const command = `env-cli placement move ${new Set(homed.map(scopeWords)).size === 1 ? scopeWords(homed[0]!) : 'PREFIX'} --to REGION --force --reason '${name} is lost'`;
   const ifLost =
     homed.length === 0
       ? `never returns, run \`env-cli region remove ${name}\``
@@ -138,7 +138,7 @@ function* ofHome(federation: Federation, placement: Placement): Generator<Findin
     yield {
       kind: 'no-home',
       problem: `${prefix} accepts no ${settings.merge === null ? 'writes' : 'new settings'}, because ${cause}`,
-      next: `If this lasts, run \`${move} --force REASON\``,
+      next: `If this lasts, run \`${move} --force --reason TEXT\``,
     };
   } else if (!mayHold(settings, home)) {
     const keep = isInside(settings, home) ? `, or keep it with \`env-cli placement set ${scopeWords(placement)}\`` : '';

@@ -1,0 +1,115 @@
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { FakeMember } from '../testing/fake-member.ts';
+import { run, type RunOptions, type RunResult } from '../testing/run-program.ts';
+
+const terminal = { stdinIsTerminal: true, stderrIsTerminal: true };
+let member: FakeMember;
+
+beforeAll(async () => {
+  member = await FakeMember.start({
+    'Cluster.Compact': () => ({ compactedRevision: 9n }),
+    'Cluster.Status': () => ({ revision: 14n, compactedRevision: 3n }),
+    'Access.Show': () => ({ grants: [{ subject: 'bob', role: 'viewer', namespace: 'default', givenBy: 'root' }] }),
+    'Access.WhoAmI': () => ({ principal: 'root' }),
+    ...Object.fromEntries(
+      ['Access.Tokens', 'Access.Issuers', 'Environments.List', 'Clouds.Import', 'Clouds.Sync'].map((name) => [name, () => ({})]),
+    ),
+  });
+});
+afterAll(() => member.stop());
+
+function cli(line: string, options: RunOptions = {}): Promise<RunResult> {
+  member.requests.length = 0;
+  return run([...line.split(' '), '-e', member.address], options);
+}
+const methods = (): readonly string[] => member.calls.map(({ method }) => method);
+
+describe.each([
+  ['delete shop/a -n prod', 'the environment shop/a (namespace prod)'],
+  ['cluster compact 9', 'the history of all namespaces before revision 9'],
+  ['cluster compact --older-than 1d', 'the history of all namespaces before 2026-11-22T08:02:00.000Z'],
+  ['conflicts dismiss --prefix shop/', 'the lost writes of all names that start with shop/'],
+  ['cloud delete shop/a --mirror m', 'shop/a from the cloud store'],
+  ['mirror delete m', 'the mirror m, and its data'],
+  ['mirror delete m --abandon', 'the mirror m. Its data stays'],
+  ['schema delete s', 'the schema s'],
+  ['placement remove shop/', 'the placement shop/'],
+  ['region remove ap', 'all copies in the region ap'],
+])('%s', (line, loss) => {
+  test('a deletion names the loss and the cluster on a terminal, and sends nothing after a no', async () => {
+    const { exitCode, stderr } = await cli(line, { ...terminal, stdin: 'n\n' });
+    expect([exitCode, member.requests]).toEqual([1, []]);
+    expect(stderr).toContain(`This deletes ${loss}`);
+    expect(stderr).toContain(`Continue at ${member.address}? [y/N] `);
+    expect(stderr).toContain('cancelled');
+  });
+
+  test('a deletion asks nothing without a terminal, or with --yes', async () => {
+    const scripted = await cli(line);
+    expect(scripted.stderr).not.toMatch(/This deletes|terminal/);
+    expect(await cli(`${line} --yes --color never`, terminal)).toEqual(scripted);
+  });
+});
+
+test.each<[string, boolean, RunOptions]>([
+  ['the answer y', true, { stdin: 'y\n' }],
+  ['the answer YES on Windows', true, { stdin: 'YES\r\n' }],
+  ['an empty answer', false, { stdin: '\n' }],
+  ['the end of the input', false, {}],
+  ['input from a pipe', true, { stdinIsTerminal: false, stdin: 'n\n' }],
+  ['messages in a file', true, { stderrIsTerminal: false }],
+  ['the terminal of a CI job', true, { env: { CI: 'true' } }],
+  ['CI=false', false, { env: { CI: 'false' } }],
+])('with %s, the history is deleted: %s', async (_case, isDeleted, options) => {
+  const { exitCode } = await cli('cluster compact 9', { ...terminal, ...options });
+  expect([exitCode, methods()]).toEqual(isDeleted ? [0, ['Cluster.Compact']] : [1, []]);
+});
+
+test.each([
+  ['9', 0, 'revisions 3 to 14. This would delete the history of all namespaces before revision 9'],
+  ['14 --yes', 0, 'before revision 14'],
+  ['3', 0, 'would delete nothing'],
+  ['15', 1, 'up to 14'],
+  ['--older-than 1h -o json', 0, '"beforeTime": "2026-11-23T07:02:00.000Z"'],
+])('cluster compact %s --dry-run only reads, and asks nothing', async (words, code, text) => {
+  const { exitCode, stdout, stderr } = await cli(`cluster compact ${words} --dry-run`, terminal);
+  expect([exitCode, methods()]).toEqual([code, ['Cluster.Status']]);
+  expect(stdout + stderr).toContain(text);
+});
+
+test.each(['revoke bob', 'revoke bob viewer', 'revoke bob --and-made', 'remove bob'])(
+  'access %s --dry-run lists the grant and keeps it, even with --yes',
+  async (words) => {
+    expect(await cli(`access ${words} --dry-run --yes`)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('bob: viewer'),
+      stderr: expect.stringContaining('Nothing was changed'),
+    });
+    expect(methods()).not.toContain('Access.Change');
+    await cli(`access ${words} --yes`);
+    expect(methods()).toContain('Access.Change');
+  },
+);
+
+test.each(['import a --mirror m', 'sync pull --mirrors m'])(
+  'cloud %s writes only with --yes and without --dry-run',
+  async (words) => {
+    const writing: string[] = [];
+    for (const flags of ['--overwrite', '--dry-run', '--yes', '--apply', '--yes --dry-run', '--dry-run --apply']) {
+      expect(await cli(`cloud ${words} ${flags}`)).toMatchObject({ exitCode: 0 });
+      if (JSON.stringify(member.calls).includes('"apply":true')) writing.push(flags);
+    }
+    expect(writing).toEqual(['--yes', '--apply']);
+  },
+);
+
+test.each([
+  ['cloud sync push --dry-run', 'env-cli cloud sync check'],
+  ['placement move a/ --to us --force', '--force needs a reason'],
+  ['placement move a/ --to us --reason x', '--reason needs --force'],
+  ['placement move a/ --to us --force --reason=', '--reason is empty'],
+])('%s is refused before any call', async (line, text) => {
+  expect(await cli(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(text) });
+  expect(methods()).toEqual([]);
+});
