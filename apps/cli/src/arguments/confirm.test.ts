@@ -13,7 +13,7 @@ beforeAll(async () => {
     'Access.Show': () => ({ grants: [{ subject: 'bob', role: 'viewer', namespace: 'default', givenBy: 'root' }] }),
     'Access.WhoAmI': () => ({ principal: 'root' }),
     ...Object.fromEntries(
-      ['Access.Tokens', 'Access.Issuers', 'Environments.List', 'Clouds.Import', 'Clouds.Sync'].map((name) => [name, () => ({})]),
+      ['Access.Tokens', 'Access.Issuers', 'Environments.List', 'Clouds.Import'].map((name) => [name, () => ({})]),
     ),
   });
 });
@@ -92,7 +92,7 @@ test.each(['revoke bob', 'revoke bob viewer', 'revoke bob --and-made', 'remove b
   },
 );
 
-test.each(['import a --mirror m', 'sync pull --mirrors m'])(
+test.each(['import a --mirror m', 'sync pull a --mirrors m'])(
   'cloud %s writes only with --yes and without --dry-run',
   async (words) => {
     const writing: string[] = [];

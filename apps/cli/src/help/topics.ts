@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
 import { exitCodeMeanings, exitCodes } from '../errors/cli-error.ts';
+import { manualHelp } from '../installation.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
 import { verbGroupsOf } from './verb-groups.ts';
 
@@ -12,6 +13,7 @@ export interface Topic {
 
 export const topics: Readonly<Record<string, Topic>> = {
   'exit-codes': { title: 'Meaning of the exit codes', text: exitCodesHelp },
+  manual: { title: 'Location of pages such as docs/security.md', text: manualHelp },
   options: { title: 'Connection, namespace and other options of every verb', text: optionsHelp },
   roles: { title: 'Roles for access control, and their rights', text: rolesHelp },
   values: { title: 'Values from files and from standard input', text: valuesHelp },

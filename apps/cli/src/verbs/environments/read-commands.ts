@@ -120,7 +120,15 @@ export function addExportVerb(program: Command, state: ProgramState): void {
     .command('export')
     .argument('[environment]', "name of an environment; for the dot, see 'env-cli setup'", '.')
     .description('Print the variables in a format for files or for eval');
-  addOutputOption(addRevealOption(addReadOptions(exportVerb)), 'dotenv', 'env-file', 'shell', 'powershell', 'systemd', 'properties')
+  addOutputOption(
+    addRevealOption(addReadOptions(exportVerb)),
+    'dotenv',
+    'env-file',
+    'shell',
+    'powershell',
+    'systemd',
+    'properties',
+  )
     .addOption(
       new Option('--manifest', "print YAML for 'env-cli apply', with sealed secrets").conflicts([
         'reveal',
@@ -138,6 +146,7 @@ export function addExportVerb(program: Command, state: ProgramState): void {
       'env-cli export payments/dev --reveal -o json',
       'env-cli export payments/dev -o env-file > dev.env && docker run --env-file dev.env shop',
       'eval "$(env-cli export payments/dev --reveal -o shell)"',
+      'env-cli export payments/dev --reveal -o powershell | Invoke-Expression',
       'env-cli export payments/ --manifest > payments.yaml   # all environments below payments/',
     ],
     `dotenv is for docker compose, sh and the libraries of programming languages. env-file is for docker run --env-file,
