@@ -28,7 +28,6 @@ const alwaysBuffered = '--write-buffer-threshold=0B';
 const loaded = ['load/a', 'load/b'];
 /** Maximum time in milliseconds to wait for one event. Shared machines can be slow. */
 const waitMs = 180_000;
-/** Polling interval in milliseconds. */
 /** Pause between two writes of the load. It leaves processor time to start members. */
 const loadPauseMs = 40;
 
@@ -83,10 +82,20 @@ class MixedCluster {
     await until(async () => (await client.cluster.status({ address })).appliedIndex >= commitIndex);
   }
 
-  async bufferedBytes(memberId: number): Promise<number> {
+  async metric(memberId: number, name: string): Promise<number> {
     const { metricsHost, metricsPort } = this.cluster.member(memberId);
     const metrics = await (await fetch(`http://${metricsHost}:${metricsPort}/metrics`)).text();
-    return Number(/^env_cli_store_write_buffer_bytes (\d+)$/m.exec(metrics)?.[1]);
+    return Number(new RegExp(`^env_cli_${name} (\\d+)$`, 'm').exec(metrics)?.[1]);
+  }
+
+  /** Expects that all three members send their messages on gRPC streams. At most one of them may run the earlier build. */
+  async expectOnlyStreams(): Promise<void> {
+    for (const member of this.cluster.members) {
+      await until(async () => (await this.metric(member.id, 'peers_connected')) === 2, waitMs);
+      // The oldest release lacks this metric.
+      await until(async () => !((await this.metric(member.id, 'peers_connected_directly')) > 0), waitMs);
+      expect(member.log).not.toMatch(/malformed|received no data|was refused/);
+    }
   }
 
   /** Resolves once the log of a member contains a string. */
@@ -190,7 +199,8 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
     expect(await restarted(1, 'present')).toBe(0);
     expect(await restarted(2, 'present')).toBe(0);
-    expect(await mixed.bufferedBytes(1)).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
+    await mixed.expectOnlyStreams();
+    expect(await mixed.metric(1, 'store_write_buffer_bytes')).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
   }, 600_000);
@@ -230,7 +240,7 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
       );
       expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
       await waitForWrites();
-      await until(async () => (await mixed.bufferedBytes(1)) > 0, waitMs);
+      await until(async () => (await mixed.metric(1, 'store_write_buffer_bytes')) > 0, waitMs);
     }, 600_000);
 
     test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
@@ -280,6 +290,40 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
     expect(hashes.size).toBe(1);
   }, 600_000);
 });
+
+test('without TLS, members of both builds stay on their streams, and replace a killed leader before the election timeout', async () => {
+  const build = releasedBuilds().at(-1)!;
+  const electionMs = 60_000;
+  let flags: string[] = [];
+  const mixed = await MixedCluster.start(3, unpackBuild(build, join(folder, `${build}-streams`)), () => flags);
+  const { cluster } = mixed;
+  const client = await connect(cluster.addresses, { timeoutMs: waitMs });
+  const write = () => client.environments.set('a', { V: String(performance.now()) }, { createIfAbsent: true });
+  try {
+    // The first election needs a timeout, so members get the long one with their restart.
+    flags = ['--heartbeat-interval=100ms', `--election-ticks=${electionMs / 100}`, `--election-timeout-max=${electionMs}ms`];
+    for (const memberId of [1, 2, 3]) {
+      await mixed.change(memberId, memberId === 3 ? 'earlier' : 'present');
+      await cluster.ready();
+    }
+    for (const leader of [1, 3]) {
+      await client.cluster.transferLeader(leader);
+      await write();
+      for (const { id } of cluster.members) await mixed.waitUntilApplied(client, id);
+      await mixed.expectOnlyStreams();
+      expect(await mixed.metric(1, 'peers_connected_directly')).toBe(0);
+      const killedMs = performance.now();
+      await cluster.end(leader, 'SIGKILL');
+      await write();
+      expect(performance.now() - killedMs).toBeLessThan(electionMs / 2);
+      cluster.startMember(leader);
+      await cluster.ready();
+    }
+  } finally {
+    await client.close();
+    await cluster.close();
+  }
+}, 600_000);
 
 if (isFullRun)
   test.each(releasedBuilds())(

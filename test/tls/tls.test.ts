@@ -279,16 +279,6 @@ describe('certificates of members', () => {
     expect(ends['client']).toBeGreaterThan(Date.now() / 1_000);
   });
 
-  test('members with certificates send their messages on direct connections', async () => {
-    const url = `http://127.0.0.1:${cluster.member(1).metricsPort}/metrics`;
-    let metrics = '';
-    await until(async () => {
-      metrics = await (await fetch(url)).text();
-      return metrics.includes('env_cli_peers_connected_directly 2');
-    }, 20_000);
-    expect(metrics).toContain('env_cli_peers_connected 2');
-  });
-
   test('certificates of members can be replaced under load without a failed call', async () => {
     const before = await shownBy(1);
     const over = new AbortController();

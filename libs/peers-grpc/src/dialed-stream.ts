@@ -1,13 +1,9 @@
-import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
-import type { SecureContext } from 'node:tls';
 import { type ChannelCredentials, type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { Hello, HelloRefusal, Introduction, MemberLocation } from '@env-cli/replica';
 import { MalformedBytes } from '@env-cli/support';
 import { pendingLookupOf } from '@env-cli/wire/host-lookup';
 
-import { DirectConnection } from './direct-connection.ts';
-import { emptyFrame, ticketBytes, ticketKey } from './direct-protocol.ts';
 import { writeFrame } from './frames.ts';
 import { decodeHelloReply, encodeHello } from './hello-bytes.ts';
 import { dialedStreamOf, socketOf } from './http2-streams.ts';
@@ -20,8 +16,6 @@ export interface DialedStreamOptions {
   readonly method: (typeof peersService)['Messages'];
   readonly address: string;
   readonly credentials: ChannelCredentials;
-  /** Returns the TLS context of the credentials, or null without TLS. If set, the stream uses a direct connection that is offered. */
-  readonly contextOf?: (dialed: ChannelCredentials) => SecureContext | null;
   readonly hello: Hello;
   /** For receivers that may not know this member yet. Defaults to null. */
   readonly introduction?: Introduction | null;
@@ -54,7 +48,7 @@ const endMsMax = 250;
 
 /**
  * A stream to another member on a separate connection. The first message is this member's hello. All later ones are written directly
- * to the HTTP/2 stream or to a direct connection, because the layers of grpc-js need more time for a message than Raft does.
+ * to the HTTP/2 stream, because the layers of grpc-js need more time for a message than Raft does.
  */
 export class DialedStream {
   readonly #options: DialedStreamOptions;
@@ -62,11 +56,9 @@ export class DialedStream {
   readonly #call: ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly #timer: NodeJS.Timeout;
   #state: 'greeting' | 'open' | 'closed' = 'greeting';
-  /** The HTTP/2 stream or the socket of the direct connection. Null until the stream is open. */
+  /** The HTTP/2 stream. Null until the stream is open. */
   #frames: Writable | null = null;
   #headers = new Metadata();
-  #direct: DirectConnection | null = null;
-  #isDirect = false;
 
   constructor(options: DialedStreamOptions) {
     this.#options = options;
@@ -93,11 +85,6 @@ export class DialedStream {
     return this.#state === 'open';
   }
 
-  /** Whether frames use a direct connection. */
-  get isDirect(): boolean {
-    return this.#isDirect;
-  }
-
   /** Bytes that were written but not yet passed to the transport. */
   get bufferedBytes(): number {
     return this.#frames?.writableLength ?? 0;
@@ -113,7 +100,7 @@ export class DialedStream {
     this.#close({ reason, refusal, isUnreached: false });
   }
 
-  /** Like `close`, but the other member has {@link endMsMax} to read the last frames of a direct connection. */
+  /** Like `close`, but the other member has {@link endMsMax} to read the last frames. */
   end(reason: string): void {
     this.#close({ reason, refusal: null, isUnreached: false }, 'delivered');
   }
@@ -124,16 +111,25 @@ export class DialedStream {
 
   #close(closed: StreamClosed, lastFrames: 'delivered' | 'dropped' = 'dropped'): void {
     if (this.#state === 'closed') return;
+    const waitsForReader = this.open && lastFrames === 'delivered';
     this.#state = 'closed';
     clearTimeout(this.#timer);
-    // The other member stops reading the direct connection when the call ends.
-    if (this.#direct !== null && lastFrames === 'delivered') this.#direct.end(endMsMax, () => this.#release());
+    if (waitsForReader) this.#releaseAfterEnd();
     else this.#release();
     this.#options.onClosed(closed);
   }
 
+  /** A cancellation would drop the frames that still wait in this process. */
+  #releaseAfterEnd(): void {
+    const timer = setTimeout(() => this.#release(), endMsMax);
+    this.#call.once('status', () => {
+      clearTimeout(timer);
+      this.#release();
+    });
+    this.#call.end();
+  }
+
   #release(): void {
-    this.#direct?.destroy();
     this.#call.cancel();
     this.#client.close();
   }
@@ -165,32 +161,6 @@ export class DialedStream {
     const http2 = dialedStreamOf(this.#call);
     this.#frames = http2;
     const streamSocket = socketOf(http2);
-    if (streamSocket !== null) this.#dialDirect(streamSocket);
     this.#options.onOpen(reply.welcome.hello, streamSocket && new PeerPort(streamSocket, this.#headers));
   }
-
-  #dialDirect(streamSocket: Socket): void {
-    const { contextOf, credentials } = this.#options;
-    const ticket = ticketIn(this.#headers);
-    if (contextOf === undefined || ticket === null) return;
-    this.#direct = new DirectConnection({
-      streamSocket,
-      context: contextOf(credentials),
-      ticket,
-      onOpen: (socket) => {
-        this.write(emptyFrame);
-        this.#frames = socket;
-        this.#isDirect = true;
-      },
-      onClosed: () => {
-        // A proxy can refuse the direct connection. The frames then stay on the stream.
-        if (this.#isDirect) this.#unreached('the other member closed the connection');
-      },
-    });
-  }
-}
-
-function ticketIn(metadata: Metadata): Uint8Array | null {
-  const [ticket] = metadata.get(ticketKey);
-  return ticket instanceof Uint8Array && ticket.length === ticketBytes ? ticket : null;
 }

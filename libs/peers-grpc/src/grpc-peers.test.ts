@@ -128,6 +128,18 @@ describe('two connected members', () => {
     expect(hosts[1].messages).toEqual([0, 1, 2, 3, 4].map((round) => [1, heartbeat(round)]));
   });
 
+  test('messages that a member sends directly before it closes arrive', async () => {
+    connectPeers();
+    await until(() => peers[0].connected.length === 1);
+    for (const round of [1, 2, 3]) {
+      peers[0].send(2 as MemberId, heartbeat(round));
+      peers[0].flush();
+    }
+    await peers[0].close();
+    await until(() => hosts[1].messages.length === 3);
+    expect(hosts[1].messages).toEqual([1, 2, 3].map((round) => [1, heartbeat(round)]));
+  });
+
   test('members report their disk claims immediately and after each change', async () => {
     hosts[1].ownDiskClaims = { term: 3, votedFor: 1, entryTerm: 2, entryIndex: 2 ** 40 };
     connectPeers();

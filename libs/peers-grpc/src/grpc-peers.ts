@@ -24,7 +24,6 @@ import { ByteReader, MalformedBytes } from '@env-cli/support';
 
 import { AcceptedStream, type HelloDecision } from './accepted-stream.ts';
 import { ConsumptionReporter } from './consumption-reporter.ts';
-import { DirectAcceptor } from './direct-acceptor.ts';
 import { decodeForward, decodeForwardReply, encodeForward, encodeForwardReply } from './forward-bytes.ts';
 import { decodeHello, encodeHelloReply } from './hello-bytes.ts';
 import { introductionIn } from './introduction-metadata.ts';
@@ -140,7 +139,6 @@ export class GrpcPeers implements Peers {
   readonly #host: PeersHost;
   readonly #security: PeerSecurity;
   readonly #server = new Server(transportOptions);
-  readonly #direct = new DirectAcceptor(this.#server);
   readonly #links = new Map<number, PeerLinks>();
   readonly #incoming = new Map<number, AcceptedStream>();
   readonly #consumptions = new Map<AcceptedStream, ConsumptionReporter>();
@@ -176,7 +174,6 @@ export class GrpcPeers implements Peers {
       Snapshot: (call: ServerDuplexStream<Uint8Array, Uint8Array>) => this.#acceptSnapshot(call),
       Fetch: (call: ServerDuplexStream<Uint8Array, Uint8Array>) => this.#acceptFetch(call),
     });
-    widenReceiveWindow(this.#server);
     this.#security.guard(this.#server);
     this.#timer = setInterval(() => this.#check(), checkMs);
   }
@@ -196,6 +193,7 @@ export class GrpcPeers implements Peers {
       await peers.close();
       throw new PeerAddressUnavailable(address, error as Error);
     }
+    widenReceiveWindow(peers.#server);
     return peers;
   }
 
@@ -221,7 +219,8 @@ export class GrpcPeers implements Peers {
     return {
       peers_dropped_messages_total: this.droppedMessages,
       peers_connected: this.connected.length,
-      peers_connected_directly: [...this.#links.values()].filter((links) => links.messages.isDirect).length,
+      // Dashboards for earlier versions query this metric.
+      peers_connected_directly: 0,
       ...this.#roundTrips.figures(this.#links.keys()),
     };
   }
@@ -330,7 +329,6 @@ export class GrpcPeers implements Peers {
     for (const links of this.#links.values()) closeLinks(links);
     this.#links.clear();
     for (const stream of this.#accepted.flatMap((streams) => [...streams.values()])) stream.close();
-    this.#direct.close();
     this.#server.forceShutdown();
     await Promise.resolve();
   }
@@ -351,7 +349,6 @@ export class GrpcPeers implements Peers {
         memberId,
         location: this.#options.location,
         introduction: () => host.introduction(memberId),
-        contextOf: (dialed) => this.#security.contextOf(dialed),
         onOpen: (hello) => {
           this.#unreachedSinceMs.delete(memberId);
           host.peerReached(hello);
@@ -382,7 +379,6 @@ export class GrpcPeers implements Peers {
   #acceptMessages(call: ServerDuplexStream<Uint8Array, Uint8Array>): void {
     AcceptedStream.accept({
       call,
-      direct: this.#direct,
       checkHello: (hello) => this.#checkHello(hello, call),
       onOpen: (stream, hello) => {
         this.#replaceStream(this.#incoming, stream);

@@ -4,6 +4,7 @@ export type { SnapshotSink } from './snapshot-receiver.ts';
 export { fetchSnapshot, FetchFailed, type SnapshotFetchOptions } from './fetch-snapshot.ts';
 export type { SnapshotLease } from './snapshot-server.ts';
 export type { SnapshotFileSource } from './snapshot-pump.ts';
+export { http2ServersOf } from './http2-servers.ts';
 export { receiveWindowBytes, widenReceiveWindow } from './receive-window.ts';
 export { PeerAddressUnavailable } from './peer-address-unavailable.ts';
 export { noSecurity, type PeerSecurity, type SecuredCall } from './peer-security.ts';

@@ -5,7 +5,7 @@ import { DialedStream, type DialedStreamOptions, type StreamClosed } from './dia
 
 export interface LinkOptions extends Pick<
   DialedStreamOptions,
-  'method' | 'address' | 'location' | 'contextOf' | 'refuse' | 'onOpen' | 'onFrame'
+  'method' | 'address' | 'location' | 'refuse' | 'onOpen' | 'onFrame'
 > {
   /** Called for each attempt, because the content of the hello changes. */
   readonly hello: () => Hello;
@@ -44,10 +44,6 @@ export class Link {
 
   get open(): boolean {
     return this.#stream?.open === true;
-  }
-
-  get isDirect(): boolean {
-    return this.#stream?.isDirect === true;
   }
 
   /** Bytes that wait in this process; null while the stream is not open. */
@@ -89,8 +85,7 @@ export class Link {
   #dial(): void {
     this.#retry = null;
     let opened = false;
-    const { method, address, hello, introduction, credentials, contextOf, refuse, onOpen, onFrame, onBroken, onFailed } =
-      this.#options;
+    const { method, address, hello, introduction, credentials, refuse, onOpen, onFrame, onBroken, onFailed } = this.#options;
     this.#credentials = credentials();
     this.#stream = new DialedStream({
       method,
@@ -99,7 +94,6 @@ export class Link {
       location: this.#options.location,
       introduction: introduction?.() ?? null,
       credentials: this.#credentials,
-      ...(contextOf && { contextOf }),
       refuse,
       onOpen: (peerHello, port) => {
         opened = true;

@@ -90,10 +90,6 @@ export class MessageLink {
     return this.#link.open;
   }
 
-  get isDirect(): boolean {
-    return this.#link.isDirect;
-  }
-
   /** See {@link Link.redial}. */
   redial(): void {
     this.#link.redial();

@@ -49,9 +49,9 @@ test('a member is not reported as stopped if its proxy stops and refuses connect
 });
 
 test('a probe distinguishes a port that closes connections from one that refuses them', async () => {
-  const server = createServer((accepted) => accepted.end()).listen(0, '127.0.0.1');
+  const server = createServer((accepted) => accepted.end('settings')).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
   await once(socket, 'connect');
   const port = new PeerPort(socket, new Metadata());
   const probe = (): Promise<PortState> => new Promise((resolve) => port.probe(resolve));

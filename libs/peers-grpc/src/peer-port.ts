@@ -1,11 +1,18 @@
 import { connect, type Socket } from 'node:net';
-import type { Metadata } from '@grpc/grpc-js';
+import { Metadata } from '@grpc/grpc-js';
 import type { PortState } from '@env-cli/replica';
 
 /** The receiver of a stream returns the source port that it sees. A proxy uses another port than the caller. */
-export const sourcePortKey = 'envcli-peer-source-port';
+const sourcePortKey = 'envcli-peer-source-port';
 
-/** Milliseconds for which a probe waits. A running member closes a silent connection only after `greetingMsMax`. */
+/** The response headers for a stream that was accepted on this socket. */
+export function sourcePortHeaders(streamSocket: Socket): Metadata {
+  const headers = new Metadata();
+  headers.set(sourcePortKey, String(streamSocket.remotePort));
+  return headers;
+}
+
+/** Milliseconds for which a probe waits. A running member keeps a silent connection open for at least 3 s. */
 const probeMsMax = 2_000;
 
 /** The address at which a stream has reached a member. A probe needs no name lookup, which can fail when a container stops. */
@@ -34,6 +41,8 @@ export class PeerPort {
     socket.on('error', ({ code }: NodeJS.ErrnoException) => end(code === 'ECONNREFUSED' ? 'refused' : 'closed'));
     socket.on('close', () => end('closed'));
     socket.on('timeout', () => end('silent'));
+    // An HTTP/2 server sends its settings at once, and unread data would hide the end of the connection.
+    socket.resume();
   }
 
   cancelProbe(): void {

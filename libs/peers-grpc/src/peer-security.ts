@@ -1,4 +1,3 @@
-import type { SecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, type Server, ServerCredentials } from '@grpc/grpc-js';
 
 /** An incoming call, reduced to the certificate of the caller. */
@@ -11,8 +10,6 @@ export interface PeerSecurity {
   readonly server: ServerCredentials;
   /** Credentials for a new connection. The other side must show the certificate of this member. */
   dial(memberId: number): ChannelCredentials;
-  /** The TLS context of credentials from {@link dial}; null if certificates are not used. */
-  contextOf(dialed: ChannelCredentials): SecureContext | null;
   /** The member id in the caller's certificate; null if it names no member; undefined if certificates are not used. */
   callerOf(call: SecuredCall): number | null | undefined;
   /** Closes incoming connections whose certificate is no longer valid. */
@@ -25,7 +22,6 @@ export interface PeerSecurity {
 export const noSecurity: PeerSecurity = {
   server: ServerCredentials.createInsecure(),
   dial: () => credentials.createInsecure(),
-  contextOf: () => null,
   callerOf: () => undefined,
   guard: () => undefined,
   untrustedReason: () => null,

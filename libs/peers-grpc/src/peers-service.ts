@@ -49,7 +49,7 @@ export const transportOptions: ChannelOptions = {
 };
 
 /** The server name in TLS. A certificate names the member id and not the address, so this is never a real host name. */
-export const serverName = 'member.invalid';
+const serverName = 'member.invalid';
 
 /** Creates a client with a separate connection, so that a snapshot or many forwards cannot delay a heartbeat. */
 export function dialClient(address: string, credentials: ChannelCredentials): Client {

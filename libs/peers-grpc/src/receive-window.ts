@@ -1,7 +1,7 @@
 import type { ServerHttp2Session } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
 
-import { prepareHttp2Servers } from './http2-servers.ts';
+import { http2ServersOf } from './http2-servers.ts';
 
 /**
  * Bytes that a sender may have in transit before the receiver acknowledges them, per stream and per connection.
@@ -12,15 +12,15 @@ import { prepareHttp2Servers } from './http2-servers.ts';
 export const receiveWindowBytes = 4 * 1024 * 1024;
 
 /**
- * Gives each connection to a server a receive window of {@link receiveWindowBytes}. Call it before the server listens.
+ * Gives each connection to a server a receive window of {@link receiveWindowBytes}. Call it as soon as the server is bound.
  *
  * grpc-js reads `grpc-node.flow_control_window` only in clients (grpc/grpc-node#3058).
  */
 export function widenReceiveWindow(server: Server): void {
-  prepareHttp2Servers(server, (http2Server) =>
+  for (const http2Server of http2ServersOf(server)) {
     http2Server.on('session', (session: ServerHttp2Session) => {
       session.settings({ initialWindowSize: receiveWindowBytes });
       session.setLocalWindowSize(receiveWindowBytes);
-    }),
-  );
+    });
+  }
 }

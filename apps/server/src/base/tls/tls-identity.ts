@@ -3,7 +3,6 @@ import type { PeerCertificate, SecureContext, TlsOptions } from 'node:tls';
 import { createSecureContext } from 'node:tls';
 
 import type { PeerSecurity, SecuredCall } from '@env-cli/peers-grpc';
-import { assert } from '@env-cli/support';
 import { type ChannelCredentials, credentials, type Server, ServerCredentials } from '@grpc/grpc-js';
 
 import { token } from '../providers.ts';
@@ -183,12 +182,6 @@ export class TlsIdentity implements PeerSecurity {
   /** Credentials for a new connection to the API of any member. */
   dialAny(): ChannelCredentials {
     return this.#channel((found) => found !== null, 'a member');
-  }
-
-  contextOf(dialed: ChannelCredentials): SecureContext {
-    const channel = this.#dialed.get(dialed);
-    assert(channel !== undefined, 'credentials come from the same identity');
-    return channel.context;
   }
 
   callerOf(call: SecuredCall): number | null {

@@ -1,5 +1,6 @@
-import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 
+import { http2ServersOf } from '@env-cli/peers-grpc';
 import { assert } from '@env-cli/support';
 import type { Server } from '@grpc/grpc-js';
 
@@ -21,9 +22,7 @@ export function serveDirectly(
   requestBytesMax: number,
   tls: TlsIdentity | null,
 ): void {
-  const listening = server['http2Servers'] as Map<Http2Server, unknown>;
-  assert(listening instanceof Map, 'grpc-js keeps its HTTP/2 servers in a map');
-  for (const http2Server of listening.keys()) {
+  for (const http2Server of http2ServersOf(server)) {
     const [serveOther, ...others] = http2Server.listeners('stream') as StreamListener[];
     assert(serveOther !== undefined && others.length === 0, 'grpc-js has one listener for streams');
     http2Server.off('stream', serveOther);

@@ -108,12 +108,12 @@ export class PulledServer extends ServerGrpc {
         'grpc.keepalive_time_ms': 30_000,
         'grpc.keepalive_timeout_ms': 10_000,
       });
-      widenReceiveWindow(this.#server);
       this.grpcClient = this.#server as never;
       await this.bindEvents();
       this.#options.prepare(this.#server);
       this.#options.tls?.guard(this.#server);
       this.#port = await bind(this.#server, this.#options.address, this.#options.tls?.server ?? Credentials.createInsecure());
+      widenReceiveWindow(this.#server);
       serveDirectly(this.#server, this.#directHandlers(), requestBytesMax, this.#options.tls);
       callback();
     } catch (error) {
