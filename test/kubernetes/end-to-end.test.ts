@@ -1,18 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
+import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
 import { Program } from './support/program.ts';
-import { envCli, installRelease, voterPods } from './support/release.ts';
+import { adminTls, endpoints, envCli, installRelease, updated, voterPods } from './support/release.ts';
 import { describeKubernetes, toolPath } from './support/requirements.ts';
+import { SteadyWrites } from './support/steady-writes.ts';
 import { TestCluster } from './support/test-cluster.ts';
 
 const testMsMax = 600_000;
 const secret = 'a-secret-that-no-log-contains';
 const values = parse(readFileSync('test/kubernetes/example-values.yaml', 'utf8')) as object;
+const oneOperator = { ...values, controller: { replicaCount: 1, image: { tag: 'latest' }, namespaces: ['shop'] } };
+const nextImage = { image: { tag: 'next' } };
+const writesPerSecond = 20;
 const manual = readFileSync('docs/kubernetes.md', 'utf8');
 /** The Environment and the Deployment of the manual. */
 const example = /<<'EOF'\n(.*?)\nEOF/s.exec(manual)![1]!;
@@ -78,10 +83,7 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
       await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=debug']);
       // The operator can lose its rights before it releases the Lease. This saves the wait for the expiry.
       await cluster.delete('Lease', 'env-cli/env-cli-operator');
-      await installRelease(cluster, {
-        ...values,
-        controller: { replicaCount: 1, image: { tag: 'latest' }, namespaces: ['shop'] },
-      });
+      await installRelease(cluster, oneOperator);
       await eventually('the restart of the workload', () => cluster.kubelet.logs('shop/').includes('LOG_LEVEL is debug'));
       await cluster.condition('Store', 'env-cli/main', 'Ready');
       expect(await kept()).toEqual(before);
@@ -100,6 +102,43 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
         ...cluster.kubelet.names.environment,
       });
       expect(await shell.output()).toContain('LOG_LEVEL');
+    },
+    testMsMax,
+  );
+
+  test(
+    'helm upgrade stops one voter at a time, and no write fails or is lost',
+    async () => {
+      const client = await connect(endpoints, { tls: await adminTls(cluster), timeoutMs: 60_000, connectTimeoutMs: 60_000 });
+      const writes = new SteadyWrites(client, writesPerSecond);
+      try {
+        await installRelease(cluster, { ...oneOperator, store: nextImage });
+        expect(await updated(cluster, 'next').finally(() => writes.stop())).toBe(2);
+        expect(await writes.violations()).toEqual([]);
+      } finally {
+        await client.close();
+      }
+    },
+    testMsMax,
+  );
+
+  test(
+    'the steps of the manual restore the latest backup, with its secret and without later writes',
+    async () => {
+      const kubectl = (line: string): Promise<string> => cluster.run('kubectl', [...line.split(' '), '--namespace=env-cli']);
+      await kubectl('create job now --from=cronjob/main-backup');
+      await cluster.condition('Job', 'env-cli/now', 'Complete');
+      await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=trace']);
+      await installRelease(cluster, { ...oneOperator, store: { ...nextImage, restoreFrom: { file: 'latest' } } });
+      await cluster.condition('Store', 'env-cli/main', 'Stalled');
+      await kubectl('delete sts -l env-cli.io/store=main');
+      const exported = await eventually(
+        'the restored member',
+        () => cluster.kubelet.exec('env-cli/main-4-0', ['env-cli', 'export', 'shop/payments', '--reveal', '--output=json']),
+        testMsMax / 2,
+      );
+      const { LOG_LEVEL, STRIPE_KEY } = JSON.parse(exported) as Record<string, string>;
+      expect([LOG_LEVEL, STRIPE_KEY === secret]).toEqual(['debug', true]);
     },
     testMsMax,
   );

@@ -1,7 +1,4 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-
-import { connect, type TlsOptions } from '@env-cli/client';
+import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
@@ -10,15 +7,13 @@ import { buildPorcupine } from '../faults/porcupine.ts';
 import { Workload } from '../faults/workload.ts';
 import { Random } from '../support/random.ts';
 import { isReady } from './support/kubelet/pod.ts';
-import { envCli, installRelease, voterPods } from './support/release.ts';
+import { adminTls, endpoints, envCli, installRelease, updated, voterPods } from './support/release.ts';
 import { describeKubernetes } from './support/requirements.ts';
 import { SteadyWrites } from './support/steady-writes.ts';
 import { TestCluster } from './support/test-cluster.ts';
 
 const testMsMax = 900_000;
-const updateMsMax = 400_000;
 const writesPerSecond = Number(process.env['KUBERNETES_WRITES_PER_SECOND'] ?? 2000);
-const endpoints = [1, 2, 3].map((id) => `main-${id}-0.main.env-cli.svc:7371`);
 
 let cluster: TestCluster;
 
@@ -29,38 +24,11 @@ async function upgrade(tag: string, store: object = {}): Promise<void> {
   });
 }
 
-/**
- * Waits until three ready voters have the tag and avoid the nodes. Returns the lowest number of ready voters that it saw. A pod needs
- * seconds to stop, so the polling misses no eviction.
- */
-async function updated(tag: string, avoidedNodes: readonly string[] = []): Promise<number> {
-  let readyMin = Infinity;
-  const isDone = async (): Promise<boolean> => {
-    const ready = (await voterPods(cluster)).filter(isReady);
-    readyMin = Math.min(readyMin, ready.length);
-    return (
-      ready.filter(({ spec }) => spec.containers[0]!.image!.endsWith(`:${tag}`) && !avoidedNodes.includes(spec.nodeName!))
-        .length === 3
-    );
-  };
-  await eventually(`three voters with the tag ${tag}`, isDone, updateMsMax);
-  await cluster.condition('Store', 'env-cli/main', 'Ready');
-  return readyMin;
-}
-
-const adminFile = (name: string): string => join(cluster.server.folder, `admin-${name}`);
-
-async function adminTls(): Promise<TlsOptions> {
-  for (const [name, text] of Object.entries((await cluster.secret('env-cli/main-admin'))!))
-    writeFileSync(adminFile(name), text, { mode: 0o600 });
-  return { caFile: adminFile('ca.crt'), certFile: adminFile('tls.crt'), keyFile: adminFile('tls.key') };
-}
-
 /** Runs `work` under load, prints the figures, and returns the violated guarantees. */
 async function violationsDuring(title: string, work: () => Promise<void>): Promise<string[]> {
   const porcupine = await buildPorcupine();
   if (typeof porcupine !== 'string') throw new Error(porcupine.missing);
-  const tls = await adminTls();
+  const tls = await adminTls(cluster);
   const client = await connect(endpoints, { tls, timeoutMs: 60_000, connectTimeoutMs: 60_000 });
   try {
     const workload = new Workload(new Random(1), 200);
@@ -88,7 +56,7 @@ describeKubernetes('rolling updates by helm upgrade', { nodes: true }, () => {
     // A drained member needs another node in the zone of its volume.
     cluster = await TestCluster.start({ nodes: 6 });
     await upgrade('first');
-    await updated('first');
+    await updated(cluster, 'first');
   }, testMsMax);
   afterAll(() => cluster?.stop());
 
@@ -97,7 +65,7 @@ describeKubernetes('rolling updates by helm upgrade', { nodes: true }, () => {
     async () => {
       const violations = await violationsDuring('rolling update', async () => {
         await upgrade('loaded');
-        expect(await updated('loaded')).toBe(2);
+        expect(await updated(cluster, 'loaded')).toBe(2);
       });
       expect(violations).toEqual([]);
     },
@@ -113,7 +81,7 @@ describeKubernetes('rolling updates by helm upgrade', { nodes: true }, () => {
         return ready.length === 2 && ready.map(({ spec }) => spec.nodeName!);
       });
       const drains = nodes.map((node) => cluster.run('kubectl', ['drain', node, '--delete-emptydir-data']));
-      const [readyMin] = await Promise.all([updated('drained', nodes), ...drains]);
+      const [readyMin] = await Promise.all([updated(cluster, 'drained', nodes), ...drains]);
       expect(readyMin).toBe(2);
       await cluster.run('kubectl', ['uncordon', ...nodes]);
     },
@@ -133,7 +101,7 @@ describeKubernetes('rolling updates by helm upgrade', { nodes: true }, () => {
       for (const { metadata } of ready) await cluster.delete('Pod', `env-cli/${metadata.name}`);
       await eventually('three crashing members', async () => (await crashing()) === 3);
       await upgrade('repaired');
-      await updated('repaired');
+      await updated(cluster, 'repaired');
       expect(await envCli(cluster, ['get', 'kept', 'A'])).toBe('1\n');
     },
     testMsMax,

@@ -1,6 +1,16 @@
-import type { Pod } from './kubelet/pod.ts';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { TlsOptions } from '@env-cli/client';
+import { eventually } from '@env-cli/support/testing';
+
+import { isReady, type Pod } from './kubelet/pod.ts';
 import type { Tool } from './requirements.ts';
 import type { TestCluster } from './test-cluster.ts';
+
+const updateMsMax = 400_000;
+
+export const endpoints: string[] = [1, 2, 3].map((id) => `main-${id}-0.main.env-cli.svc:7371`);
 
 /** Installs or upgrades the release `env-cli`, and returns the output of Helm. */
 export async function installRelease(
@@ -23,4 +33,30 @@ export async function voterPods(cluster: TestCluster): Promise<Pod[]> {
 /** Runs the command line in the pod of member 1. */
 export async function envCli(cluster: TestCluster, args: readonly string[], input?: string): Promise<string> {
   return await cluster.kubelet.exec('env-cli/main-1-0', ['env-cli', ...args, '--timeout=1m'], input);
+}
+
+/**
+ * Waits until three ready voters have the tag and avoid the nodes. Returns the lowest number of ready voters that it saw. A pod needs
+ * seconds to stop, so the polling misses no eviction.
+ */
+export async function updated(cluster: TestCluster, tag: string, avoidedNodes: readonly string[] = []): Promise<number> {
+  let readyMin = Infinity;
+  const isDone = async (): Promise<boolean> => {
+    const ready = (await voterPods(cluster)).filter(isReady);
+    readyMin = Math.min(readyMin, ready.length);
+    return (
+      ready.filter(({ spec }) => spec.containers[0]!.image!.endsWith(`:${tag}`) && !avoidedNodes.includes(spec.nodeName!))
+        .length === 3
+    );
+  };
+  await eventually(`three voters with the tag ${tag}`, isDone, updateMsMax);
+  await cluster.condition('Store', 'env-cli/main', 'Ready');
+  return readyMin;
+}
+
+export async function adminTls(cluster: TestCluster): Promise<TlsOptions> {
+  const adminFile = (name: string): string => join(cluster.server.folder, `admin-${name}`);
+  for (const [name, text] of Object.entries((await cluster.secret('env-cli/main-admin'))!))
+    writeFileSync(adminFile(name), text, { mode: 0o600 });
+  return { caFile: adminFile('ca.crt'), certFile: adminFile('tls.crt'), keyFile: adminFile('tls.key') };
 }

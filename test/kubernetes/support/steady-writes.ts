@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import type { Client } from '@env-cli/client';
 
-const writersCount = 400;
+const writersMax = 400;
 
 /** Single writes at a fixed rate, or as many as the machine allows. Each writer counts in its own environment. */
 export class SteadyWrites {
@@ -16,8 +16,11 @@ export class SteadyWrites {
 
   constructor(client: Client, writesPerSecond: number) {
     this.#client = client;
+    const writersCount = Math.min(writersMax, writesPerSecond);
     this.#counts = Promise.all(
-      Array.from({ length: writersCount }, (_, writer) => this.#write(writer, (1000 * writersCount) / writesPerSecond)),
+      Array.from({ length: writersCount }, (_, writer) =>
+        this.#write(writer, writer / writersCount, (1000 * writersCount) / writesPerSecond),
+      ),
     );
   }
 
@@ -42,12 +45,12 @@ export class SteadyWrites {
     return violations;
   }
 
-  async #write(writer: number, intervalMs: number): Promise<number> {
+  async #write(writer: number, phase: number, intervalMs: number): Promise<number> {
     const environment = `steady/${writer}`;
     let count = 0;
     try {
       for (; !this.#isStopped; count++) {
-        await pause(Math.max(0, this.#startMs + (count + writer / writersCount) * intervalMs - performance.now()));
+        await pause(Math.max(0, this.#startMs + (count + phase) * intervalMs - performance.now()));
         await this.#client.environments.write({
           operations: [{ kind: 'set', environment, variables: { COUNT: String(count) }, createIfAbsent: true }],
         });
