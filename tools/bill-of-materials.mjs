@@ -1,5 +1,12 @@
-/** Completes the bill of materials of a bundle with the packages that npm installs beside it. */
+/** Writes the bill of materials of a bundle, with the packages that npm installs beside it. */
 import { readFileSync, writeFileSync } from 'node:fs';
+
+import { cyclonedxEsbuildPlugin } from '@cyclonedx/cyclonedx-esbuild';
+
+/** A plugin of esbuild that writes `sbom.cdx.json` beside the folder of the bundle. */
+export function billOfMaterials() {
+  return cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' });
+}
 
 /** Adds the dependencies of package.json, theirs, and those of the console to a bill of materials in the format CycloneDX. Adds licences that are missing there. */
 export function completeBillOfMaterials(path, dependencies, consoleFolders = []) {

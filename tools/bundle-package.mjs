@@ -4,15 +4,11 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 
-import { cyclonedxEsbuildPlugin } from '@cyclonedx/cyclonedx-esbuild';
-
-import { completeBillOfMaterials } from './bill-of-materials.mjs';
+import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
 import { bundlePrograms } from './bundle-programs.mjs';
 import { licencesOf, packageFoldersOf } from './bundling.mjs';
 
-const { inputs, consoleInputs } = await bundlePrograms([
-  cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' }),
-]);
+const { inputs, consoleInputs } = await bundlePrograms([billOfMaterials()]);
 completeBillOfMaterials(
   'dist/sbom.cdx.json',
   JSON.parse(readFileSync('package.json', 'utf8')).dependencies,

@@ -29,7 +29,7 @@ const unusedPolyfills = ['web-streams-polyfill/*'];
  * `debug` uses this package if it finds it, and only the test tools install it. With it, the names of chunks would depend on the
  * installed tools, and `npm run pack` would remove files that running members still load.
  */
-const packagesOfTools = ['supports-color'];
+export const packagesOfTools = ['supports-color'];
 
 /** Nest loads these packages in a way that esbuild does not see. */
 const hiddenImports = {
@@ -65,6 +65,8 @@ const movedPackages = {
 
 /** The oldest Node.js that the command line runs on. */
 const target = 'node20';
+
+export const compactOptions = { minifyWhitespace: true, minifySyntax: true, lineLimit: 130, target };
 
 const { version, dependencies } = read('package.json');
 const server = read('apps/server/package.json');
@@ -147,8 +149,7 @@ async function compacted({ path, contents }, { outputs }) {
   const name = relative('.', path).replaceAll('\\', '/');
   const own = Object.entries(outputs[name].inputs).filter(([input]) => !input.includes('node_modules/'));
   const isForeign = own.reduce((bytes, [, { bytesInOutput }]) => bytes + bytesInOutput, 0) <= contents.length * ownShareMax;
-  const options = { minifyWhitespace: true, minifySyntax: true, lineLimit: 130, target };
-  return [relative('.', path), isForeign ? Buffer.from((await transform(contents, options)).code) : contents];
+  return [relative('.', path), isForeign ? Buffer.from((await transform(contents, compactOptions)).code) : contents];
 }
 
 /** Writes only the files that differ, because a cluster or a test may run from `dist` at the same time. */

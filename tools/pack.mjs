@@ -1,28 +1,42 @@
 /**
- * Makes the package `env-cli` in `dist` and prints its path. With a path as argument, it goes into that directory instead.
- * `npm run pack` makes the package of the SDK as well.
+ * Makes the full and the slim package in `dist`, and prints their paths. With a path as argument, they go into that directory
+ * instead. `npm run pack` makes the package of the SDK as well.
  *
- * The package contains the files that package.json lists. An installation from a Git URL contains the same files. The manifest
- * contains only the fields that users need, because npm would report the script `prepare` as blocked.
+ * The full package contains the files that package.json lists, as an installation from a Git URL does. The manifests contain only
+ * the fields that users need, because npm would report the script `prepare` as blocked.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
+import { bundleSlim } from './bundle-slim.mjs';
 import { packFolder, run } from './npm-pack.mjs';
 
-run(process.execPath, ['tools/bundle-package.mjs']);
 const target = resolve(process.argv[2] ?? 'dist');
 const { name, version, description, keywords, license, type, engines, bin, files, dependencies } = JSON.parse(
   readFileSync('package.json', 'utf8'),
 );
-const manifest = { name, version, description, keywords, license, type, engines, bin, files, dependencies };
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-pack-'));
-try {
-  for (const path of [...files, 'README.md', 'LICENSE']) cpSync(path, join(folder, path), { recursive: true });
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  mkdirSync(target, { recursive: true });
-  process.stdout.write(`${packFolder(folder, target)}\n`);
-} finally {
-  rmSync(folder, { recursive: true });
+
+/** Both packages have the same name, so that one replaces the other. npm refuses a second package with the same command. */
+async function pack({ fileName, fields, copied, addFiles }) {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-pack-'));
+  try {
+    for (const path of [...copied, 'README.md', 'LICENSE']) cpSync(path, join(folder, path), { recursive: true });
+    await addFiles?.(folder);
+    const manifest = { name, version, keywords, license, type, engines, ...fields };
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+    process.stdout.write(`${packFolder(folder, target, fileName)}\n`);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
+
+run(process.execPath, ['tools/bundle-package.mjs']);
+mkdirSync(target, { recursive: true });
+await pack({ fileName: `${name}-${version}.tgz`, fields: { description, bin, files, dependencies }, copied: files });
+await pack({
+  fileName: `${name}-slim-${version}.tgz`,
+  fields: { description: 'Only the command line of the configuration service env-cli', bin: { [name]: bin[name] } },
+  copied: ['apps/cli/bin'],
+  addFiles: bundleSlim,
+});

@@ -3,7 +3,7 @@
  * changed. npm runs this script before all others, on any version of Node.js, so it is plain JavaScript without dependencies. It
  * also installs the Node.js version that the project runs on.
  *
- * With the argument `build` or `test`, it installs only the packages for that purpose. Without one, it installs all.
+ * With the argument `build`, `package` or `test`, it installs only the packages for that purpose. Without one, it installs all.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,6 +18,7 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 /** For each purpose, the flags with which npm installs its packages, and the workspaces whose tools show that they are installed. */
 const purposes = {
   build: { flags: ['--workspace=apps', '--workspace=tools/build'], tools: ['tools/build'] },
+  package: { flags: ['--include-workspace-root', '--workspace=apps', '--workspace=tools/build'], tools: ['tools/build', '.'] },
   test: {
     flags: [
       '--include-workspace-root',
@@ -46,7 +47,7 @@ if (process.argv.includes('--installed')) {
 }
 
 const [purposeName = 'all'] = process.argv.slice(2);
-if (!Object.hasOwn(purposes, purposeName)) fail(`'${purposeName}' is no purpose`, 'pass build, test or nothing');
+if (!Object.hasOwn(purposes, purposeName)) fail(`'${purposeName}' is no purpose`, 'pass build, package, test or nothing');
 const { flags, tools } = purposes[purposeName];
 
 function hasToolsOf(workspace) {
@@ -68,7 +69,7 @@ await once(installedStamp, lock(), () => {
   // This script may run while npm packs the repository (tools/prepare.mjs). The npm below must neither pack it again nor install
   // globally, although `npm install --global <Git URL>` passes that setting on.
   const { npm_package_resolved: _packed, ...env } = process.env;
-  const options = { stdio: ['ignore', 2, 2], env: { ...env, npm_config_global: 'false' } };
+  const options = { stdio: ['ignore', 2, 2], env: { ...env, npm_config_global: 'false', npm_config_location: 'project' } };
   const { status } = npm
     ? spawnSync(process.execPath, [npm, ...args], options)
     : spawnSync('npm', args, { ...options, shell: process.platform === 'win32' });

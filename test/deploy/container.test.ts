@@ -57,6 +57,12 @@ describe('the image of deploy/Containerfile', () => {
     expect(statSync(join(root, 'var/lib/env-cli')).mode & 0o777).toBe(0o700);
   });
 
+  test('the image contains the manual, and the command line names its folder', async () => {
+    const help = start('env-cli', ['help', 'manual']);
+    await once(help.child, 'close');
+    expect(help.said()).toContain(`${join(root, 'opt/env-cli/docs')}\n`);
+  });
+
   test('the operator in the image loads all its modules and prints its options', async () => {
     const operator = start('env-cli-operator', ['--help']);
     await once(operator.child, 'close');

@@ -1,10 +1,13 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import type { Tool } from '../clients/tools.ts';
+
+export const version: string = (JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }).version;
+export const installMsMax = 600_000;
 
 /** The environment variables of a user, without the npm variables of the test run and without the programs of the clone. */
 export function userEnv(node: string): NodeJS.ProcessEnv {
@@ -15,6 +18,8 @@ export function userEnv(node: string): NodeJS.ProcessEnv {
     PATH: [dirname(node), ...path].join(delimiter),
     npm_config_prefer_offline: 'true',
     npm_config_loglevel: 'error',
+    // If env-cli is not installed, npx must not download a package of that name.
+    npm_config_yes: 'false',
     NO_COLOR: '1',
   };
 }
@@ -31,12 +36,12 @@ export function git(): Tool {
   return error === undefined ? { path: 'git' } : { missing: 'there is no Git to install from a Git URL with' };
 }
 
-/** Creates a Git repository with one commit that contains all files of this working tree except ignored ones. Returns its directory. */
-export function repositoryOfWorkingTree(parent: string): string {
+/** Creates a Git repository with one commit that contains all files of a working tree except ignored ones. Returns its directory. */
+export function repositoryOfWorkingTree(parent: string, tree: string = resolve()): string {
   const folder = mkdtempSync(join(parent, 'repository-'));
-  const env = { ...process.env, GIT_DIR: join(folder, '.git'), GIT_WORK_TREE: resolve() };
+  const env = { ...process.env, GIT_DIR: join(folder, '.git'), GIT_WORK_TREE: tree };
   const config = '-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false -c core.hooksPath=/dev/null';
-  sh(`git init --quiet && git add --all && git ${config} commit --quiet --message=package`, resolve(), env);
+  sh(`git init --quiet && git add --all && git ${config} commit --quiet --message=package`, tree, env);
   return folder;
 }
 
@@ -57,15 +62,24 @@ export class StartedCluster {
   readonly clientEnv: NodeJS.ProcessEnv;
 
   /** Starts the cluster on free ports, and does not wait for it. */
-  static async start(cwd: string, env: NodeJS.ProcessEnv): Promise<StartedCluster> {
+  static async start(
+    cwd: string,
+    env: NodeJS.ProcessEnv,
+    program: readonly string[] = ['npx', 'env-cli'],
+  ): Promise<StartedCluster> {
     const [firstPort = 0] = await freePorts(12);
-    return new StartedCluster(cwd, firstPort, env);
+    return new StartedCluster(cwd, firstPort, env, program);
   }
 
-  private constructor(cwd: string, firstPort: number, env: NodeJS.ProcessEnv) {
+  private constructor(cwd: string, firstPort: number, env: NodeJS.ProcessEnv, [command, ...args]: readonly string[]) {
     this.clientEnv = { ...env, ENV_CLI_ENDPOINT: [0, 1, 2].map((index) => `127.0.0.1:${firstPort + index}`).join(',') };
     const ports = ['api', 'peer', 'metrics', 'http'].map((name, index) => `--${name}-port=${firstPort + index * 3}`);
-    this.#process = spawn('npx', ['env-cli', 'start', ...ports], { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#process = spawn(command!, [...args, 'start', ...ports], {
+      cwd,
+      env,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.#closed = once(this.#process, 'close');
     void this.#closed.then(() => (this.#isStopped = true));
     for (const stream of [this.#process.stdout!, this.#process.stderr!]) {

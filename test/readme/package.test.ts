@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 
@@ -12,24 +12,26 @@ import { firstVisit } from '../console/first-visit.ts';
 import { Visitor } from '../console/visitor.ts';
 import { describeWhere } from '../support/capability.ts';
 import { isFullRun } from '../support/full-run.ts';
-import { git, install, repositoryOfWorkingTree, sh, StartedCluster, userEnv } from './installation.ts';
+import { GlobalPrefix } from './global-prefix.ts';
+import { describeGlobalPackages } from './global-tests.ts';
+import { git, install, installMsMax, repositoryOfWorkingTree, sh, StartedCluster, userEnv, version } from './installation.ts';
 import { describeOutsideCalls } from './outside-tests.ts';
+import { allocatedBytes, expectFullSize, filesBelow } from './package-size.ts';
 
 const firstSteps = readFileSync('docs/first-steps.md', 'utf8');
 const tour = /## Tour[\s\S]*?```sh\n([\s\S]*?)```/.exec(firstSteps)?.[1]?.trimEnd().split('\n') ?? [];
 
 /** For some commands, a pattern that the output must match and one that it must not match. */
 const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[] = [
-  ['npx env-cli get ', /DB_URL[\s\S]*postgres:\/\/db\.internal\/shop/, /sk_demo_1234/],
-  ['npx env-cli run ', /^postgres:\/\/db\.internal\/shop\n$/, /sk_demo_1234/],
-  ['npx env-cli history ', /LOG_LEVEL/, /sk_demo_1234/],
-  ['npx env-cli export ', /STRIPE_KEY=.?sk_demo_1234/, /<masked>/],
-  ['npx env-cli mirror list', /file/, /sk_demo_1234/],
-  ['npx env-cli cluster status', /leader/, /sk_demo_1234/],
+  ['env-cli get ', /DB_URL[\s\S]*postgres:\/\/db\.internal\/shop/, /sk_demo_1234/],
+  ['env-cli run ', /^postgres:\/\/db\.internal\/shop\n$/, /sk_demo_1234/],
+  ['env-cli history ', /LOG_LEVEL/, /sk_demo_1234/],
+  ['env-cli export ', /STRIPE_KEY=.?sk_demo_1234/, /<masked>/],
+  ['env-cli mirror list', /file/, /sk_demo_1234/],
+  ['env-cli cluster status', /leader/, /sk_demo_1234/],
 ];
 
-/** docs/first-steps.md states 38 MB for the package with its dependencies, and 28 MB for the data of a new cluster. */
-const installedBytesMax = 38e6;
+/** docs/first-steps.md states 28 MB for the data of a new cluster. */
 const dataBytesMax = 32e6;
 
 /** A package in a bill of materials. */
@@ -48,7 +50,7 @@ interface Installation {
 let folder: string;
 const packed: Installation = {
   node: pathOf(oldestNode()),
-  spec: () => sh(`"${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env).split('\n')[0]!,
+  spec: () => join(folder, `env-cli-${version}.tgz`),
 };
 /** npm installs all tools of the repository for this installation, so only a full run has it. */
 const cloned: Installation = {
@@ -60,7 +62,6 @@ const installations = {
   'a Git URL, with the Node.js of this repository': cloned,
 };
 const users = new Map<Installation, string>();
-const installMsMax = 600_000;
 
 /** The directory that npm has installed the package into. The first call installs it. */
 function userOf(installation: Installation): string {
@@ -71,26 +72,20 @@ function userOf(installation: Installation): string {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-});
+  sh(`"${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env);
+}, installMsMax);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function filesBelow(root: string): string[] {
-  const entries = readdirSync(root, { recursive: true, withFileTypes: true });
-  return entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
-}
-
-function allocatedBytes(root: string): number {
-  return filesBelow(root).reduce((sum, path) => sum + statSync(path).blocks * 512, 0);
-}
-
-/** Hashes of the files of the installed package. The manifests differ: from a Git URL, npm installs that of the repository. */
+/** Hashes of the files of the installed package. From a Git URL, it also has the manifest of the repository and bundled dependencies. */
 function contentOf(user: string): Readonly<Record<string, string>> {
   const root = join(user, 'node_modules', 'env-cli');
   const hashed = filesBelow(root).map((path) => [
     relative(root, path),
     createHash('sha256').update(readFileSync(path)).digest('hex'),
   ]);
-  return Object.fromEntries(hashed.filter(([path]) => path !== 'package.json')) as Readonly<Record<string, string>>;
+  return Object.fromEntries(hashed.filter(([path]) => !/^(package\.json$|node_modules\/)/.test(path!))) as Readonly<
+    Record<string, string>
+  >;
 }
 
 if (cloned.node !== null) {
@@ -119,7 +114,7 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     afterAll(() => cluster?.stop());
 
     test('the package needs at most the disk space that the manual states', () => {
-      expect(allocatedBytes(join(user, 'node_modules'))).toBeLessThan(installedBytesMax);
+      expectFullSize(join(user, 'node_modules'));
     });
 
     test('env-cli-server starts, or names the Node.js version that it needs', () => {
@@ -175,7 +170,7 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {
-      const output = sh(line, user, env);
+      const output = sh(`PATH="$PWD/node_modules/.bin:$PATH"; ${line}`, user, env);
       const [, shown = /^/, hidden = /sk_demo_1234/] = shows.find(([start]) => line.startsWith(start)) ?? [];
       expect(output).toMatch(shown);
       expect(output).not.toMatch(hidden);
@@ -190,4 +185,8 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
   },
 );
 
+describeGlobalPackages(
+  () => folder,
+  () => new GlobalPrefix(folder, userEnv(packed.node ?? process.execPath)),
+);
 describeOutsideCalls(() => join(userOf(packed), 'node_modules', '.bin', 'env-cli-server'));

@@ -36,6 +36,8 @@ export function helpText(): string {
     '',
     ...rows,
     '',
+    "'env-cli help manual' shows where pages such as docs/operating.md are.",
+    '',
   ].join('\n');
 }
 

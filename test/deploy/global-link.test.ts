@@ -1,0 +1,47 @@
+import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { GlobalPrefix } from '../readme/global-prefix.ts';
+import { repositoryOfWorkingTree, userEnv } from '../readme/installation.ts';
+import { describeWhere, missingOf } from '../support/capability.ts';
+
+const { name, version, scripts, dependencies, bundleDependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as Record<
+  string,
+  object
+>;
+
+test('every dependency of the package is bundled, because a global installation from a Git URL loses the others', () => {
+  expect(bundleDependencies).toEqual(Object.keys(dependencies!));
+});
+
+// git-url.test.ts installs the real repository, which takes minutes.
+describeWhere('the script prepare with a build of one file', missingOf('git'), () => {
+  let folder: string;
+  let clone: string;
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'env-cli-link-'));
+    clone = realpathSync(mkdtempSync(join(folder, 'clone-')));
+    for (const path of ['tools/prepare.mjs', 'tools/global-link.mjs']) cpSync(path, join(clone, path));
+    writeFileSync(join(clone, 'package.json'), JSON.stringify({ name, version, scripts }));
+    writeFileSync(join(clone, 'tools/setup.mjs'), '');
+    writeFileSync(join(clone, 'tools/bundle-package.mjs'), "(await import('node:fs')).writeFileSync('built', 'program');");
+  });
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+  test('a global installation from a Git URL keeps its files after npm has deleted its clone', () => {
+    const prefix = new GlobalPrefix(folder, userEnv(process.execPath));
+    prefix.install(`git+file://${repositoryOfWorkingTree(folder, clone)}`);
+    expect(readFileSync(join(prefix.packageFolder, 'built'), 'utf8')).toBe('program');
+  });
+
+  test('a global link to the clone of a user stays when npm packs that clone', () => {
+    const prefix = new GlobalPrefix(folder, userEnv(process.execPath));
+    prefix.install(clone);
+    prefix.sh(`npm pack '${clone}'`);
+    expect(realpathSync(prefix.packageFolder)).toBe(clone);
+  });
+});

@@ -1,0 +1,48 @@
+/** Builds the files of the slim package, which has only the command line. Reasons: docs/decisions/0044-packages.md. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { build } from 'esbuild';
+
+import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
+import { bundleConsole } from './bundle-console.mjs';
+import { compactOptions, packagesOfTools } from './bundle-programs.mjs';
+import { licencesOf, moduleOptions, packageFoldersOf } from './bundling.mjs';
+
+/** The command line reads only the options of providers. Only members load their adapters, which contain the SDKs of clouds. */
+const withoutAdapters = {
+  name: 'without-adapters',
+  setup({ onResolve }) {
+    onResolve({ filter: /./ }, ({ kind, importer }) =>
+      kind === 'dynamic-import' && /[/\\]libs[/\\]providers[/\\]/.test(importer) ? { external: true } : undefined,
+    );
+  },
+};
+
+function write(path, content) {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+}
+
+/** Writes `dist` into `folder`, with the same layout as in the full package. */
+export async function bundleSlim(folder) {
+  const { metafile } = await build({
+    ...moduleOptions,
+    ...compactOptions,
+    absWorkingDir: process.cwd(),
+    entryPoints: [{ out: 'env-cli', in: 'apps/cli/src/main.ts' }],
+    outdir: join(folder, 'dist/lib'),
+    chunkNames: '[name]-[hash]',
+    keepNames: true,
+    conditions: ['@env-cli/source'],
+    external: packagesOfTools,
+    plugins: [withoutAdapters, ...moduleOptions.plugins, billOfMaterials()],
+  });
+  const web = await bundleConsole();
+  for (const [path, bytes] of web.files) write(join(folder, path), bytes);
+
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+  write(join(folder, 'dist/package.json'), `${JSON.stringify({ version, type: 'module' }, null, 2)}\n`);
+  completeBillOfMaterials(join(folder, 'dist/sbom.cdx.json'), {}, packageFoldersOf(web.inputs));
+  write(join(folder, 'dist/THIRD-PARTY-LICENSES.txt'), licencesOf([...Object.keys(metafile.inputs), ...web.inputs]));
+}
