@@ -19,9 +19,10 @@ export type {
   RegionNetwork,
   RegionPorts,
 } from './ports.ts';
+export { memberFailed } from './ports.ts';
 export { type Heartbeats, silentAfterMs } from './receiver/heartbeats.ts';
 export { ReplicationManager } from './receiver/replication-manager.ts';
-export { destinationOf, envelopeOf } from './region-calls.ts';
+export { destinationOf, envelopeOf, exchange, requestOf } from './region-calls.ts';
 export { orError, RegionError, type RegionErrorCode, regionErrorCodes } from './region-error.ts';
 export { admitRegion } from './source/admission.ts';
 export { regionHandlers } from './source/handlers.ts';

@@ -55,6 +55,9 @@ export interface Received<Body = unknown> {
 /** Serves a call with any number of responses. `signal` aborts when the caller has gone. */
 export type RegionHandler = (request: Received, signal: AbortSignal) => AsyncIterable<unknown>;
 
+/** A caller aborts with this reason if the called member is silent or has no leader. The next call then avoids that member. */
+export const memberFailed = new Error('the member of the other region has failed');
+
 /** Connections to other regions. Messages are values that JSON can express. */
 export interface RegionNetwork {
   /**

@@ -1,10 +1,8 @@
-import { MalformedBytes } from '@env-cli/support';
-
 import { serveGossip } from '../gossip.ts';
 import type { LocalRegion } from '../local-region.ts';
 import { type Method, methods, type RequestOf, type ResponseOf } from '../messages.ts';
 import type { Received, RegionHandler } from '../ports.ts';
-import { RegionError } from '../region-error.ts';
+import { requestOf } from '../region-calls.ts';
 import { serveShared } from '../shared/serve-shared.ts';
 import { admitRegion } from './admission.ts';
 import { regionStateOf } from './region-state.ts';
@@ -47,15 +45,11 @@ async function* serve<M extends Method>(
   { peer, body }: Received,
   signal: AbortSignal,
 ): AsyncGenerator<ResponseOf<M>> {
-  const result = servers[method](local, { peer, body: requestOf(method, body) }, signal);
+  const result = servers[method](
+    local,
+    { peer, body: requestOf<unknown>(methods[method].request, body) as RequestOf<M> },
+    signal,
+  );
   if (Symbol.asyncIterator in result) yield* result;
   else yield await result;
-}
-
-function requestOf<M extends Method>(method: M, body: unknown): RequestOf<M> {
-  try {
-    return methods[method].request(body) as RequestOf<M>;
-  } catch (error) {
-    throw error instanceof MalformedBytes ? new RegionError('rejected', `the request has ${error.message}`) : error;
-  }
 }

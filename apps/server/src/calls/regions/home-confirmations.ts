@@ -1,12 +1,19 @@
 import { setTimeout } from 'node:timers/promises';
 
-import { admitRegion, destinationOf, envelopeOf, type LocalRegion, type Received } from '@env-cli/federation';
+import {
+  admitRegion,
+  destinationOf,
+  envelopeOf,
+  exchange,
+  type LocalRegion,
+  type Received,
+  requestOf,
+} from '@env-cli/federation';
 import { readProgress } from '@env-cli/keyspace';
 import { type Copy, type Federation, idShape, placedById, type Region, regionLimits, shape } from '@env-cli/regions';
 
 import type { MonotonicMs } from '../../member/member.ts';
 import { regionWaitMsMax } from '../reads/known-federation.ts';
-import { exchange, requestOf } from './region-exchange.ts';
 import type { MemberRegion } from './region.ts';
 
 const { list, natural, object } = shape;

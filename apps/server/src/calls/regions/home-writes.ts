@@ -1,4 +1,5 @@
 import { limitsOf, replayOf } from '@env-cli/environments';
+import { requestOf } from '@env-cli/federation';
 import { isSessionOpen, readSession } from '@env-cli/keyspace';
 import type { WriteRequest } from '@env-cli/wire';
 
@@ -12,7 +13,6 @@ import type { KnownFederation } from '../reads/known-federation.ts';
 import { MarkSearch } from './mark-search.ts';
 import { requireHomeFor } from './placed-names.ts';
 import type { Hop } from './region-calls.ts';
-import { requestOf } from './region-exchange.ts';
 import { useOwnRevisions } from './write-revisions.ts';
 import { writeDetailsShape, writtenNames } from './write-route.ts';
 
@@ -20,11 +20,11 @@ import { writeDetailsShape, writtenNames } from './write-route.ts';
 export class HomeWrites {
   readonly #known: KnownFederation;
   readonly #reads: Reads;
-  readonly #here: Writes;
+  readonly #here: Pick<Writes, 'write' | 'propose'>;
   readonly #search = new MarkSearch();
 
   /** `here` proposes in this region. */
-  constructor(known: KnownFederation, reads: Reads, here: Writes) {
+  constructor(known: KnownFederation, reads: Reads, here: Pick<Writes, 'write' | 'propose'>) {
     this.#known = known;
     this.#reads = reads;
     this.#here = here;

@@ -1,5 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { exchange, memberFailed } from '@env-cli/federation';
 import { ownRegion } from '@env-cli/regions';
 import { Environments, GetRequestSchema, View } from '@env-cli/wire';
 
@@ -15,8 +16,7 @@ import { errorInfoOf, reasonOf } from '../errors/error-reason.ts';
 import type { ForwardedStatus } from '../errors/faults.ts';
 import { forwardedRead } from '../leader-calls.ts';
 import { RegionCalls } from './region-calls.ts';
-import { exchange } from './region-exchange.ts';
-import { memberFailed, REGION_TRANSPORT } from './region.ts';
+import { REGION_TRANSPORT } from './region.ts';
 
 const sessionTtlMs = 60_000;
 let regions: PlacedRegions;

@@ -1,5 +1,5 @@
 import { type DescMessage, type DescMethod, fromBinary, type MessageShape } from '@bufbuild/protobuf';
-import { admitRegion, envelopeOf, type LocalRegion, type Received, RegionError } from '@env-cli/federation';
+import { admitRegion, envelopeOf, exchange, type LocalRegion, type Received, RegionError, requestOf } from '@env-cli/federation';
 import type { Region, RegionIdentity, shape } from '@env-cli/regions';
 import { StatusSchema } from '@env-cli/wire';
 import { status } from '@grpc/grpc-js';
@@ -14,7 +14,6 @@ import type { ForwardedCall } from '../leader-calls.ts';
 import { type Encoded, requestOrRefusal } from '../requests/service-definition.ts';
 import { traceparentOf } from '../tracing/span.ts';
 import { base64Of, callShape, ReceivedCall, replyShape } from './received-call.ts';
-import { exchange, requestOf } from './region-exchange.ts';
 import type { MemberRegion } from './region.ts';
 
 /** Calls of one member that wait for one region, and the bytes of their requests. The rest of a connection stays free for other calls. */

@@ -13,7 +13,7 @@ import { demandsOfWrite } from '../rights/environment-demands.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { type ProposalResult, proposalResultOf } from '../writes/proposal-result.ts';
 import { demandsOfRestores, demandsOfUnseenRestores, restores } from '../writes/restored-secrets.ts';
-import { type WriteCallbacks, Writes } from '../writes/writes.ts';
+import { type WriteCallbacks, writeOne, Writes } from '../writes/writes.ts';
 import { ForwardedWrites, type ForwardingParts } from './forwarded-writes.ts';
 import { HomeSessions } from './home-sessions.ts';
 import { HomeWrites } from './home-writes.ts';
@@ -38,7 +38,6 @@ export class RegionWrites extends Writes {
   readonly atHome: HomeWrites;
   readonly homeSessions: HomeSessions;
   readonly #parts: RegionWriteParts;
-  readonly #here: Writes;
   readonly #forwarded: ForwardedWrites;
   readonly #secretHistory = new SecretHistory();
 
@@ -46,9 +45,8 @@ export class RegionWrites extends Writes {
     const { member, secrets, access, known, reads, calls } = parts;
     super(member, secrets, access);
     this.#parts = parts;
-    this.#here = new Writes(member, secrets, access);
     this.#forwarded = new ForwardedWrites(parts);
-    this.atHome = new HomeWrites(known, reads, this.#here);
+    this.atHome = new HomeWrites(known, reads, { write: this.#writeHere.bind(this), propose: this.propose.bind(this) });
     this.homeSessions = new HomeSessions(calls);
   }
 
@@ -81,10 +79,15 @@ export class RegionWrites extends Writes {
       else route(at);
     }
     if (own.length === 0) return;
-    this.#here.writeAll(context, own.length === requests.length ? requests : own.map((at) => requests[at]!), {
+    super.writeAll(context, own.length === requests.length ? requests : own.map((at) => requests[at]!), {
       done: (at, result) => callbacks.done(own[at]!, result),
       failed: (at, error) => (hasMoved(error) ? route(own[at]!) : callbacks.failed(own[at]!, error)),
     });
+  }
+
+  /** Proposes in this region, without a search for the home. */
+  #writeHere(context: CallContext, request: WriteRequest): Promise<ProposalResult> {
+    return writeOne({ writeAll: (...args) => super.writeAll(...args) }, context, request);
   }
 
   async #route(context: CallContext, request: WriteRequest, kept: KeptSessions): Promise<ProposalResult> {
@@ -102,7 +105,7 @@ export class RegionWrites extends Writes {
           this.#routeIn(snapshot, request),
         );
         try {
-          if (route.kind === 'here') return await this.#here.write({ ...context, trace: null }, { ...request, home: undefined });
+          if (route.kind === 'here') return await this.#writeHere({ ...context, trace: null }, { ...request, home: undefined });
           if (route.kind === 'forward') {
             if (request.session !== undefined) this.homeSessions.note(request.session.sessionId, route.home);
             return await this.#forwarded.write({ context, request, route, untilMs });

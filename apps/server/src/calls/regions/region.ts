@@ -19,9 +19,6 @@ export const REGION = token<MemberRegion | null>('region');
 /** Returns the handler of a method. The handler throws only `RegionError`. */
 export type RegionRouter = (method: string) => RegionHandler;
 
-/** A caller aborts with this reason if the called member is silent or has no leader. The next call then avoids that member. */
-export const memberFailed = new Error('the member of the other region has failed');
-
 /** The connections between this member and other regions. */
 export interface RegionTransport extends RegionNetwork {
   /** What the present certificate of this member proves. */

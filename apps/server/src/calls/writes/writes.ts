@@ -75,15 +75,7 @@ export class Writes {
   }
 
   write(context: CallContext, request: WriteRequest): Promise<ProposalResult> {
-    return new Promise((resolve, reject) => {
-      this.writeAll(context, [request], {
-        done: (_at, done) => {
-          context.trace?.written(request, done);
-          resolve(done);
-        },
-        failed: (_at, error) => reject(error),
-      });
-    });
+    return writeOne(this, context, request);
   }
 
   /**
@@ -308,6 +300,18 @@ export class Writes {
   #settingsOf(tables: ReadTables): ClusterSettings {
     return (this.#settings = { hashKey: this.#secrets.hashKeyIn(tables), limits: limitsOf(tables) });
   }
+}
+
+export function writeOne(writes: Pick<Writes, 'writeAll'>, context: CallContext, request: WriteRequest): Promise<ProposalResult> {
+  return new Promise((resolve, reject) => {
+    writes.writeAll(context, [request], {
+      done: (_at, done) => {
+        context.trace?.written(request, done);
+        resolve(done);
+      },
+      failed: (_at, error) => reject(error),
+    });
+  });
 }
 
 /** The cluster settings for the preparation of commands. */

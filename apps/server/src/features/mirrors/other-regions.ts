@@ -3,11 +3,13 @@ import {
   admitRegion,
   destinationOf,
   envelopeOf,
+  exchange,
   type LocalRegion,
   mayHaveBeenForced,
   orError,
   type Received,
   RegionError,
+  requestOf,
 } from '@env-cli/federation';
 import { custodyLevel, hasRowsIn, homeMirrorsOf, mirrorsCeiling, readMirror } from '@env-cli/mirroring';
 import {
@@ -29,7 +31,6 @@ import {
 import { StuckReason } from '@env-cli/wire';
 
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
-import { exchange, requestOf } from '../../calls/regions/region-exchange.ts';
 import type { MemberRegion } from '../../calls/regions/region.ts';
 import type { StuckMirror } from '../../calls/writes/proposal-result.ts';
 import type { MonotonicMs } from '../../member/member.ts';

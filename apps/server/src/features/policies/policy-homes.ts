@@ -1,5 +1,5 @@
 import { type Policy, PolicySet, problemOfScope } from '@env-cli/environments';
-import { orError, RegionError } from '@env-cli/federation';
+import { orError, RegionError, requestOf } from '@env-cli/federation';
 import type { ReadTables } from '@env-cli/keyspace';
 import {
   boundShape,
@@ -18,7 +18,6 @@ import type { ForwardedCall } from '../../calls/leader-calls.ts';
 import { type KnownFederation, waitEndOf } from '../../calls/reads/known-federation.ts';
 import { homeOf, homeUnreached, requireForwardable, requireRejoined } from '../../calls/regions/placed-names.ts';
 import { type Hop, isLeaderless, type RegionCalls } from '../../calls/regions/region-calls.ts';
-import { requestOf } from '../../calls/regions/region-exchange.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { quickSurvey } from '../regions/status/federation-view.ts';
 

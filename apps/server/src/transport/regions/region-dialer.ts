@@ -1,7 +1,13 @@
 import { setMaxListeners } from 'node:events';
-import { type Destination, type Received, RegionError, type RegionErrorCode, type RegionNetwork } from '@env-cli/federation';
+import {
+  type Destination,
+  memberFailed,
+  type Received,
+  RegionError,
+  type RegionErrorCode,
+  type RegionNetwork,
+} from '@env-cli/federation';
 import { isInside, regionLimits } from '@env-cli/regions';
-import { memberFailed } from '../../calls/regions/region.ts';
 import { frameOf } from './frames.ts';
 import { type Dial, RegionConnection } from './region-connection.ts';
 

@@ -1,4 +1,5 @@
 import { create, fromBinary, type MessageShape } from '@bufbuild/protobuf';
+import { requestOf } from '@env-cli/federation';
 import { type Federation, type Placed, placedAt, selects, shape } from '@env-cli/regions';
 import {
   anyHome,
@@ -24,7 +25,6 @@ import { issuerOf, type Snapshot } from '../../../calls/reads/snapshot.ts';
 import { visiblePlacements } from '../../../calls/regions/copy-read.ts';
 import { isServedElsewhere, isWider } from '../../../calls/regions/placed-names.ts';
 import { type Hop, pathOf } from '../../../calls/regions/region-calls.ts';
-import { requestOf } from '../../../calls/regions/region-exchange.ts';
 import { withheldBy } from '../../../calls/regions/withheld-rights.ts';
 import { namespaceOf } from '../../../calls/requests/requested-names.ts';
 import { homeWithoutPlacement, type Selection } from '../../../calls/requests/selection.ts';

@@ -3,10 +3,12 @@ import {
   admitRegion,
   destinationOf,
   envelopeOf,
+  exchange,
   type Freshness,
   type LocalRegion,
   type Received,
   RegionError,
+  requestOf,
 } from '@env-cli/federation';
 import { readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import {
@@ -30,7 +32,6 @@ import {
 
 import { regionWaitMsMax } from '../../../../calls/reads/known-federation.ts';
 import { barrierOf } from '../../../../calls/regions/placed-names.ts';
-import { exchange, requestOf } from '../../../../calls/regions/region-exchange.ts';
 import type { MemberRegion } from '../../../../calls/regions/region.ts';
 import type { Member } from '../../../../member/member.ts';
 

@@ -1,5 +1,6 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import { SecretHistory } from '@env-cli/environments';
+import { requestOf } from '@env-cli/federation';
 import type { ChangeReader } from '@env-cli/keyspace';
 import { ownRegion, regionNumbered } from '@env-cli/regions';
 import { ChangeSchema, Environments, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
@@ -9,7 +10,6 @@ import type { CallContext } from '../../../../calls/admission/call-context.ts';
 import { invalid } from '../../../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../../../calls/leader-calls.ts';
 import { type Hop, pathOf } from '../../../../calls/regions/region-calls.ts';
-import { requestOf } from '../../../../calls/regions/region-exchange.ts';
 import type { MemberRegion } from '../../../../calls/regions/region.ts';
 import { withheldBy } from '../../../../calls/regions/withheld-rights.ts';
 import type { Encoded } from '../../../../calls/requests/service-definition.ts';
