@@ -4,6 +4,7 @@ import {
   clusterReasons,
   type ErrorInfo,
   ErrorInfoSchema,
+  homeOfferedBy,
   httpReasons,
   type Status,
   statusNames,
@@ -62,13 +63,6 @@ export function deadlinePassed(): Failure {
   return new Failure(create(StatusSchema, { code: statusNames.indexOf('DEADLINE_EXCEEDED'), message: 'Deadline exceeded' }));
 }
 
-/** Returns the region to which a member offers to forward a refused read. Throws any other error again. */
-function offeredHome(error: unknown): string | undefined {
-  const info = error instanceof Failure ? error.info : undefined;
-  if (info?.reason !== 'NOT_HOME' || info.metadata['forwards'] !== 'true') throw error;
-  return info.metadata['home'];
-}
-
 /** The offers that one read follows: the home, and then the copies of a slot whose home is lost. */
 const offersMax = 4;
 
@@ -78,8 +72,9 @@ export async function followingOffers<T>(read: (home: string | undefined) => Pro
     try {
       return await read(home);
     } catch (error) {
-      if (offers === offersMax) throw error;
-      home = offeredHome(error);
+      const info = error instanceof Failure ? error.info : undefined;
+      home = info && homeOfferedBy(info.reason, info.metadata);
+      if (home === undefined || offers === offersMax) throw error;
     }
   }
 }

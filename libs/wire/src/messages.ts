@@ -9,4 +9,5 @@ export * from './gen/envcli/v1/policies_pb.ts';
 export * from './gen/envcli/v1/regions_pb.ts';
 export * from './gen/envcli/v1/sessions_pb.ts';
 export { ErrorInfoSchema } from './gen/google/rpc/error_details_pb.ts';
+export { homeOfferedBy } from './home-offer.ts';
 export { type Reason, reasonTable } from './reasons.ts';

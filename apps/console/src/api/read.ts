@@ -1,5 +1,5 @@
 import type { CallOptions } from '@connectrpc/connect';
-import { Consistency } from '@env-cli/wire/messages';
+import { Consistency, homeOfferedBy } from '@env-cli/wire/messages';
 
 import { lastIdentity } from './identity.ts';
 import { isTemporary, problemOf } from './problem.ts';
@@ -32,8 +32,8 @@ export async function read<Response>(
     return await attempt(lacksLeader);
   } catch (error) {
     const { reason, metadata } = problemOf(error);
-    if (reason === 'NOT_HOME' && metadata['forwards'] === 'true' && home === '' && metadata['home'])
-      return await read(call, metadata['home']);
+    const offered = homeOfferedBy(reason, metadata);
+    if (offered && home === '') return await read(call, offered);
     if (isTemporary(error) && !lacksLeader) return await attempt(true);
     throw error;
   }

@@ -6,7 +6,6 @@ import { EnvCliError } from '../errors/error.ts';
 import { remedyOf } from '../errors/grpc-errors.ts';
 import { parseAddresses } from '../connection/address.ts';
 import type { Members } from '../connection/members.ts';
-import { offeredHome } from './home.ts';
 import type { CallOptions, Consistency, ReadOptions } from './options.ts';
 import type { ResponseWithHeader, ResponseByKind } from '../pipeline/pending-call.ts';
 import type { CallKind } from '../pipeline/pipeline-codec.ts';
@@ -72,7 +71,7 @@ export class Calls {
     try {
       return await attempt(this.#readWith(options, clientToken));
     } catch (error) {
-      const home = options.home === undefined && (options.revision ?? 0) === 0 ? offeredHome(error as EnvCliError) : undefined;
+      const home = options.home === undefined && (options.revision ?? 0) === 0 ? (error as EnvCliError).offeredHome : undefined;
       if (home !== undefined && mayForward(error as EnvCliError))
         return await atHome(home, (name) => attempt(this.#readWith({ ...options, home: name }, clientToken)));
       if (clientToken === '' || remedyOf(error as EnvCliError) !== 'without-token') throw error;
@@ -185,7 +184,7 @@ async function atHome<T>(home: string, attempt: (home: string) => Promise<T>, mo
   try {
     return await attempt(home);
   } catch (error) {
-    const next = offeredHome(error as EnvCliError) ?? home;
+    const next = (error as EnvCliError).offeredHome ?? home;
     if (next === home || movesLeft === 0) throw error;
     return await atHome(next, attempt, movesLeft - 1);
   }

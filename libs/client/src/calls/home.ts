@@ -2,7 +2,5 @@ import type { EnvCliError } from '../errors/error.ts';
 
 /** The home to which a region forwards a call that it has refused, if the next attempt names it. Otherwise undefined. */
 export function offeredHome(error: EnvCliError): string | undefined {
-  return error.reason === 'NOT_HOME' && error.details.metadata['forwards'] === 'true'
-    ? error.details.metadata['home']
-    : undefined;
+  return error.offeredHome;
 }

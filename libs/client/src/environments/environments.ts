@@ -14,7 +14,6 @@ import {
 
 import { wireReadOptions, type Calls } from '../calls/calls.ts';
 import { headerOf, type Header } from '../calls/header.ts';
-import { offeredHome } from '../calls/home.ts';
 import { Listing } from '../calls/listing.ts';
 import { wireViews, type CallOptions, type ReadOptions, type WriteOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
@@ -99,7 +98,7 @@ export class Environments {
     try {
       return await this.#readParts(names, options);
     } catch (error) {
-      if (offeredHome(error as EnvCliError) !== anyHome || !maySpan(options)) throw error;
+      if ((error as EnvCliError).offeredHome !== anyHome || !maySpan(options)) throw error;
       return await this.#readParts(names, { ...options, home: anyHome });
     }
   }

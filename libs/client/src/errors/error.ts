@@ -1,4 +1,4 @@
-import { reasonTable, type Reason, type StatusName } from '@env-cli/wire';
+import { homeOfferedBy, reasonTable, type Reason, type StatusName } from '@env-cli/wire';
 
 /** Structured details of an error. Never contains the value of a secret. */
 export interface ErrorDetails {
@@ -47,5 +47,10 @@ export class EnvCliError extends Error {
     this.details = options.details ?? noDetails;
     this.next = options.next ?? entry.next;
     this.outcomeUnknown = options.outcomeUnknown ?? false;
+  }
+
+  /** After `NOT_HOME`: the value of the option `home` with which the region forwards the call. Otherwise undefined. */
+  get offeredHome(): string | undefined {
+    return homeOfferedBy(this.reason, this.details.metadata);
   }
 }

@@ -1,7 +1,6 @@
 import { unreachable } from '@env-cli/support';
 import type { ResponseHeader } from '@env-cli/wire';
 
-import { offeredHome } from '../calls/home.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import { boundsFrom, expiredError, type Bounds } from '../calls/bounds.ts';
 import type { Channel } from '../connection/channel.ts';
@@ -278,7 +277,7 @@ export class Pipeline {
       return false;
     }
     call.lastError = error;
-    const home = offeredHome(error);
+    const home = error.offeredHome;
     if (home !== undefined && call.withHome !== undefined) {
       // The sequence number stays, because an earlier attempt can have reached the home.
       call.request = call.withHome(home);

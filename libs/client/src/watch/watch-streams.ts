@@ -12,7 +12,6 @@ import {
 import { status, type ClientDuplexStream, type ServiceError, type StatusObject } from '@grpc/grpc-js';
 
 import { boundsFrom } from '../calls/bounds.ts';
-import { offeredHome } from '../calls/home.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import type { Channel } from '../connection/channel.ts';
 import { closedError, type Members } from '../connection/members.ts';
@@ -237,7 +236,7 @@ export class WatchStreams implements WatchTransport {
       endStatus === undefined
         ? new EnvCliError({ reason: 'CONNECTION_LOST', message: `${stream.channel.address} ended the watch` })
         : errorOfStatus(endStatus);
-    if (offeredHome(error) === anyHome && watch.answerSpanOffer(resumeToken)) return;
+    if (error.offeredHome === anyHome && watch.answerSpanOffer(resumeToken)) return;
     if (canResume(error)) this.#failures++;
     if (remedyOf(error) === 'elsewhere') this.#members.failed(stream.channel);
     watch.interrupted(error);

@@ -145,8 +145,8 @@ async function write({ invocation, environment, flags, before: first }: EditSess
         };
       } catch (error) {
         // The environment can have changed its region while the editor was open.
-        const { reason, outcomeUnknown, details } = error as EnvCliError;
-        const hasMoved = reason === 'NOT_HOME' && !outcomeUnknown && details.metadata['forwards'] === 'true';
+        const { reason, outcomeUnknown, offeredHome } = error as EnvCliError;
+        const hasMoved = offeredHome !== undefined && !outcomeUnknown;
         if ((reason !== 'CONDITION_FAILED' && !hasMoved) || merges === mergesMax) throw error;
         const current = await readEnvironment(invocation, client, environment, true);
         if (current === null) throw error;
