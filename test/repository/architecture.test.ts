@@ -24,13 +24,14 @@ test('every path of the repository that a page about the design names exists', (
 
 const architecture = readFileSync('docs/ARCHITECTURE.md', 'utf8');
 
-test('docs/ARCHITECTURE.md has a row for every workspace, and marks exactly the libraries that the build keeps pure', () => {
-  const rows = [...architecture.matchAll(/^\| `((?:apps|libs)\/[^`]+)` +\| (_pure_)?/gm)];
+test('docs/ARCHITECTURE.md and libs/README.md list every workspace, and mark exactly the libraries that the build keeps pure', () => {
+  const apps = architecture.match(/(?<=^\| `)apps\/[^`]+/gm) ?? [];
+  const libraries = [...readFileSync('libs/README.md', 'utf8').matchAll(/^- `([^`]+)`( \(_pure_\))?:/gm)];
   const workspaces = globSync('{apps,libs,libs/operator,libs/providers}/*/package.json').map((path) => dirname(path));
-  expect(rows.map(([, folder]) => folder!).toSorted()).toEqual(workspaces.toSorted());
+  expect([...apps, ...libraries.map(([, folder]) => `libs/${folder}`)].toSorted()).toEqual(workspaces.toSorted());
   const pure =
     /^const pure = \[([^\]]+)\]/m.exec(readFileSync('.dependency-cruiser.mjs', 'utf8'))?.[1]?.match(/[\w-]+(?=')/g) ?? [];
-  const marked = rows.filter(([, , mark]) => mark !== undefined).map(([, folder]) => basename(folder!));
+  const marked = libraries.filter(([, , mark]) => mark !== undefined).map(([, folder]) => basename(folder!));
   expect(marked.toSorted()).toEqual(pure.toSorted());
 });
 
