@@ -125,6 +125,21 @@ test('a promotion takes the reviewed state, and an older or recreated source or 
   expect((await cli('promote back/a back/b')).output).toContain('another region');
 });
 
+test('a promotion removes a type without the expiry of the same value, and also an inherited type', async () => {
+  const { environments } = client;
+  const expireTime = new Date('2099-01-01');
+  await environments.create('typed/a', { variables: { A: '1', B: 'auto' } });
+  await environments.create('typed/base', { variables: { B: { value: '2', type: 'number' } } });
+  await environments.create('typed/b', { variables: { A: { value: '1', type: 'number', expireTime } } });
+  await cli('link grant typed/base typed/');
+  await environments.write({ operations: [{ kind: 'set-parents', environment: 'typed/b', parents: ['typed/base'] }] });
+  for (const name of ['A', 'B']) await cli(`promote typed/a typed/b ${name}`);
+  expect((await environments.get('typed/b')).environment.variables).toMatchObject([
+    { value: '1', type: null, expireTime },
+    { value: 'auto', type: null },
+  ]);
+});
+
 const compact = async () => client.cluster.compact((await client.environments.get('old/a')).header.revision);
 
 test('a promotion survives a compaction that kept its earlier state, and otherwise only adds', async () => {

@@ -19,7 +19,8 @@ export {
   withEdits,
 } from './pending-change.ts';
 export { planWrite } from './planned-write.ts';
-export { promotionRecord } from './promotion-record.ts';
+export { promotedState, promotionRecord } from './promotion-record.ts';
+export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';

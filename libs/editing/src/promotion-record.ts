@@ -47,3 +47,23 @@ export function promotionRecord(
     labels: { [sourceLabel]: id, [revisionLabel]: String(source.modifyRevision) },
   };
 }
+
+/** The source as it was written at the revision of a record. Null without a revision, or if that state was compacted or deleted. */
+export async function promotedState<State extends { readonly modifyRevision: number | bigint }>(
+  changedAt: number | null,
+  readAt: (revision: number) => Promise<State>,
+  refusalOf: (error: unknown) => { readonly reason: string | null; readonly metadata: Readonly<Record<string, string>> },
+): Promise<State | null> {
+  for (let revision = changedAt, isFirst = true; revision !== null; isFirst = false) {
+    try {
+      const state = await readAt(revision);
+      return Number(state.modifyRevision) === changedAt ? state : null;
+    } catch (error) {
+      const { reason, metadata } = refusalOf(error);
+      if (!['COMPACTED', 'REVISION_IN_FUTURE', 'ENVIRONMENT_NOT_FOUND'].includes(reason ?? '')) throw error;
+      // A state that was written before the compaction can have lasted beyond it.
+      revision = reason === 'COMPACTED' && isFirst ? Number(metadata['oldest']) : null;
+    }
+  }
+  return null;
+}

@@ -1,6 +1,13 @@
-import { contentOf, hasContent, planPromotion, planSelection, promotionRecord, type PromotionStep } from '@env-cli/editing';
+import {
+  planPromotion,
+  planSelection,
+  promotedState,
+  promotionRecord,
+  type PromotionStep,
+  promotionWrite,
+} from '@env-cli/editing';
 import { encodeUtf8, hexOf, sha256 } from '@env-cli/support';
-import type { Variable } from '@env-cli/wire/messages';
+import type { Environment, Variable } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import { readEnvironments, type Shown } from '../api/environments.ts';
@@ -39,27 +46,18 @@ export async function readPromotion(names: readonly [source: string, target: str
   return {
     from,
     to,
-    earlier: record.revision === null ? null : await variablesAt(from, BigInt(record.revision)),
+    earlier: (await promotedState(record.revision, (revision) => readAt(from, BigInt(revision)), problemOf))?.variables ?? null,
     local: new Set(rules.filter(({ local }) => local).map(({ name }) => name)),
     labels: record.labels,
   };
 }
 
-async function variablesAt(source: Shown, changedAt: bigint, revision = changedAt): Promise<Variable[] | null> {
-  try {
-    const { environment } = await read(
-      (options, call) => api.environments.get({ namespace, name: source.name, options: { ...options, revision } }, call),
-      source.home,
-    );
-    return environment!.modifyRevision === changedAt ? environment!.variables : null;
-  } catch (error) {
-    const { reason, metadata } = problemOf(error);
-    if (!['COMPACTED', 'REVISION_IN_FUTURE', 'ENVIRONMENT_NOT_FOUND'].includes(reason ?? '')) throw error;
-    // A state that was written before the compaction can have lasted beyond it.
-    return reason === 'COMPACTED' && revision === changedAt
-      ? await variablesAt(source, changedAt, BigInt(metadata['oldest']!))
-      : null;
-  }
+async function readAt({ name, home }: Shown, revision: bigint): Promise<Environment> {
+  const { environment } = await read(
+    (options, call) => api.environments.get({ namespace, name, options: { ...options, revision } }, call),
+    home,
+  );
+  return environment!;
 }
 
 /** `chosen` is null for all changes since the last promotion. */
@@ -72,20 +70,14 @@ export function stepsOf({ from, to, earlier, local }: Promotion, chosen: readonl
 
 /** Reveals the chosen secrets. A promotion of chosen variables is not recorded in the labels. */
 export async function promotionActions(promotion: Promotion, chosen: readonly string[] | null): Promise<ActionInit[]> {
-  const steps = stepsOf(promotion, chosen);
-  const updates = steps
-    .filter((step) => step.kind === 'set')
-    .map(async ({ name, variable }) => {
-      const full = hasContent(contentOf(variable)) ? variable : await readRevealed(promotion.from.name, name);
-      if (full.modifyRevision !== variable.modifyRevision)
-        throw new Error(`${name} has changed in the source. Open this dialog again.`);
-      const { template, type, comment, expireTime } = variable;
-      const content = template ? { template: full.template!.text! } : { value: full.value!, type };
-      return { name, ...content, comment, expireTime, ...((template ?? variable).secret && { secret: true }) };
-    });
+  const { unset, set } = await promotionWrite(stepsOf(promotion, chosen), async ({ name, modifyRevision }) => {
+    const full = await readRevealed(promotion.from.name, name);
+    if (full.modifyRevision !== modifyRevision) throw new Error(`${name} has changed in the source. Open this dialog again.`);
+    return full;
+  });
   return [
-    { case: 'unset', value: { names: steps.filter(({ kind }) => kind === 'delete').map(({ name }) => name) } },
-    { case: 'set', value: { variables: await Promise.all(updates) } },
+    { case: 'unset', value: { names: unset } },
+    { case: 'set', value: { variables: set } },
     { case: 'label', value: { set: chosen === null ? promotion.labels : {} } },
   ];
 }

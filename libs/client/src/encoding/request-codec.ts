@@ -238,6 +238,7 @@ function update(name: string, given: Exclude<Updates[string], string>): void {
   writer.string(2, value);
   if (secret !== undefined) writer.presentUint(3, secret ? 1 : 0);
   if (type !== undefined) writer.presentUint(4, wireTypes[type]);
+  else if ('removesType' in given) writer.presentUint(4, 0);
   if (comment !== undefined) writer.presentString(5, comment);
   if (isSealed) writer.presentString(6, sealed);
   if (isKept) writer.uint(7, 1);

@@ -10,6 +10,8 @@ export interface VariableUpdate {
   readonly value: string;
   readonly secret?: boolean;
   readonly type?: VariableType;
+  /** @internal */
+  readonly removesType?: true;
   /** At most 4 KiB in UTF-8. */
   readonly comment?: string;
   /** When the value expires. Null removes the expiry. If omitted, it stays until the value changes. Needs feature level 4. */

@@ -124,7 +124,7 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
  * `wasSecret`: whether the target has a secret with this name. Only then does the update remove the secret mark explicitly. The cluster stores
  * such a value unencrypted.
  */
-export function updateOf(
+function updateOf(
   environment: Environment,
   { name, value, secret, type, comment, template, expireTime }: Variable,
   wasSecret: boolean,

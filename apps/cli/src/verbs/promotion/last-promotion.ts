@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
-import { promotionRecord } from '@env-cli/editing';
+import { promotedState, promotionRecord } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
 
@@ -16,7 +16,12 @@ export async function lastPromotion(client: Client, source: Environment, target:
   const region = source.home ?? (await regionOf(client));
   const record = promotionRecord({ ...source, region }, target, (content) => createHash('sha256').update(content).digest('hex'));
   if (record.kind === 'refused') throw refusedError(record.message);
-  return { earlier: record.revision === null ? null : await stateAt(client, source, record.revision), labels: record.labels };
+  const earlier = await promotedState(
+    record.revision,
+    async (revision) => (await client.environments.get(source.name, { revision, home: source.home ?? false })).environment,
+    (error) => ({ reason: (error as EnvCliError).reason, ...(error as EnvCliError).details }),
+  );
+  return { earlier, labels: record.labels };
 }
 
 async function regionOf({ regions }: Client): Promise<string> {
@@ -25,24 +30,5 @@ async function regionOf({ regions }: Client): Promise<string> {
   } catch (error) {
     if ((error as EnvCliError).code === 'UNIMPLEMENTED') return '';
     throw error;
-  }
-}
-
-async function stateAt(
-  client: Client,
-  source: Environment,
-  changedAt: number,
-  revision = changedAt,
-): Promise<Environment | null> {
-  try {
-    const { environment } = await client.environments.get(source.name, { revision, home: source.home ?? false });
-    return environment.modifyRevision === changedAt ? environment : null;
-  } catch (error) {
-    const { reason, details } = error as EnvCliError;
-    if (!['COMPACTED', 'REVISION_IN_FUTURE', 'ENVIRONMENT_NOT_FOUND'].includes(reason)) throw error;
-    // A state that was written before the compaction can have lasted beyond it.
-    return reason === 'COMPACTED' && revision === changedAt
-      ? await stateAt(client, source, changedAt, Number(details.metadata['oldest']))
-      : null;
   }
 }

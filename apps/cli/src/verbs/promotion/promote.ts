@@ -1,15 +1,15 @@
-import type { Client, EnvCliError, Environment, Operation, Variable } from '@env-cli/client';
-import { planPromotion, planSelection, type PromotionStep } from '@env-cli/editing';
+import type { Client, EnvCliError, Environment, Operation, Updates, Variable } from '@env-cli/client';
+import { planPromotion, planSelection, type PromotionStep, promotionWrite } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
-import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { variableLine } from '../environments/change-lines.ts';
-import { haveSameParents, readTarget, updateOf } from '../environments/copy.ts';
+import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../environments/dry-run.ts';
 import { endWrite, writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
@@ -56,7 +56,7 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
     invocation.attempt = { environment: target, ifRevision: flags.ifRevision ?? to?.modifyRevision };
     const response = await client.environments.write(
       {
-        operations: operationsOf(target, plan),
+        operations: await operationsOf(target, plan),
         conditions: [...revisions].map((revision) => ({ kind: 'at-revision', environment: target, revision })),
       },
       {
@@ -127,17 +127,19 @@ async function localNames({ schemas }: Client, environments: readonly string[]):
   return names;
 }
 
-function operationsOf(environment: string, { from, to, last, steps }: Plan): Operation[] {
-  const present = new Map([...byName(to)].filter(([, { origin }]) => origin === undefined));
-  // An update cannot remove the type of a variable, so the variable is removed and set again.
-  const removed = steps.filter(
-    (step) => step.kind === 'delete' || (step.kind === 'set' && step.variable.type === null && present.get(step.name)?.type),
-  );
+async function operationsOf(environment: string, { from, to, last, steps }: Plan): Promise<Operation[]> {
+  const { unset, set } = await promotionWrite(steps, ({ name }) => {
+    throw refusedError(`you have no access to the value of ${name} in ${from.name}. Nothing was written.`);
+  });
   const variables = Object.fromEntries(
-    steps.flatMap((step) => (step.kind === 'set' ? [[step.name, updateOf(from, step.variable, false)]] : [])),
+    set.map(({ name, ...update }): [string, Updates[string]] => {
+      if ('template' in update) return [name, update];
+      const { type, ...rest } = update;
+      return [name, type === null ? { ...rest, removesType: true } : { ...rest, type }];
+    }),
   );
   return [
-    to === null ? { kind: 'create', environment } : { kind: 'unset', environment, names: removed.map(({ name }) => name) },
+    to === null ? { kind: 'create', environment } : { kind: 'unset', environment, names: unset },
     { kind: 'set', environment, variables },
     { kind: 'label', environment, set: last?.labels ?? {} },
   ];
