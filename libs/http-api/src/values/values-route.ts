@@ -1,4 +1,4 @@
-import { FormatError, formatExport } from '@env-cli/formats';
+import { FormatError } from '@env-cli/formats';
 import type { Environment } from '@env-cli/wire';
 
 import type { Backend } from '../backend.ts';
@@ -6,7 +6,7 @@ import { refusal } from '../failure.ts';
 import type { Route } from '../listener/exchange.ts';
 import { EnvironmentReader } from './environment-reader.ts';
 import { Turns } from './turns.ts';
-import { frozenHeader, valuesPath } from './values-contract.ts';
+import { contentTypeOf, stateHeaders, valuesBody, valuesPath } from './values-contract.ts';
 import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
 
 export interface ValuesOptions {
@@ -42,36 +42,23 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
         reading = await reader.read();
       }
       const { environment, etag, revision, bytes } = reading;
-      const headers = {
-        etag,
-        'x-env-cli-revision': String(revision),
-        ...(environment?.links?.frozen === true && { [frozenHeader]: 'true' }),
-      };
+      const headers = { etag, ...stateHeaders(revision, environment?.links?.frozen) };
       if (environment === undefined) return exchange.respond(304, headers);
       const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
       // Escapes can make the text six times as long.
       exchange.hold(Buffer.byteLength(body) - bytes);
-      const isJson = query.variable === null && query.format === 'json';
-      return exchange.respond(
-        200,
-        { ...headers, 'content-type': isJson ? 'application/json' : 'text/plain; charset=utf-8' },
-        body,
-      );
+      return exchange.respond(200, { ...headers, 'content-type': contentTypeOf(query) }, body);
     },
   };
 }
 
 /** A masked secret has no value, and is left out. */
-async function textOf({ variables }: Environment, { variable, format }: ValuesQuery): Promise<string> {
+async function textOf({ variables }: Environment, query: ValuesQuery): Promise<string> {
   const shown = variables.flatMap(({ name, value }) => (value === undefined ? [] : [{ name, value }]));
-  if (variable !== null) {
-    if (shown[0] !== undefined) return shown[0].value;
-    const problem = variables.length === 0 ? 'does not exist. Check its name' : 'is a secret. Remove secrets=omit';
-    throw refusal('VARIABLE_NOT_FOUND', `the variable ${problem}`);
-  }
-  try {
-    return await formatExport(shown, format);
-  } catch (error) {
+  const body = await valuesBody(shown, query).catch((error: unknown) => {
     throw error instanceof FormatError ? refusal('FORMAT_UNFIT', error.message, 422) : error;
-  }
+  });
+  if (body !== null) return body;
+  const problem = variables.length === 0 ? 'does not exist. Check its name' : 'is a secret. Remove secrets=omit';
+  throw refusal('VARIABLE_NOT_FOUND', `the variable ${problem}`);
 }

@@ -51,6 +51,12 @@ test.each([
   ['GET', '/v1/environments/shop%2Fweb?format=shell', 200, "export A='x\ny'"],
   ['GET', `${web}?variable=B`, 404, 'missing-variable'],
   ['GET', `${web}?varaible=A`, 400, 'bad-request'],
+  ['GET', `${web}?variable=A&variable=A`, 400, 'bad-request'],
+  ['GET', `${web}?variable=A&format=json`, 400, 'bad-request'],
+  ['GET', `${web}?secrets=omit`, 400, 'bad-request'],
+  // A member refuses the next two.
+  ['GET', `${web}?variable=`, 404, 'missing-variable'],
+  ['GET', `${web}?variable=A&wait=1&wait=2`, 200, 'x\ny'],
   ['GET', `${web}?format=xml`, 400, 'dotenv, env-file'],
   ['GET', `${web}?format=env-file`, 422, 'A cannot be written'],
   ['GET', '/v1/environments/shop/db', 404, 'not-served'],

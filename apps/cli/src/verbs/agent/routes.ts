@@ -1,13 +1,23 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
-import { exportFormats, FormatError, formatExport } from '@env-cli/formats';
-import { frozenHeader, valuesPath, waitForm, waitMsOf } from '@env-cli/http-api/values-contract';
+import { exportFormats, FormatError } from '@env-cli/formats';
+import {
+  contentTypeOf,
+  environmentNameOf,
+  frozenHeader,
+  selectionOf,
+  stateHeaders,
+  valuesBody,
+  valuesPath,
+  waitForm,
+  waitMsOf,
+} from '@env-cli/http-api/values-contract';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { checkCodeVariables, type CodeVariableRule } from '../run/code-variables.ts';
 import { requestProblem } from './request-guard.ts';
-import { formatNamed, type NoValues, type ServedEnvironment, type ServedPrefix, type Values } from './served.ts';
+import type { NoValues, ServedEnvironment, ServedPrefix, Values } from './served.ts';
 import { pollsMax, type LongPolls } from './long-polls.ts';
 
 /** What one address serves. */
@@ -73,7 +83,7 @@ export async function replyTo(
   const waitMs = waitMsOf(query.get('wait') ?? '0');
   query.delete('wait');
   if (waitMs === null) return errorReply(400, 'bad-request', `?wait= must be ${waitForm}`);
-  const name = path.startsWith(valuesPath) ? path.slice(valuesPath.length).replaceAll(/%2F/gi, '/') : '';
+  const name = environmentNameOf(path);
   const known = (headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
   const { polls } = site;
   for (const untilMs = performance.now() + waitMs; ;) {
@@ -119,35 +129,25 @@ async function valuesReply(
   query: URLSearchParams,
   rule: CodeVariableRule,
 ): Promise<Reply> {
-  const keys = [...query.keys()];
-  const format = formatNamed(query.get('format') ?? 'json');
-  // A misspelt request for one variable must not return all secrets.
-  if (format === undefined || keys.length > 1 || keys.some((key) => key !== 'format' && key !== 'variable'))
+  const selection = selectionOf(query);
+  if (typeof selection === 'string')
     return errorReply(400, 'bad-request', `use either ?variable=NAME or ?format= with one of ${exportFormats.join(', ')}`);
   const headers = {
-    ...(revision === null ? {} : { 'x-env-cli-revision': String(revision) }),
-    ...(frozen === true && { [frozenHeader]: 'true' }),
+    ...stateHeaders(revision, frozen),
+    'content-type': contentTypeOf(selection),
     'x-env-cli-source': source,
     age: String(Math.floor(ageMs / 1000)),
   };
-  const wanted = query.get('variable');
-  if (wanted !== null) {
-    const found = variables.find(({ name }) => name === wanted);
-    return found === undefined
-      ? errorReply(404, 'missing-variable', `there is no variable ${wanted}`)
-      : { status: 200, body: found.value, headers };
-  }
-  let code: ErrorCode = 'code-variables';
+  const { variable, format } = selection;
   try {
-    if (rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule, format);
-    code = 'unfit-format';
-    return {
-      status: 200,
-      body: await formatExport(variables, format),
-      headers: { ...headers, ...(format === 'json' ? json : {}) },
-    };
+    if (variable === null && rule.refuseCodeVariables === true) checkCodeVariables(environment, variables, rule, format);
+    const body = await valuesBody(variables, selection);
+    return body === null
+      ? errorReply(404, 'missing-variable', `there is no variable ${variable}`)
+      : { status: 200, body, headers };
   } catch (error) {
-    if (error instanceof CliError || error instanceof FormatError) return errorReply(422, code, error.message);
+    if (error instanceof FormatError) return errorReply(422, 'unfit-format', error.message);
+    if (error instanceof CliError) return errorReply(422, 'code-variables', error.message);
     throw error;
   }
 }
