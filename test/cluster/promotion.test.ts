@@ -125,7 +125,7 @@ test('a promotion takes the reviewed state, and an older or recreated source or 
   expect((await cli('promote back/a back/b')).output).toContain('another region');
 });
 
-test('a promotion removes a type without the expiry of the same value, and also an inherited type', async () => {
+test('a promotion removes an own or inherited type, and keeps the expiry of an unchanged value', async () => {
   const { environments } = client;
   const expireTime = new Date('2099-01-01');
   await environments.create('typed/a', { variables: { A: '1', B: 'auto' } });

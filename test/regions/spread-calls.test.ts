@@ -202,3 +202,34 @@ test(
   },
   testMsMax,
 );
+
+// This test is the last one, because a delayed copy refuses strong lists of all names.
+test.each([
+  ['a delayed copy', 'delayed/', { delays: [{ region: 'us', ms: 200 }] }, false],
+  ['no copy', 'absent/', { copies: ['eu'] }, true],
+])(
+  'run --watch reads at the home in a region with %s',
+  async (_, prefix, settings, isWatchRefused) => {
+    const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
+    try {
+      await write(eu, `${prefix}a`, 'first');
+      await regions.place(prefix, settings);
+      const running = cli.attempt(
+        'us',
+        `run ${prefix}a --watch --debounce 1ms -- /bin/sh -c 'test $X = last && exit 7; : > ${folder}/$X; exec /bin/sleep 100'`,
+      );
+      for (const [seen, next] of [
+        ['first', 'second'],
+        ['second', 'last'],
+      ] as const) {
+        await until(() => existsSync(join(folder, seen)));
+        await write(eu, `${prefix}a`, next);
+      }
+      const { exitCode, stderr } = await running;
+      expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, isWatchRefused]);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  },
+  testMsMax,
+);

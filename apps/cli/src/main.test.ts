@@ -151,11 +151,13 @@ describe('run --watch', () => {
   let watchStarted: Promise<void>;
 
   beforeEach(() => {
-    [value, revision] = ['1', 9n];
+    [value, revision] = ['1', 8n];
     const begun = Promise.withResolvers<void>();
     watchStarted = begun.promise;
     Object.assign(fakeMember.handlers, {
-      'Environments.Get': () => ({ environment: { name: 'e', variables: [{ name: 'V', value }] } }),
+      'Environments.Get': () => ({
+        environment: { name: 'e', variables: [{ name: 'V', value }], modifyRevision: revision, version: revision },
+      }),
       'Environments.Watch': () => ({
         responses: [{ event: { case: 'started', value: { startRevision: 9n } }, revision: 8n, resumeToken: 'r' }],
         begun: (more: typeof notifyWatch) => {
@@ -173,10 +175,12 @@ describe('run --watch', () => {
     Object.assign(fakeMember.handlers, before);
   });
 
-  function change(to: string): void {
+  function change(to: string, kind = ChangeKind.UPDATED): void {
     value = to;
     revision += 1n;
-    const changes = [{ revision, environment: 'e', kind: ChangeKind.UPDATED }];
+    const changes = [
+      { revision, environment: 'e', kind, version: revision, variables: [{ name: 'V', after: { name: 'V', value } }] },
+    ];
     notifyWatch({ event: { case: 'changes', value: { changes } }, revision, resumeToken: `r${revision}` });
   }
 
@@ -193,7 +197,13 @@ describe('run --watch', () => {
     expect([first, second, isAlive(Number(pid))]).toEqual(['1', '2', false]);
     ran.kill('SIGTERM');
     expect((await once(ran, 'exit'))[0]).toBe(5);
-    expect(await stderr).toBe('env-cli: e has changed (revision 14): restarting the command\n');
+    expect(await stderr).toBe('env-cli: e has changed (revision 10): restarting the command\n');
+  });
+
+  test('run without --watch makes one call', async () => {
+    const earlier = fakeMember.requests.length;
+    expect((await ended(start('run', 'e', '--', process.execPath, '--version'))).code).toBe(0);
+    expect(fakeMember.requests.slice(earlier)).toMatchObject([{ method: 'Environments.Get' }]);
   });
 
   test('run --watch kills a command that does not end within the grace period', async () => {
@@ -250,7 +260,7 @@ describe('run --watch', () => {
     await watchStarted;
     fakeMember.handlers['Environments.Get'] = () =>
       new FakeRefusal('NOT_FOUND', 'ENVIRONMENT_NOT_FOUND', 'there is no environment e', { environment: 'e' });
-    change('');
+    change('', ChangeKind.DELETED);
     let output = '';
     for await (const part of ran.stderr) {
       output += String(part);

@@ -1,17 +1,22 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 
+import type { Environment } from '../environments/environment.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { LiveFollower } from './live-follower.ts';
+import type { Handover } from './live-options.ts';
 
 afterEach(() => void jest.useRealTimers());
 
 function ignore(): void {}
 
-test.each(['ACCESS_DENIED', 'TOKEN_REJECTED', 'IDENTITY_BLOCKED'] as const)('a follower pauses 30 s after %s', async (reason) => {
-  jest.useFakeTimers();
-  const refuse = jest.fn((): never => {
+/** The seconds at which a follower calls a cluster that refuses it. */
+async function attemptsS(reason: EnvCliError['reason'], handover?: Handover): Promise<number[]> {
+  jest.useFakeTimers({ now: 0 });
+  const attempts: number[] = [];
+  const refuse = (): never => {
+    attempts.push(Date.now() / 1000);
     throw new EnvCliError({ reason, message: 'refused' });
-  });
+  };
   const stop = new AbortController();
   const ended = new LiveFollower({
     services: {
@@ -20,7 +25,7 @@ test.each(['ACCESS_DENIED', 'TOKEN_REJECTED', 'IDENTITY_BLOCKED'] as const)('a f
       random: () => 1,
       hasIssuedToken: () => false,
     },
-    target: { name: 'a', namespace: 'default', view: 'full', consistency: 'strong', token: undefined },
+    target: { name: 'a', namespace: 'default', view: 'full', consistency: 'strong', token: undefined, handover },
     listener: {
       hasValues: () => true,
       onState: ignore,
@@ -31,8 +36,19 @@ test.each(['ACCESS_DENIED', 'TOKEN_REJECTED', 'IDENTITY_BLOCKED'] as const)('a f
     },
     signal: stop.signal,
   }).run();
-  await jest.advanceTimersByTimeAsync(59_000);
+  await jest.advanceTimersByTimeAsync(95_000);
   stop.abort();
   await ended;
-  expect(refuse).toHaveBeenCalledTimes(2);
+  return attempts;
+}
+
+const denials = ['ACCESS_DENIED', 'TOKEN_REJECTED', 'IDENTITY_BLOCKED'] as const;
+
+test.each(denials)('a follower pauses 30 s after %s', async (reason) => {
+  expect(await attemptsS(reason)).toEqual([0, 30, 60, 90]);
+});
+
+test.each(denials)('after %s, the pause of run --watch doubles up to 30 s', async (reason) => {
+  const handover = { environment: { modifyRevision: 1 } as Environment, firstDeniedPauseMs: 1000 };
+  expect(await attemptsS(reason, handover)).toEqual([0, 1, 3, 7, 15, 31, 61, 91]);
 });

@@ -4,9 +4,11 @@ import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import type { Change } from '../environments/change.ts';
 import type { Environment } from '../environments/environment.ts';
 import type { Environments } from '../environments/environments.ts';
-import { EnvCliError } from '../errors/error.ts';
-import { isTransient, type Watch } from '../watch/watch.ts';
+import type { EnvCliError } from '../errors/error.ts';
+import type { Watch } from '../watch/watch.ts';
 import { applyChange } from './apply-change.ts';
+import { asError, FailureRule, isUnavailable, pause } from './failure-rule.ts';
+import type { Handover } from './live-options.ts';
 
 /** The environment to follow. */
 export interface FollowTarget {
@@ -17,6 +19,7 @@ export interface FollowTarget {
   readonly consistency: Consistency;
   /** Token for the first read. */
   readonly token: string | undefined;
+  readonly handover?: Handover | undefined;
 }
 
 /** Callbacks of a follower. */
@@ -45,34 +48,11 @@ export interface FollowerServices {
 /** After these errors, older revisions and tokens are no longer comparable. */
 const historyResetReasons: ReadonlySet<string> = new Set(['EPOCH_CHANGED', 'TOKEN_AHEAD', 'TOKEN_FOREIGN']);
 
-/** Whether the cluster has refused the client: it lacks the grant, its token was deleted, or its identity is blocked. */
-export function isRevoked({ reason }: EnvCliError): boolean {
-  return reason === 'ACCESS_DENIED' || reason === 'TOKEN_REJECTED' || reason === 'IDENTITY_BLOCKED';
-}
-
-/** Whether the cluster is temporarily not available. */
-export function isUnavailable(error: EnvCliError): boolean {
-  if (isRevoked(error)) return false;
-  return isTransient(error) || error.reason === 'UNREACHABLE' || error.reason === 'TOKEN_UNAVAILABLE';
-}
-
 /** Whether the newest state must be read because the history, or the visible part of it, differs from the expected one. */
 function mustReadAgain({ reason }: EnvCliError): boolean {
   const isMissing = reason === 'COMPACTED' || reason === 'REVISION_IN_FUTURE';
   return isMissing || reason === 'RIGHTS_CHANGED' || historyResetReasons.has(reason);
 }
-
-/**
- * Pause after a denied read, in maximum backoff delays: 30 s by default. The cluster does not report a new grant, and each
- * attempt counts as a denial.
- */
-export const deniedPauses = 15;
-
-/**
- * Time after which a rejected token of an issuer counts as revoked, in maximum backoff delays: 5 minutes by default. A member also
- * rejects a good token while it lacks a new signing key, or while its clock is behind.
- */
-export const rejectedPauses = 150;
 
 /**
  * Follows one environment, and starts again whenever a watch ends. A round starts a watch and reads the environment in the
@@ -87,6 +67,7 @@ export class LiveFollower {
   readonly #target: FollowTarget;
   readonly #listener: FollowerListener;
   readonly #signal: AbortSignal;
+  readonly #rule: FailureRule;
   /** The newest known state; null if there is none or the environment was deleted. */
   #newest: Environment | null = null;
   /** The revision of the newest known change, including deletions. */
@@ -94,8 +75,6 @@ export class LiveFollower {
   #token: string | undefined;
   /** Number of confirmations from the cluster. */
   #confirmations = 0;
-  /** The first rejection of a token since the last confirmation, on the clock of `performance.now()`. */
-  #rejectedAtMs: number | null = null;
 
   constructor(parts: {
     readonly services: FollowerServices;
@@ -109,6 +88,12 @@ export class LiveFollower {
     this.#listener = parts.listener;
     this.#signal = parts.signal;
     this.#token = parts.target.token;
+    const { environment, firstDeniedPauseMs } = parts.target.handover ?? {};
+    this.#rule = new FailureRule(parts.services.backoff, parts.services.hasIssuedToken, firstDeniedPauseMs);
+    // The revisions of another region cannot be compared with those of the watch.
+    if (environment === undefined || environment.home !== undefined) return;
+    this.#newest = environment;
+    this.#lastRevision = environment.modifyRevision;
   }
 
   /** Runs until the signal is aborted. Rejects with CLIENT_CLOSED, and with any permanent error before values are available. */
@@ -127,11 +112,11 @@ export class LiveFollower {
         // The newest state can be read at once. After repeated failures, the follower waits.
         if (mustReadAgain(error) && failures === 1) continue;
         if (isWithdrawn) {
-          await this.#pause(this.#services.backoff.maxMs * deniedPauses);
+          await pause(this.#rule.nextDeniedPauseMs(), this.#signal);
           continue;
         }
       }
-      await this.#backOff(Math.max(1, failures));
+      await pause(backoffMs(Math.max(1, failures), this.#services.backoff, this.#services.random()), this.#signal);
     }
   }
 
@@ -144,17 +129,10 @@ export class LiveFollower {
     if (historyResetReasons.has(error.reason)) this.#resetHistory();
     // The same revision can show more or less than before.
     if (error.reason === 'RIGHTS_CHANGED') this.#lastRevision = 0;
-    const isWithdrawn = isRevoked(error) && !this.#mayPass(error);
+    const isWithdrawn = this.#rule.withdraws(error);
     if (isWithdrawn) this.#deleted(0);
     this.#listener.onUnavailable(error);
     return isWithdrawn;
-  }
-
-  #mayPass({ reason }: EnvCliError): boolean {
-    if (reason !== 'TOKEN_REJECTED' || !this.#services.hasIssuedToken()) return false;
-    const nowMs = performance.now();
-    this.#rejectedAtMs ??= nowMs;
-    return nowMs - this.#rejectedAtMs < this.#services.backoff.maxMs * rejectedPauses;
   }
 
   #resetHistory(): void {
@@ -168,15 +146,27 @@ export class LiveFollower {
   async #followOnce(): Promise<void> {
     const watch = this.#watch();
     try {
-      await this.#followLocally(watch).catch(async (error: unknown) => {
-        if (offeredHome(asError(error)) === undefined || asError(error).details.metadata['copy'] !== 'none') throw error;
-        // The watch is refused too, unless the name is in a spread placement.
-        await watch.started;
-      });
-      if (watch.spansRegions) await this.#followElsewhere(watch);
+      const isForwarded = await this.#followLocally(watch).then(
+        () => false,
+        (error: unknown) => this.#acceptForwarding(watch, asError(error)),
+      );
+      if (isForwarded || watch.spansRegions) await this.#followElsewhere(watch);
     } finally {
       await watch.return();
     }
+  }
+
+  /** Returns whether the home serves the reads even if the watch stays in this region. Throws unless a home can serve them. */
+  async #acceptForwarding(watch: Watch, error: EnvCliError): Promise<boolean> {
+    const followsHome = this.#target.handover !== undefined;
+    const hasCopy = error.details.metadata['copy'] !== 'none';
+    if (offeredHome(error) === undefined || (hasCopy && !followsHome)) throw error;
+    // Without a copy, the watch is refused too, unless the name is in a spread placement.
+    await watch.started.catch(async (refusal: unknown) => {
+      if (followsHome) await this.#readAtHome();
+      throw refusal;
+    });
+    return hasCopy;
   }
 
   async #followLocally(watch: Watch): Promise<void> {
@@ -195,24 +185,28 @@ export class LiveFollower {
 
   /** The revisions of several regions have no order, so each change leads to a strong read. */
   async #followElsewhere(watch: Watch): Promise<void> {
-    const { name, namespace, view } = this.#target;
-    const options = { namespace, view, signal: this.#signal, consistency: 'strong' } as const;
-    const refresh = async (): Promise<void> => {
-      try {
-        const { header, environment } = await this.#services.environments.get(name, options);
-        this.#token = header.token;
-        this.#publish(environment);
-      } catch (error) {
-        if (asError(error).reason !== 'ENVIRONMENT_NOT_FOUND' || !this.#listener.hasValues()) throw error;
-        this.#deleted(0);
-      }
-      this.#lastRevision = 0;
-    };
-    await refresh();
+    await this.#readAtHome();
     this.#onConfirmed();
     for await (const event of watch) {
-      if (event.kind === 'changes' && !event.changes.every((change) => isContainedIn(this.#newest, change))) await refresh();
+      if (event.kind === 'changes' && !event.changes.every((change) => isContainedIn(this.#newest, change)))
+        await this.#readAtHome();
       this.#onConfirmed();
+    }
+  }
+
+  /** Counts as no confirmation, so that the backoff grows while the watch is refused. */
+  async #readAtHome(): Promise<void> {
+    const { name, namespace, view } = this.#target;
+    const options = { namespace, view, signal: this.#signal, consistency: 'strong' } as const;
+    try {
+      const { header, environment } = await this.#services.environments.get(name, options);
+      this.#token = header.token;
+      this.#newest = environment;
+      this.#lastRevision = 0;
+      this.#listener.onState(environment);
+    } catch (error) {
+      if (asError(error).reason !== 'ENVIRONMENT_NOT_FOUND' || !this.#listener.hasValues()) throw error;
+      this.#deleted(0);
     }
   }
 
@@ -264,7 +258,7 @@ export class LiveFollower {
   }
 
   #onConfirmed(): void {
-    this.#rejectedAtMs = null;
+    this.#rule.onConfirmed();
     this.#confirmations++;
     this.#listener.onConfirmed();
   }
@@ -318,31 +312,8 @@ export class LiveFollower {
       this.#signal.removeEventListener('abort', abort);
     }
   }
-
-  #backOff(failures: number): Promise<void> {
-    const { backoff, random } = this.#services;
-    return this.#pause(backoffMs(failures, backoff, random()));
-  }
-
-  #pause(durationMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        this.#signal.removeEventListener('abort', end);
-        resolve();
-      };
-      const timer = setTimeout(end, durationMs);
-      this.#signal.addEventListener('abort', end, { once: true });
-    });
-  }
 }
 
 function isContainedIn(environment: Environment | null, { region, revision }: Change): boolean {
   return environment !== null && environment.home === region && environment.modifyRevision >= revision;
-}
-
-/** Any other error is a bug of the client. */
-export function asError(error: unknown): EnvCliError {
-  if (error instanceof EnvCliError) return error;
-  return new EnvCliError({ reason: 'INTERNAL', message: 'the client has a bug', cause: error });
 }

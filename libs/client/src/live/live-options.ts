@@ -50,6 +50,18 @@ export interface LiveOptions extends CallOptions {
   readonly timeoutMs?: number;
   /** Closes the live environment. */
   readonly signal?: AbortSignal;
+  /** @internal */
+  readonly handover?: Handover;
+}
+
+/**
+ * Continues a read of `env-cli run`. The live environment is ready at once, so no refusal ends it. Like that read, it lets the region
+ * forward reads to the home.
+ */
+export interface Handover {
+  readonly environment: Environment;
+  /** Pause after the first denial. It doubles up to the usual pause. */
+  readonly firstDeniedPauseMs: number;
 }
 
 /** Options with a schema, which defines the types of the values. */

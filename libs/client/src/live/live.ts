@@ -6,7 +6,8 @@ import { EnvCliError, noDetails } from '../errors/error.ts';
 import { changedNames } from './apply-change.ts';
 import { LiveCache } from './cache/live-cache.ts';
 import type { Cached } from './cache/cache-file.ts';
-import { asError, isRevoked, isUnavailable, type FollowerListener, type FollowTarget } from './live-follower.ts';
+import { asError, isRevoked, isUnavailable } from './failure-rule.ts';
+import type { FollowerListener, FollowTarget } from './live-follower.ts';
 import type { LiveChange, LiveOptions, LiveSource, LiveStatus } from './live-options.ts';
 import { LiveReader } from './live-reader.ts';
 import { describeProblems, parseVariables, type StandardSchema, type VariableParsers, type VariableProblem } from './schema.ts';
@@ -55,6 +56,12 @@ interface State<T> {
 export class Live<T> implements AsyncIterable<LiveChange<T>> {
   /** The name of the environment. */
   readonly name: string;
+  /**
+   * Called after each confirmation and each failure.
+   *
+   * @internal
+   */
+  onStatus: (() => void) | null = null;
   readonly #services: LiveServices;
   readonly #setup: LiveSetup;
   readonly #ready = deferred<this>();
@@ -83,6 +90,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     // A caller that does not use `ready` can read the error from `status`.
     this.#ready.promise.catch(() => undefined);
     void this.#run(boundsFrom(setup.timeoutMs, setup.signal));
+    if (setup.handover !== undefined) this.#onState(setup.handover.environment);
   }
 
   /**
@@ -189,10 +197,10 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
   }
 
   #follow(): Promise<void> {
-    const { namespace, view = 'full', consistency, token } = this.#setup;
+    const { namespace, view = 'full', consistency, token, handover } = this.#setup;
     return this.#services.follow(
       {
-        target: { name: this.name, namespace, view, consistency, token },
+        target: { name: this.name, namespace, view, consistency, token, handover },
         signal: this.#abort.signal,
         listener: {
           hasValues: () => this.#current !== null,
@@ -311,6 +319,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     if (this.#isEnded() || this.#current === null) return;
     this.#state = 'following';
     if (this.#problem?.reason !== 'VARIABLES_INVALID') this.#problem = null;
+    this.onStatus?.();
   }
 
   #onUnavailable(error: EnvCliError): void {
@@ -318,6 +327,7 @@ export class Live<T> implements AsyncIterable<LiveChange<T>> {
     this.#problem = error;
     if (this.#current !== null) this.#state = 'away';
     else if (isUnavailable(error)) this.#useCache();
+    this.onStatus?.();
   }
 
   /** Writes the current state to the cache file if the cluster has confirmed it. */

@@ -1,5 +1,5 @@
 import { EnvCliError, noDetails } from '../errors/error.ts';
-import { isRevoked, isUnavailable } from '../live/live-follower.ts';
+import { isRevoked, isUnavailable } from '../live/failure-rule.ts';
 import type { Scope } from './region-link.ts';
 
 /** `names`: the region cannot serve this call. `region`: it is not healthy. `final`: no other region may get the call. */

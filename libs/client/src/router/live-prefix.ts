@@ -3,7 +3,7 @@ import type { Environment } from '../environments/environment.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import { keyOf } from '../live/cache/cache-key.ts';
 import { DeviceClock } from '../live/cache/device-clock.ts';
-import { asError } from '../live/live-follower.ts';
+import { asError } from '../live/failure-rule.ts';
 import type { LiveCacheOptions, LiveSource } from '../live/live-options.ts';
 import { PrefixJournal, type JournalState } from './prefix-journal.ts';
 import type { Scope } from './region-link.ts';

@@ -2,7 +2,7 @@ import type { ReadOptions, WriteOptions } from '../calls/options.ts';
 import type { WriteAnswer } from '../environments/environment-calls.ts';
 import type { Environments } from '../environments/environments.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { asError } from '../live/live-follower.ts';
+import { asError } from '../live/failure-rule.ts';
 import type { Scope, Shown } from './region-link.ts';
 import { optionsOf, type Attempt, type Routing } from './routing.ts';
 

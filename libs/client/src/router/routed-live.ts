@@ -1,6 +1,6 @@
 import { EnvCliError } from '../errors/error.ts';
 import { unknownClusterId } from '../live/cache/cache-file.ts';
-import { isUnavailable } from '../live/live-follower.ts';
+import { isUnavailable } from '../live/failure-rule.ts';
 import type { LiveServices } from '../live/live.ts';
 import type { Scope } from './region-link.ts';
 import type { Routing } from './routing.ts';

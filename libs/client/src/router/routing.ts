@@ -1,7 +1,7 @@
 import { boundsFrom, type Bounds } from '../calls/bounds.ts';
 import type { Consistency } from '../calls/options.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { asError } from '../live/live-follower.ts';
+import { asError } from '../live/failure-rule.ts';
 import { errorOfAll, failureOf, notPlaced } from './failures.ts';
 import type { Location, RegionLink, Scope, Shown } from './region-link.ts';
 import { RegionOrder } from './region-order.ts';

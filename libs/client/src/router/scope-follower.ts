@@ -1,10 +1,8 @@
-import { setTimeout } from 'node:timers/promises';
-
 import { boundsFrom, type Bounds } from '../calls/bounds.ts';
 import type { Consistency, View } from '../calls/options.ts';
 import type { Environment } from '../environments/environment.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { asError, deniedPauses, isRevoked, rejectedPauses } from '../live/live-follower.ts';
+import { asError, deniedPauses, FailureRule, isRevoked, pause } from '../live/failure-rule.ts';
 import type { Watch } from '../watch/watch.ts';
 import type { RegionLink, Scope } from './region-link.ts';
 import { optionsOf, type Attempt, type Routing } from './routing.ts';
@@ -46,14 +44,15 @@ export class ScopeFollower {
   readonly #scope: Scope;
   readonly #setup: FollowerSetup;
   readonly #parts: RegionLink['client']['parts'];
+  readonly #rule: FailureRule;
   #failures = 0;
-  #rejectedAtMs: number | null = null;
 
   constructor(routing: Routing, scope: Scope, setup: FollowerSetup) {
     this.#routing = routing;
     this.#scope = scope;
     this.#setup = setup;
     this.#parts = routing.links[0]!.client.parts;
+    this.#rule = new FailureRule(this.#parts.backoff, () => routing.links.some(({ client }) => client.parts.hasIssuedToken()));
   }
 
   /** Runs until the signal aborts. */
@@ -63,20 +62,16 @@ export class ScopeFollower {
       const error = await this.#round().then(() => null, asError);
       if (error === null || signal.aborted) return;
       if (error.reason === 'CLIENT_CLOSED') throw error;
-      const isWithdrawn = this.#isWithdrawal(error);
+      const isWithdrawn = this.#rule.withdraws(error);
       if (isWithdrawn) this.environments.clear();
       if (error.reason !== 'RIGHTS_CHANGED') onFailure(error, isWithdrawn);
-      // The whole pause is random, because all devices lose a region at the same moment.
-      const pauses = isWithdrawn ? deniedPauses : Math.random() * Math.min(deniedPauses, 2 ** this.#failures++);
-      await setTimeout(Math.min(pauses * this.#parts.backoff.maxMs, 2 ** 31 - 1), undefined, { signal }).catch(() => undefined);
+      await pause(isWithdrawn ? this.#rule.nextDeniedPauseMs() : this.#nextBackoffMs(), signal);
     }
   }
 
-  #isWithdrawal(error: EnvCliError): boolean {
-    if (error.reason !== 'TOKEN_REJECTED' || !this.#routing.links.some(({ client }) => client.parts.hasIssuedToken()))
-      return isRevoked(error);
-    this.#rejectedAtMs ??= performance.now();
-    return performance.now() - this.#rejectedAtMs >= this.#parts.backoff.maxMs * rejectedPauses;
+  /** The whole pause is random, because all devices lose a region at the same moment. */
+  #nextBackoffMs(): number {
+    return Math.random() * Math.min(deniedPauses, 2 ** this.#failures++) * this.#parts.backoff.maxMs;
   }
 
   async #round(): Promise<void> {
@@ -117,7 +112,7 @@ export class ScopeFollower {
     try {
       await watch.started;
       await this.#read(attempt, isPrefix ? null : [name], watch.spansRegions);
-      this.#rejectedAtMs = null;
+      this.#rule.onConfirmed();
       this.#setup.onConfirmed();
       return watch;
     } catch (error) {

@@ -1,9 +1,7 @@
 import { rm } from 'node:fs/promises';
-import { setTimeout } from 'node:timers/promises';
 
 import type { Live, LiveCacheOptions } from '@env-cli/client';
 
-import { requireRevealed } from '../../formats/require-revealed.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { formatAge } from '../../output/text.ts';
@@ -11,11 +9,9 @@ import { credentialsOf, noteIgnoredToken } from '../../settings/credentials.ts';
 import { readLogins } from '../../settings/logins.ts';
 import { requireContextFiles } from '../../settings/settings.ts';
 import { connectAgent } from '../agent/agent-router.ts';
-import type { Source, SourceListener } from './source.ts';
+import { liveSource } from './live-source.ts';
+import type { Source } from './source.ts';
 import { printNotice } from './update-notices.ts';
-
-/** A live environment has no event for an outage. */
-const statusCheckMs = 1000;
 
 /**
  * Runs `work` with environments from the cluster, or from the cache if the cluster is unavailable. They follow the cluster until `work`
@@ -54,11 +50,7 @@ export async function withCachedSources<T>(
       );
     }
     const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
-    for (const live of environments) {
-      frozen.update(live.environment);
-      live.onChange(() => frozen.update(live.environment));
-    }
-    const result = await work(environments.map(sourceOf));
+    const result = await work(environments.map((live) => liveSource(live, frozen)));
     for (const live of environments) {
       await live.close();
       const problem = live.status.cache?.problem ?? null;
@@ -87,38 +79,5 @@ async function refuseEndedLogin({ io, settings }: Invocation, cached: readonly L
       await rm(live.status.cache!.path, { force: true });
     }
     throw error;
-  }
-}
-
-function sourceOf(live: Live<unknown>): Source {
-  return {
-    name: live.name,
-    get variables() {
-      return requireRevealed(live.name, live.environment.variables);
-    },
-    get revision() {
-      return live.status.revision;
-    },
-    follow: (listener) => follow(live, listener),
-  };
-}
-
-async function follow(
-  live: Live<unknown>,
-  { signal, onChange, onDeleted, onStopped, onResumed }: SourceListener,
-): Promise<never> {
-  live.onChange(onChange);
-  // The environment can have changed during the start of the command.
-  onChange();
-  for (let wasDeleted = false; ;) {
-    await setTimeout(statusCheckMs, undefined, { signal });
-    const { problem, deleted } = live.status;
-    if (problem !== null) {
-      onStopped(problem);
-      continue;
-    }
-    onResumed();
-    if (deleted && !wasDeleted) onDeleted();
-    wasDeleted = deleted;
   }
 }

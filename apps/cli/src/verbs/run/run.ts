@@ -1,20 +1,19 @@
-import type { Client, LiveCacheOptions, TrafficRouter } from '@env-cli/client';
+import type { LiveCacheOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
-import { withClient, type Invocation } from '../../invocation.ts';
+import type { Invocation } from '../../invocation.ts';
 import type { Io } from '../../output/io.ts';
-import { withRouter } from '../../routing/router.ts';
 import { cacheOptionsOf, type CacheFlags } from '../agent/cache-options.ts';
 import { quietMsDefault } from './bursts.ts';
 import { withCachedSources } from './cached-sources.ts';
 import { Child } from './child.ts';
-import { ClusterSource } from './cluster-source.ts';
+import { readSources, withLiveSources } from './cluster-sources.ts';
 import { commandEnvOf, type CommandEnv, type CommandEnvFlags } from './command-env.ts';
 import { SecretFiles, type SecretFileFlags } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
 import { signalNamed } from './signal-name.ts';
-import type { Source } from './source.ts';
+import type { Source, SourceState } from './source.ts';
 import { printNotice } from './update-notices.ts';
 import { WatchedRun, type ChangeRule } from './watched-run.ts';
 
@@ -40,27 +39,24 @@ export async function run(
   command: readonly string[],
   flags: RunFlags,
 ): Promise<number> {
-  const { io, settings } = invocation;
+  const { io } = invocation;
   if (command[0] === '') throw usageError(`the command is empty. Use 'env-cli run ${shellWord(environments)} -- COMMAND'.`);
   const names = namesOf(environments);
   const rule = changeRuleOf(invocation, flags);
   const cache = cacheOf(invocation, flags);
   const secretFiles = new SecretFiles(flags, io.env);
-  const start = async (sources: readonly Source[]): Promise<number> => {
-    const combine = (): CommandEnv => commandEnvOf(io.env, sources, flags, secretFiles.files);
-    try {
-      if (rule === null) return await runOnce(io, command, combine(), secretFiles);
-      return await WatchedRun.run({ ...rule, io, command, sources, combine, secretFiles });
-    } finally {
-      secretFiles.remove();
-    }
-  };
-  if (cache !== null) return await withCachedSources(invocation, names, cache, start);
-  const withConnection: <T>(of: Invocation, work: (client: Client | TrafficRouter) => Promise<T>) => Promise<T> =
-    settings.regions.length === 0 ? withClient : withRouter;
+  const combine = (sources: readonly SourceState[]): CommandEnv => commandEnvOf(io.env, sources, flags, secretFiles.files);
+  const startOnce = (sources: readonly SourceState[]): Promise<number> =>
+    runOnce(io, command, combine(sources), secretFiles).finally(() => secretFiles.remove());
   if (rule === null)
-    return await start(await withConnection(invocation, (client) => ClusterSource.readAll(invocation, client, names)));
-  return await withConnection(invocation, async (client) => start(await ClusterSource.readAll(invocation, client, names)));
+    return await (cache === null
+      ? readSources(invocation, names).then(startOnce)
+      : withCachedSources(invocation, names, cache, startOnce));
+  const watch = (sources: readonly Source[]): Promise<number> =>
+    WatchedRun.run({ ...rule, io, command, sources, combine: () => combine(sources), secretFiles }).finally(() =>
+      secretFiles.remove(),
+    );
+  return await (cache === null ? withLiveSources(invocation, names, watch) : withCachedSources(invocation, names, cache, watch));
 }
 
 function namesOf(list: string): readonly string[] {
@@ -96,7 +92,7 @@ function cacheOf({ settings: { revision, token, consistency } }: Invocation, fla
   if (cache === null && flags.maxAge !== undefined) throw usageError('--max-age requires --cache-dir');
   if (cache !== null && (revision !== 0 || token !== undefined || typeof consistency === 'object'))
     throw usageError(
-      '--cache-dir cannot be used with --revision, --token or --max-lag, because the cache can have another state',
+      '--cache-dir cannot be used with --revision, --consistency-token or --max-lag, because the cache can have another state',
     );
   return cache;
 }

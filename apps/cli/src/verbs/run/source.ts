@@ -9,10 +9,13 @@ export interface SourceListener {
   readonly onResumed: () => void;
 }
 
-/** One environment of `run`. It keeps its last variables after a deletion or a refusal. */
-export interface Source {
+export interface SourceState {
   readonly name: string;
   readonly variables: readonly RevealedVariable[];
+}
+
+/** One environment of `run`. It keeps its last variables after a deletion or a refusal. */
+export interface Source extends SourceState {
   readonly revision: number;
   /** Keeps the variables current. Rejects when the signal aborts. */
   follow(listener: SourceListener): Promise<never>;

@@ -1,0 +1,56 @@
+import type { Client, Environment, TrafficRouter } from '@env-cli/client';
+
+import { requireRevealed } from '../../formats/require-revealed.ts';
+import { type Invocation, readOptions, withClient } from '../../invocation.ts';
+import { FrozenNotices } from '../../output/frozen-notices.ts';
+import { withRouter } from '../../routing/router.ts';
+import { liveSource } from './live-source.ts';
+import type { Source, SourceState } from './source.ts';
+import { printNotice } from './update-notices.ts';
+
+/** A user who corrects a grant often waits for the command. */
+const firstDeniedPauseMs = 1000;
+
+/** Reads each environment with one call, and closes the connection. */
+export function readSources(invocation: Invocation, names: readonly string[]): Promise<readonly SourceState[]> {
+  return withEnvironments(invocation, names, (environments) =>
+    environments.map(({ name, variables }) => ({ name, variables: requireRevealed(name, variables) })),
+  );
+}
+
+/** Starts like {@link readSources}, with the same errors. The sources then follow the cluster until `work` ends. */
+export function withLiveSources<T>(
+  invocation: Invocation,
+  names: readonly string[],
+  work: (sources: readonly Source[]) => Promise<T>,
+): Promise<T> {
+  const { token } = invocation.settings;
+  return withEnvironments(invocation, names, (environments, client, frozen) => {
+    const follow = (environment: Environment): Source => {
+      const options = { handover: { environment, firstDeniedPauseMs }, ...(token !== undefined && { token }) };
+      return liveSource(client.live(environment.name, options), frozen);
+    };
+    return work(environments.map(follow));
+  });
+}
+
+function withEnvironments<T>(
+  invocation: Invocation,
+  names: readonly string[],
+  work: (environments: readonly Environment[], client: Client | TrafficRouter, frozen: FrozenNotices) => T | Promise<T>,
+): Promise<T> {
+  const { io, settings } = invocation;
+  const frozen = new FrozenNotices((sentence) => void printNotice(io, sentence));
+  const read = async (client: Client | TrafficRouter): Promise<T> => {
+    const reader = 'environments' in client ? client.environments : client;
+    const environments = [];
+    for (const name of names) {
+      invocation.attempt = { environment: name, atRevision: settings.revision };
+      const { environment } = await reader.get(name, readOptions(invocation, 'full'));
+      frozen.update(environment);
+      environments.push(environment);
+    }
+    return await work(environments, client, frozen);
+  };
+  return settings.regions.length === 0 ? withClient(invocation, read) : withRouter(invocation, read);
+}

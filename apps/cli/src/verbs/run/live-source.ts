@@ -1,0 +1,55 @@
+import { once } from 'node:events';
+
+import type { Live, Reason } from '@env-cli/client';
+
+import { requireRevealed } from '../../formats/require-revealed.ts';
+import type { FrozenNotices } from '../../output/frozen-notices.ts';
+import { withdrawalOf } from '../agent/served.ts';
+import type { Source, SourceListener } from './source.ts';
+
+/** After these errors, the live environment reads again at once, so that updates do not stop. */
+const harmlessReasons: ReadonlySet<Reason> = new Set(['EPOCH_CHANGED', 'REVISION_IN_FUTURE', 'RIGHTS_CHANGED', 'COMPACTED']);
+
+/** The live environment must be ready. */
+export function liveSource(live: Live<unknown>, frozen: FrozenNotices): Source {
+  frozen.update(live.environment);
+  live.onChange(() => frozen.update(live.environment));
+  return {
+    name: live.name,
+    get variables() {
+      return requireRevealed(live.name, live.environment.variables);
+    },
+    get revision() {
+      return live.status.revision;
+    },
+    follow: (listener) => follow(live, listener),
+  };
+}
+
+async function follow(live: Live<unknown>, listener: SourceListener): Promise<never> {
+  const { signal } = listener;
+  let isDeletionReported = false;
+  let wasDenied = false;
+  const report = (): void => {
+    if (signal.aborted) return;
+    const { state, problem, deleted } = live.status;
+    if (state === 'following') listener.onResumed();
+    else if (problem !== null && !harmlessReasons.has(problem.reason)) listener.onStopped(problem);
+    // A revocation also sets `deleted`, and an outage can replace it as the problem.
+    wasDenied = state !== 'following' && (wasDenied || withdrawalOf(problem)?.kind === 'denied');
+    if (wasDenied) return;
+    if (deleted && !isDeletionReported) listener.onDeleted();
+    isDeletionReported = deleted;
+  };
+  live.onStatus = report;
+  live.onChange(({ kind }) => {
+    if (kind === 'values') listener.onChange();
+    // The status names a revocation only after this event.
+    queueMicrotask(report);
+  });
+  // The environment can have changed during the start of the command.
+  listener.onChange();
+  report();
+  await once(signal, 'abort');
+  throw signal.reason;
+}
