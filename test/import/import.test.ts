@@ -138,6 +138,37 @@ describeWhere('a terminal', hasScript ? null : 'script of util-linux is not inst
   });
 });
 
+test('a dry run of a verb that changes environments writes no revision', async () => {
+  await cli('create dry/base A=1');
+  const { modifyRevision } = (await client.environments.get('dry/base')).environment;
+  for (const line of [
+    'set dry/base B=2',
+    'link grant dry/base dry/',
+    'link grant dry/base x/',
+    'create dry/child --parents dry/base',
+  ])
+    await cli(line);
+  const { revision } = await client.cluster.status();
+  for (const line of [
+    'create dry/new',
+    'set dry/base A=2',
+    'unset dry/base A',
+    'mark dry/base A --secret',
+    'copy dry/base dry/new',
+    `rollback dry/base ${modifyRevision}`,
+    'delete dry/child --yes',
+    'import - dry/base --format dotenv',
+    'link grant dry/base y/',
+    'link revoke dry/base x/',
+    'link parents dry/child --none',
+    'link detach dry/child',
+    `cluster compact ${revision} --yes`,
+  ]) {
+    expect([line, await cli(`${line} --dry-run`, 'C=3')]).toMatchObject([line, { exitCode: 0 }]);
+  }
+  expect(await client.cluster.status()).toMatchObject({ revision, compactedRevision: 0 });
+});
+
 test('an empty argument changes nothing in a verb that deletes', async () => {
   await cli('apply -f - --set kept', environmentYaml('kept', { A: '1' }));
   const { modifyRevision } = (await client.environments.get('kept')).environment;

@@ -16,7 +16,7 @@ beforeAll(async () => {
   for (const prefix of prefixes) await cli.run('eu', `placement set ${prefix}`);
   regions.cut('eu');
   for (const name of names) await cli.run('eu', `set ${name} A=lost`);
-  for (const prefix of prefixes) await cli.run('us', `placement move ${prefix} --to us --force lost`);
+  for (const prefix of prefixes) await cli.run('us', `placement move ${prefix} --to us --force --reason lost`);
   regions.heal();
   for (const prefix of prefixes) await cli.run('us', `placement wait ${prefix}`);
 });
