@@ -18,8 +18,8 @@ if (major < 20) {
 } else {
   // Caching the compiled code shortens the next start by a third. The cache must be in a directory of the user, because anyone who
   // can write to it controls this program. The default directory of Node.js is shared by all users.
-  const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, HOME } = process.env;
-  const cache = XDG_CACHE_HOME || (HOME && `${HOME}/.cache`);
+  const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, HOME, LOCALAPPDATA } = process.env;
+  const cache = XDG_CACHE_HOME || (process.platform === 'win32' ? LOCALAPPDATA : HOME && `${HOME}/.cache`);
   // Node.js 20 does not support this cache.
   if (NODE_COMPILE_CACHE || cache) module.enableCompileCache?.(NODE_COMPILE_CACHE || `${cache}/env-cli/compiled`);
   await import(program.href);

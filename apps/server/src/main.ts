@@ -114,7 +114,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Resolves at the first stop signal, or when the parent process disconnects. A second signal ends the process at once. */
+/** Resolves at the first stop signal, or when the parent process asks or disconnects. A second signal ends the process at once. */
 function waitForStopSignal(log: Log): Promise<void> {
   return new Promise((resolve) => {
     let isStopping = false;
@@ -126,7 +126,10 @@ function waitForStopSignal(log: Log): Promise<void> {
         resolve();
       });
     }
-    if (process.send !== undefined) process.once('disconnect', () => resolve());
+    if (process.send === undefined) return;
+    if (!process.connected) resolve();
+    process.once('disconnect', () => resolve());
+    process.on('message', (message) => message === 'stop' && resolve());
   });
 }
 
@@ -138,6 +141,8 @@ function exitWith(log: Log, reason: ExitReason, message: string | null): void {
   }
   const { code } = exitCodes[reason];
   process.exitCode = code;
+  // On Windows, a killed process has the same exit code as a failed member.
+  if (process.platform === 'win32') process.send?.({ kind: 'ending' }, () => undefined);
   // Open threads and streams must not keep the process alive.
   setTimeout(() => process.exit(code), exitDelayMs);
 }

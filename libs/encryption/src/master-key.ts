@@ -3,7 +3,8 @@ import { createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 
 import { masterKeyNameBytes, wrappedKeyBytesMax } from '@env-cli/environments';
-import { isKeyFilePrivate, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
+import { isKeyFilePrivate, randomFileCommand } from '@env-cli/system';
 
 import { checkOf, keyBytes, unwrapKey, wrapKey } from './sealing.ts';
 
@@ -56,7 +57,7 @@ export function masterKeyFile(path: string, use: MasterKeyUse = 'member'): Maste
   const ifMissing =
     use === 'backup'
       ? 'Specify the file that the cluster had at the time of the backup. A new key cannot open its secrets'
-      : `Copy it from another member. For a new cluster, create it: (umask 077; head -c 32 /dev/urandom | base64 > ${shellWord(path)})`;
+      : `Copy it from another member. For a new cluster, create it: ${randomFileCommand(path, keyBytes)}`;
   return { where, keys: () => keysOf(readKeyFile(path, where, ifMissing), where).map(masterKeyOf) };
 }
 

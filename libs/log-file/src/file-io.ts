@@ -1,7 +1,9 @@
 import * as fs from 'node:fs';
-import { mkdir, readdir, rename, unlink } from 'node:fs/promises';
+import { mkdir, readdir, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
+
+import { renameOver, syncDirectoryAsync } from '@env-cli/system';
 
 /** A file descriptor. */
 export type FileNumber = number;
@@ -40,7 +42,6 @@ export interface FileIo {
 const openFile = promisify(fs.open);
 const closeFile = promisify(fs.close);
 const statFile = promisify(fs.fstat);
-const syncFile = promisify(fs.fsync);
 const readFile = promisify(fs.read);
 const writeFile = promisify(fs.write);
 
@@ -99,18 +100,9 @@ export const nodeFiles: FileIo = {
     });
   },
 
-  rename,
+  rename: renameOver,
 
   remove: unlink,
 
-  async syncDirectory(path) {
-    // Windows cannot open a directory. NTFS journals the names itself.
-    if (process.platform === 'win32') return;
-    const directory = await openFile(path, 'r');
-    try {
-      await syncFile(directory);
-    } finally {
-      await closeFile(directory);
-    }
-  },
+  syncDirectory: syncDirectoryAsync,
 };

@@ -1,8 +1,9 @@
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { assert, equalBytes, hexOf, shellWord } from '@env-cli/support';
+import { syncDirectory } from '@env-cli/system';
 
-import { isMissing, removeIfThere, syncDirectory, temporaryPrefix } from './durable-file.ts';
+import { isMissing, removeIfThere, temporaryPrefix } from './durable-file.ts';
 import {
   type BootstrappedIdentity,
   type DirectoryIdentity,

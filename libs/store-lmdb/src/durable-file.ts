@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, unlinkSync, writeSync } from 'node:fs';
-import { open, rename, unlink } from 'node:fs/promises';
+import { closeSync, fsyncSync, openSync, unlinkSync, writeSync } from 'node:fs';
+import { open, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+
+import { renameOver, renameOverSync, syncDirectory, syncDirectoryAsync } from '@env-cli/system';
 
 /** The prefix of temporary files. A crash before the rename leaves them behind. */
 export const temporaryPrefix = '.new-';
@@ -21,7 +23,7 @@ export function replaceFile(path: string, bytes: Uint8Array): void {
     } finally {
       closeSync(file);
     }
-    renameSync(temporary, path);
+    renameOverSync(temporary, path);
   } catch (error) {
     removeIfThere(temporary);
     throw error;
@@ -40,17 +42,12 @@ export async function replaceFileAsync(path: string, bytes: Uint8Array): Promise
     } finally {
       await file.close();
     }
-    await rename(temporary, path);
+    await renameOver(temporary, path);
   } catch (error) {
     await unlink(temporary).catch(() => undefined);
     throw error;
   }
-  const directory = await open(dirname(path), 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await syncDirectoryAsync(dirname(path));
 }
 
 /** Makes the content of a file durable without blocking the event loop. */
@@ -60,18 +57,6 @@ export async function syncFile(path: string): Promise<void> {
     await file.sync();
   } finally {
     await file.close();
-  }
-}
-
-/** Makes creations, renames and removals in a directory durable. */
-export function syncDirectory(path: string): void {
-  // Windows cannot open a directory. NTFS journals the names itself.
-  if (process.platform === 'win32') return;
-  const directory = openSync(path, 'r');
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
   }
 }
 

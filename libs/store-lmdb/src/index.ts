@@ -1,5 +1,5 @@
 export { DataDirectory, markBootstrapped, restoredFileName, type DataDirectoryOptions } from './data-directory.ts';
-export { isMissing, replaceFile, replaceFileAsync, syncDirectory, syncFile } from './durable-file.ts';
+export { isMissing, replaceFile, replaceFileAsync, syncFile } from './durable-file.ts';
 export { StoreFailed, type StoreFailureCode } from './store-failed.ts';
 export { type BootstrappedIdentity, type DirectoryIdentity } from './directory-identity.ts';
 export { installSnapshot } from './install-snapshot.ts';

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MalformedBytes } from '@env-cli/support';
+import { syncDirectory } from '@env-cli/system';
 
-import { isMissing, removeIfThere, replaceFile, syncDirectory } from './durable-file.ts';
+import { isMissing, removeIfThere, replaceFile } from './durable-file.ts';
 import { seal, unseal } from './sealed-bytes.ts';
 
 /** Records that the state was replaced with that of another member. The file is optional. */

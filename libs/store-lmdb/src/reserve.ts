@@ -1,8 +1,10 @@
 import { randomFillSync } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, statfsSync, statSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, statfsSync, statSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { isMissing, removeIfThere, syncDirectory, temporaryPrefix } from './durable-file.ts';
+import { renameOverSync, syncDirectory } from '@env-cli/system';
+
+import { isMissing, removeIfThere, temporaryPrefix } from './durable-file.ts';
 
 const fileName = 'reserve';
 const temporaryName = `${temporaryPrefix}reserve`;
@@ -79,7 +81,7 @@ export class Reserve {
     } finally {
       closeSync(file);
     }
-    renameSync(temporary, this.#path);
+    renameOverSync(temporary, this.#path);
     syncDirectory(dirname(this.#path));
   }
 }

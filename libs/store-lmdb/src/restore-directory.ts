@@ -1,10 +1,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ReadPosition } from '@env-cli/snapshot-file';
+import { syncDirectory } from '@env-cli/system';
 
 import type { StateOwner } from './checkpoint.ts';
 import { makeIfMissing, refuseOpenPermissions, restoredFileName, restoringFileName, refuseIfUnusable } from './data-directory.ts';
-import { replaceFile, syncDirectory, temporaryPrefix } from './durable-file.ts';
+import { replaceFile, temporaryPrefix } from './durable-file.ts';
 import { type DirectoryIdentity, identityFileName, writeIdentity } from './directory-identity.ts';
 import { DirectoryLock } from './directory-lock.ts';
 import { DataDirectoryRefused } from './data-directory-refused.ts';

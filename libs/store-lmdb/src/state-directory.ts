@@ -3,9 +3,10 @@ import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ReadPosition, StorePosition } from '@env-cli/snapshot-file';
 import { assert } from '@env-cli/support';
+import { syncDirectory } from '@env-cli/system';
 
 import { readCheckpoint, type StateOwner, writeCheckpoint } from './checkpoint.ts';
-import { isMissing, replaceFile, syncDirectory, temporaryPrefix } from './durable-file.ts';
+import { isMissing, replaceFile, temporaryPrefix } from './durable-file.ts';
 import { dataFileName, LmdbEnvironment, lockFileName, mapBytesDefault } from './lmdb-environment.ts';
 import { isDiskError, StoreFailed } from './store-failed.ts';
 import { WriteTables } from './lmdb-tables.ts';

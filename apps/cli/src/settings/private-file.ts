@@ -1,5 +1,7 @@
-import { chmodSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+
+import { renameOverSync } from '@env-cli/system';
 
 import { refusedError } from '../errors/cli-error.ts';
 
@@ -11,7 +13,7 @@ export function writePrivateFile(path: string, text: string): void {
     writeFileSync(temporaryPath, text, { mode: 0o600, flush: true });
     // An existing temporary file keeps its old mode.
     chmodSync(temporaryPath, 0o600);
-    renameSync(temporaryPath, path);
+    renameOverSync(temporaryPath, path);
   } catch (error) {
     rmSync(temporaryPath, { force: true });
     throw refusedError(`cannot write ${path}: ${(error as Error).message}`);

@@ -31,6 +31,8 @@ export async function runEmergencyAccess({ words, forText, dataDir }: EmergencyA
     );
   const { data: forMs } = lengthOption.schema.safeParse(forText ?? '1h');
   if (forMs === undefined) throw new StartRefused('options', `flag --for must be ${lengthOption.allowed}`);
+  if (process.platform === 'win32')
+    throw new StartRefused('options', 'a member on Windows has no emergency access. Run the member on Linux, macOS or WSL');
   const path = emergencySocketOf(dataDir);
   if (!existsSync(path)) {
     const cause = isSocketPathShort(path)

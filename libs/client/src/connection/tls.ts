@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { shellWord } from '@env-cli/support';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
+import { privateCommand } from '@env-cli/system';
 
 import { EnvCliError } from '../errors/error.ts';
 
@@ -53,7 +54,7 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
   } catch (error) {
     // Both PEM formats of encrypted keys contain this word in their first lines.
     if (key?.includes('ENCRYPTED') === true) {
-      const next = `Decrypt it: (umask 077; openssl pkey -in ${shellWord(keyFile!)} -out decrypted.pem)`;
+      const next = `Decrypt it: ${privateCommand(`openssl pkey -in ${shellWord(keyFile!)} -out decrypted.pem`)}`;
       throw refusal(`the private key ${keyFile} is encrypted, which is not supported`, next);
     }
     const files = [caFile, certFile, keyFile].filter((path) => path !== undefined).join(', ');

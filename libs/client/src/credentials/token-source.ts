@@ -68,7 +68,7 @@ async function readToken(path: string): Promise<string> {
 /** The error of `execFile` contains the output, so it is not passed on as a cause. */
 function outputOf(command: string, args: readonly string[], signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    execFile(command, args, { signal, timeout: commandTimeoutMs }, (error, stdout) => {
+    execFile(command, args, { signal, timeout: commandTimeoutMs, windowsHide: true }, (error, stdout) => {
       if (error === null) resolve(stdout.trim());
       else reject(new Error(`the program ${command} failed (${error.code ?? 'it was stopped'})`));
     });

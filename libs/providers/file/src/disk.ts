@@ -1,6 +1,8 @@
 import { type BigIntStats, constants } from 'node:fs';
-import { link, lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, unlink } from 'node:fs/promises';
+import { link, lstat, mkdir, open, readdir, readlink, realpath, rmdir, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+
+import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 /** The type and version of a path. A symbolic link is `other` and is never followed. */
 export interface FileStatus {
@@ -96,6 +98,8 @@ export const nodeDisk: Disk = {
       const code = codeOf(error);
       if (code === 'EEXIST' && (await stat(path)).isDirectory()) return;
       if (code !== 'ENOENT') throw code === 'EEXIST' ? cannotCreateFolder(path) : error;
+      // A drive of Windows that does not exist is its own parent.
+      if (dirname(path) === path) throw cannotCreateFolder(path);
       await nodeDisk.makeRoot(dirname(path));
       await mkdir(path, { mode: 0o700 }).catch((again: unknown) => {
         if (codeOf(again) === 'ENOENT') throw cannotCreateFolder(path);
@@ -117,7 +121,7 @@ export const nodeDisk: Disk = {
     }
   },
 
-  rename,
+  rename: renameOver,
   link,
   unlink,
 
@@ -131,18 +135,8 @@ export const nodeDisk: Disk = {
     }
   },
 
-  async syncFolder(path) {
-    const folder = await open(path, constants.O_RDONLY);
-    try {
-      await folder.sync();
-    } catch (error) {
-      // Some shared folders (SMB, virtual machines) cannot be synced. If their host crashes, the newest names can be lost. The
-      // next scan repairs that.
-      if (!['EINVAL', 'ENOTSUP'].includes(codeOf(error))) throw error;
-    } finally {
-      await folder.close();
-    }
-  },
+  // The next scan repairs names that a crash has lost.
+  syncFolder: syncDirectoryIfSupported,
 };
 
 function cannotCreateFolder(path: string): Error {

@@ -25,6 +25,8 @@ const failuresByCode: Readonly<Record<string, readonly [FailureClass, string]>> 
 export function targetErrorOf(error: unknown, doing: string): unknown {
   const code = codeOf(error);
   if (code === '') return error;
+  if (code === 'EPERM' && process.platform === 'win32')
+    return new TargetError('unavailable', `${doing}: another program has it open, or the member has no permission (${code})`);
   const [failureClass, text] = failuresByCode[code] ?? ['unavailable', 'the file system failed'];
   return new TargetError(failureClass, `${doing}: ${text} (${code})`);
 }

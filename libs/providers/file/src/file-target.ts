@@ -1,4 +1,4 @@
-import { isAbsolute, normalize, sep } from 'node:path';
+import { dirname, isAbsolute, resolve, sep } from 'node:path';
 
 import type { MirrorDefinition } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
@@ -23,7 +23,8 @@ export function fileDefinition(directory: string, format: FileFormatName): FileD
   const path = folderOf(directory);
   return {
     provider: fileProviderName,
-    targetKey: `${fileProviderName}${path}`,
+    // Overlaps are found by the segments between slashes. Windows ignores the case of paths.
+    targetKey: `${fileProviderName}${sep === '/' ? path : `/${path.toLowerCase().replaceAll(sep, '/')}`}`,
     options: [
       { key: 'directory', value: path },
       { key: 'format', value: format },
@@ -49,8 +50,8 @@ function folderOf(directory: string): string {
   if (directory.includes('\0')) throw refused('the directory contains a zero byte');
   if (!isAbsolute(directory))
     throw refused(`the directory ${directory} is not absolute. Members can have different working directories`);
-  const path = normalize(directory).replace(/(?<=.)\/+$/, '');
-  if (path === sep) throw refused('the directory is the root of the file system: use a separate directory');
+  const path = resolve(directory);
+  if (path === dirname(path)) throw refused('the directory is the root of the file system: use a separate directory');
   return path;
 }
 

@@ -7,9 +7,14 @@ const nameBytesMax = 255;
 /** A segment of an environment's name. It cannot be `..`, a hidden file or a path. */
 const segment = /^[a-z0-9][a-z0-9._-]*$/;
 
+/** Node.js can create such files on Windows, but other programs open a device or drop the dot. */
+const reservedOnWindows = /(?:^|\/)(?:con|prn|aux|nul|com\d|lpt\d)(?:[./]|$)|\.\//;
+
 /** The reason why an environment's name cannot be a file name; null if it can. */
 export function nameProblem(environment: string, extension: string): string | null {
   if (!environment.split('/').every((part) => segment.test(part))) return `${environment} is not a valid file name`;
+  if (process.platform === 'win32' && reservedOnWindows.test(environment))
+    return `${environment} is not a valid file name on Windows: use another name for the environment`;
   const longest = stampName(`${environment}${extension}`).length;
   if (longest <= nameBytesMax) return null;
   return `the name is ${longest - nameBytesMax} bytes too long for a file: shorten the name of the environment`;

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 
 import type { LiveCacheOptions } from '@env-cli/client';
-import { shellWord } from '@env-cli/support';
+import { randomFileCommand } from '@env-cli/system';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
@@ -114,6 +114,6 @@ export function readPassword(path: string): string {
   const { min, max } = passwordLength;
   if (/^[!-~]+$/.test(password) && password.length >= min && password.length <= max) return password;
   throw refusedError(
-    `--password-file: ${path} must contain one line of ${min} to ${max} ASCII characters without spaces, not in UTF-16. Create it with (umask 077; head -c 24 /dev/urandom | base64 > ${shellWord(path)})`,
+    `--password-file: ${path} must contain one line of ${min} to ${max} ASCII characters without spaces, not in UTF-16. Create it with ${randomFileCommand(path, 24)}`,
   );
 }

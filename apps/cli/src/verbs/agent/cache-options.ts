@@ -1,5 +1,6 @@
 import type { LiveCacheOptions } from '@env-cli/client';
 import type { Command } from 'commander';
+import { randomFileCommand } from '@env-cli/system';
 
 import { durationArgument } from '../../arguments/argument-parsers.ts';
 import { usageError } from '../../errors/cli-error.ts';
@@ -30,6 +31,6 @@ export function cacheOptionsOf({ cacheDir, cacheKeyFile, maxAge = ageMsMaxDefaul
   if (cacheDir !== undefined && cacheKeyFile !== undefined)
     return { directory: cacheDir, key: { file: cacheKeyFile }, ageMsMax: maxAge };
   throw usageError(
-    '--cache-dir and --cache-key-file require each other. Create a key with (umask 077; head -c 32 /dev/urandom > cache.key)',
+    `--cache-dir and --cache-key-file require each other. Create a key with ${randomFileCommand('cache.key', 32)}`,
   );
 }

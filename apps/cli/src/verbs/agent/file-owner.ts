@@ -11,6 +11,8 @@ const lookupMsMax = 10_000;
 
 /** Parses `USER:GROUP`, `USER` with its primary group, or `:GROUP`. Numbers need no account, because it can belong to another container. */
 export function ownerOf(text: string): Owner {
+  if (process.platform === 'win32')
+    throw usageError('--file-owner does not work on Windows. Set the permissions of the folder instead');
   const [, user, group] = /^(\w[^:]*)?(?::(\w[^:]*))?$/.exec(text) ?? [];
   const idOf = (found: string | undefined): number => {
     if (isNumber(found)) return Number(found);
@@ -28,8 +30,14 @@ function isNumber(text = ''): boolean {
   return /^\d+$/.test(text) && Number(text) < 0xffff_ffff;
 }
 
-/** `getent` also knows the accounts of LDAP and systemd. */
-function entryOf(database: 'passwd' | 'group', name: string): readonly string[] {
-  const { status, stdout } = spawnSync('getent', [database, name], { encoding: 'utf8', timeout: lookupMsMax });
-  return status === 0 ? stdout.split(':') : [];
+/** The fields of an entry, in the order of /etc/passwd or /etc/group. These programs also know the accounts of LDAP. */
+function entryOf(database: 'passwd' | 'group', name: string): readonly (string | undefined)[] {
+  if (process.platform !== 'darwin') return outputOf('getent', database, name).split(':');
+  if (database === 'passwd') return outputOf('id', '-P', name).split(':');
+  return [name, '', /^gid: (\d+)$/m.exec(outputOf('dscacheutil', '-q', 'group', '-a', 'name', name))?.[1]];
+}
+
+function outputOf(program: string, ...args: readonly string[]): string {
+  const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: lookupMsMax });
+  return status === 0 ? stdout : '';
 }

@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { lchown, lstat, mkdir, open, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { lchown, lstat, mkdir, open, readdir, readFile, rm, stat, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+
+import { renameOver } from '@env-cli/system';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import type { CodeVariableRule } from '../run/code-variables.ts';
@@ -105,10 +107,10 @@ export class OutputFile {
     try {
       await file.writeFile(text);
       // A process that may change owners may still be unable to change the mode of a file of another user.
-      await file.chmod(mode);
+      if (hasModes()) await file.chmod(mode);
       this.#ownerWarning = await this.#setOwner(file);
       await file.sync();
-      await rename(temporaryPath, path);
+      await renameOver(temporaryPath, path);
       this.#onChanged();
       return await file.stat();
     } finally {
@@ -157,7 +159,7 @@ export class OutputFile {
   }
 
   #hasMode(stats: Stats): boolean {
-    return stats.isFile() && (stats.mode & 0o777) === this.options.mode;
+    return stats.isFile() && (!hasModes() || (stats.mode & 0o777) === this.options.mode);
   }
 
   async #withPath<T>(work: () => Promise<T>): Promise<T> {
@@ -168,6 +170,11 @@ export class OutputFile {
       throw refusedError(`cannot write ${this.options.path}: ${(error as Error).message.split(',')[0]}`);
     }
   }
+}
+
+/** Windows keeps only the permission to write, and cannot replace a file without it. */
+function hasModes(): boolean {
+  return process.platform !== 'win32';
 }
 
 function isSameOwner(a: Owner, b: Owner): boolean {

@@ -7,6 +7,7 @@ import { type InputLimit, readFileWithin } from '../../formats/bounded-input.ts'
 import type { Io } from '../../output/io.ts';
 import { Bursts, quietMsDefault } from '../run/bursts.ts';
 import { signalNamed } from '../run/signal-name.ts';
+import { killTreeOnWindows } from '../run/windows-process.ts';
 
 export interface ReloadFlags {
   readonly reloadCommand?: string;
@@ -89,7 +90,8 @@ async function runCommand({ env }: Io, { command, timeoutMs }: Reload & { kind: 
   const [code, signal] = await once(child, 'exit', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }).catch(
     (error: Error) => {
       if (error.name !== 'AbortError') throw error;
-      process.kill(detached ? -child.pid! : child.pid!, 'SIGKILL');
+      if (detached) process.kill(-child.pid!, 'SIGKILL');
+      else killTreeOnWindows(child);
       throw refusedError(`the command was killed after --reload-timeout (${timeoutMs / 1000} s)`);
     },
   );

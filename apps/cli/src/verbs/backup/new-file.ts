@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { type FileHandle, link, open, rename, unlink } from 'node:fs/promises';
+import { type FileHandle, link, open, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+
+import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 import { refusedError } from '../../errors/cli-error.ts';
 
@@ -37,7 +39,7 @@ async function appendAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
 
 async function moveIntoPlace(temporary: string, path: string, replace: boolean): Promise<void> {
   if (replace) {
-    await rename(temporary, path);
+    await renameOver(temporary, path);
   } else {
     try {
       // Unlike a rename, a link never replaces a file that another process has created in the meantime.
@@ -48,16 +50,10 @@ async function moveIntoPlace(temporary: string, path: string, replace: boolean):
       if (code === 'EEXIST') throw fileExistsError(path);
       // The file system does not support links.
       if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'ENOSYS') throw error;
-      await rename(temporary, path);
+      await renameOver(temporary, path);
     }
   }
-  if (process.platform === 'win32') return;
-  const folder = await open(dirname(path), 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
+  await syncDirectoryIfSupported(dirname(path));
 }
 
 function fileExistsError(path: string): Error {

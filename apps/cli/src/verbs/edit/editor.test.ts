@@ -12,6 +12,8 @@ test.each([
   ['code -w -n', 'code -w -n'],
   ['gvim', 'gvim --nofork'],
   ['gvim -f', 'gvim -f'],
+  ['"C:\\VS Code\\Code.cmd"', '"C:\\VS Code\\Code.cmd" --wait'],
+  ['/Applications/Sublime\\ Text.app/subl', '/Applications/Sublime\\ Text.app/subl --wait'],
   ['my-code', 'my-code'],
   ['constructor', 'constructor'],
 ])('an editor that exits immediately gets an option to wait: %s', (command, expected) => {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import type { Io } from '../../output/io.ts';
+import { systemProgram } from '../run/windows-process.ts';
 
 /** Exit codes of a shell: 126 if it cannot start a command, 127 if the command does not exist. */
 const notStartedExitCodes: readonly (number | null)[] = [126, 127];
@@ -41,6 +42,8 @@ export async function editInEditor(io: Io, name: string, text: string): Promise<
 
 /** Prefers a file system in memory, so that the text is never written to a disk. */
 function parentFolder(env: Io['env']): string {
+  // Every user of Windows can create C:\dev\shm.
+  if (process.platform === 'win32') return tmpdir();
   return [env['XDG_RUNTIME_DIR'] ?? '', '/dev/shm'].find(isWritable) ?? tmpdir();
 }
 
@@ -84,15 +87,16 @@ const waitOptions: ReadonlyMap<string, string> = new Map([
 
 /** Adds the option that makes an editor wait, if the command needs it and does not have it. */
 export function withWaitOption(command: string): string {
-  const [program = '', ...options] = command.trim().split(/\s+/);
-  const option = waitOptions.get(program.split('/').at(-1)!);
+  const [program = '', ...options] = command.match(/"[^"]*"|'[^']*'|(?:\\ |\S)+/g) ?? [];
+  const option = waitOptions.get(program.toLowerCase().replace(/^.*[\\/]|\.(?:exe|cmd)\b|["']/g, ''));
   const hasWaitOption = options.some((each) => /^(?:--wait|--block|--nofork|-[wbf])$/.test(each));
   return option === undefined || hasWaitOption ? command : `${command} ${option}`;
 }
 
 async function edit(io: Io, path: string): Promise<void> {
   const { env } = io;
-  const command = withWaitOption([env['VISUAL'], env['EDITOR'], 'vi'].find((each) => each !== undefined && each !== '')!);
+  const standard = process.platform === 'win32' ? systemProgram('notepad.exe') : 'vi';
+  const command = withWaitOption([env['VISUAL'], env['EDITOR'], standard].find((each) => each !== undefined && each !== '')!);
   const code = await run(io, command, path);
   if (notStartedExitCodes.includes(code))
     throw refusedError(`cannot start the editor '${command}'. Set VISUAL or EDITOR. Nothing was written.`);
@@ -119,7 +123,10 @@ async function run(io: Io, command: string, path: string): Promise<number | null
 
 function readEditedFile(path: string): string {
   try {
-    return readFileWithin(path, inputLimits.variables).toString();
+    // Editors on Windows can add a byte order mark and CRLF. The document has carriage returns of values only as escapes.
+    return readFileWithin(path, inputLimits.variables)
+      .toString()
+      .replace(/^\uFEFF|\r(?=\n)/g, '');
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw refusedError('the editor removed the file. Nothing was written.');

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -15,6 +14,7 @@ import { formatTime, oneLine } from '../../output/text.ts';
 import { tokenVariableOf } from '../../settings/credentials.ts';
 import { discover, issuerErrorText, type IssuerTokens, loginOf } from '../../settings/login-tokens.ts';
 import { changeLogin, type Login, readLogins } from '../../settings/logins.ts';
+import { openBrowser } from './open-browser.ts';
 
 export interface LoginFlags {
   readonly issuer?: string;
@@ -159,16 +159,4 @@ function responseOf(server: Server, own: string, state: string, interrupted: Abo
       response.end('You can close this page and return to the command line.\n', () => resolve(url));
     });
   });
-}
-
-/** The address contains no secret, so other users may see it in the list of processes. */
-function openBrowser({ env }: Io, address: string): void {
-  const byPlatform: Readonly<Record<string, string>> = { darwin: 'open', win32: 'explorer' };
-  const child = spawn(env['BROWSER'] ?? byPlatform[process.platform] ?? 'xdg-open', [address], {
-    stdio: 'ignore',
-    detached: true,
-  });
-  // The message contains the address too.
-  child.on('error', () => undefined);
-  child.unref();
 }

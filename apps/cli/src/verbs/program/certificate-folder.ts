@@ -1,7 +1,8 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { createAuthority, type Credential, hostsOf, jurisdictionsOf } from '@env-cli/certificates';
+import { renameOverSync } from '@env-cli/system';
 
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
@@ -105,5 +106,5 @@ function replaceFile(path: string, text: string, mode: number): void {
   const temporaryPath = `${path}.new`;
   writeFileSync(temporaryPath, text, { mode });
   chmodSync(temporaryPath, mode);
-  renameSync(temporaryPath, path);
+  renameOverSync(temporaryPath, path);
 }

@@ -7,7 +7,8 @@ import { getSystemErrorMap } from 'node:util';
 
 import { CliError } from '../../errors/cli-error.ts';
 import { ProcessTree } from './process-tree.ts';
-import { programProblem } from './program-path.ts';
+import { programProblem, windowsProgram } from './program-path.ts';
+import { killTreeOnWindows, spawnOnWindows } from './windows-process.ts';
 
 /** The exit codes of a shell: 127 if a command does not exist, 126 if it cannot start. */
 const exitCodeNotFound = 127;
@@ -54,17 +55,18 @@ export class Child {
     const id = options.isRestartable ? randomUUID() : null;
     try {
       // Node reports some system errors with an event, and throws the others.
-      const command = spawn(file, args, { env: { ...env, ...(id === null ? {} : { [markVariable]: id }) }, stdio: 'inherit' });
+      const command = spawnCommand(file, args, { ...env, ...(id === null ? {} : { [markVariable]: id }) });
       const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options.graceMs);
       await once(command, 'spawn');
       return child;
     } catch (error) {
-      throw toStartError(error as NodeJS.ErrnoException, file, env);
+      throw error instanceof CliError ? error : toStartError(error as NodeJS.ErrnoException, file, env);
     }
   }
 
-  /** Signals only the command. */
+  /** Signals only the command. Windows has no signals, so the command and its processes are killed there. */
   signal(signal: NodeJS.Signals): void {
+    if (process.platform === 'win32') return killTreeOnWindows(this.#process);
     // The signal can end a wrapper such as npm or sh, whose children would then be unknown.
     if (this.#isRestartable) this.#tree.scan();
     this.#sentSignals.add(signal);
@@ -96,12 +98,20 @@ export class Child {
   }
 }
 
+function spawnCommand(file: string, args: readonly string[], env: ProcessEnv): ChildProcess {
+  if (process.platform !== 'win32') return spawn(file, args, { env, stdio: 'inherit' });
+  // cross-spawn would pass an unknown command to cmd.exe, and report it only afterwards.
+  const path = windowsProgram(file, env);
+  if (path === null) throw toStartError({ code: programProblem(file, env) ?? 'ENOENT' }, file, env);
+  return spawnOnWindows(path, args, env);
+}
+
 /** Checks that the system can start a command with these variables, without running it. Throws the same errors as {@link Child.start}. */
 export function assertStartable([file = '', ...args]: readonly string[], env: ProcessEnv): void {
   // The limits depend on the system and on `ulimit`. This test process has the same arguments and variables, and ends immediately.
   const { error } = spawnSync(process.execPath, ['--version', ...args], { env: { ...env }, stdio: 'ignore' });
   if (error !== undefined) throw toStartError(error as NodeJS.ErrnoException, file, env);
-  const code = programProblem(file, env['PATH']);
+  const code = programProblem(file, env);
   if (code !== null) throw toStartError({ code }, file, env);
 }
 
@@ -114,6 +124,10 @@ function toStartError(failure: StartFailure, file: string, env: ProcessEnv): Cli
 
 function reasonOf({ code, errno }: StartFailure, file: string, env: ProcessEnv): string {
   if (code === 'E2BIG') return tooLargeReason(env);
+  if (process.platform === 'win32' && errno === undefined) {
+    if (code === 'ENOENT') return "the command does not exist. Write 'cmd /c' before a command of cmd.exe, such as echo or dir";
+    if (code === 'EACCES') return "it is no program and no batch file. Name its interpreter, as in 'node script.js'";
+  }
   if (code === 'EACCES') return 'the file is not executable for you';
   if (code !== 'ENOENT') return getSystemErrorMap().get(errno ?? 0)?.[1] ?? 'the system reported no reason';
   // The system reports a missing interpreter with the same error code.

@@ -1,3 +1,5 @@
+import { caseWarnings } from '@env-cli/formats';
+
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
 import type { CodeVariableFlags } from './code-variable-options.ts';
@@ -35,12 +37,17 @@ export function commandEnvOf(
   secretFiles: readonly SecretFile[],
 ): CommandEnv {
   const { only, preserveEnv = false, preserveNames = [], decode = [], program = '' } = flags;
-  const all = new Map<string, SourcedValue>(
-    sources.flatMap(({ name: environment, variables }) =>
-      variables.map(({ name, value }) => [name, { value, environment }] as const),
-    ),
-  );
-  const isPreserved = (name: string): boolean => Object.hasOwn(local, name) && (preserveEnv || preserveNames.includes(name));
+  const all = new Map<string, SourcedValue>();
+  for (const { name: environment, variables } of sources) {
+    for (const { name, value } of variables) {
+      // The order decides between two spellings of a name.
+      if (process.platform === 'win32') all.delete(name);
+      all.set(name, { value, environment });
+    }
+  }
+  const localByKey = new Map(Object.entries(local).map((entry) => [keyOf(entry[0]), entry]));
+  const preserved = new Set(preserveNames.map(keyOf));
+  const isPreserved = (name: string): boolean => localByKey.has(keyOf(name)) && (preserveEnv || preserved.has(keyOf(name)));
   const wanted = secretFiles.filter(({ pathVariable }) => !isPreserved(pathVariable));
   const isPathVariable = (name: string): boolean => wanted.some(({ pathVariable }) => pathVariable === name);
   const needed = [...(only ?? []).filter((name) => !isPathVariable(name)), ...wanted.map(({ variable }) => variable)];
@@ -53,28 +60,34 @@ export function commandEnvOf(
     );
   }
 
-  const env = new Map(Object.entries(local));
+  const env = new Map(localByKey);
   const given = new Map([...all].filter(([name]) => (only?.includes(name) ?? true) && !isPreserved(name)));
   for (const { variable } of secretFiles) {
     given.delete(variable);
-    if (!isPreserved(variable)) env.delete(variable);
+    if (!isPreserved(variable)) env.delete(keyOf(variable));
   }
   const files = new Map<string, string | Uint8Array>();
   for (const { variable, pathVariable, path } of wanted) {
     const stored = all.get(variable);
-    const text = isPreserved(variable) ? local[variable]! : stored!.value;
+    const text = isPreserved(variable) ? localByKey.get(keyOf(variable))![1]! : stored!.value;
     files.set(path, decode.includes(variable) ? decodedValue(variable, text) : text);
     given.set(pathVariable, { value: path, environment: stored?.environment ?? '' });
   }
   for (const [name, { value }] of given) {
     if (value.includes('\0'))
       throw refusedError(`the value of ${name} contains a zero byte, which environment variables do not support`);
-    env.set(name, value);
+    env.set(keyOf(name), [name, value]);
   }
   const warnings = sources.flatMap((source) => {
     const own = [...given].flatMap(([name, { value, environment }]) => (environment === source.name ? [{ name, value }] : []));
     return checkCodeVariables(source.name, own, flags) ?? [];
   });
-  if (usesShell(program)) warnings.push(...shellNameWarnings(given.keys()));
-  return { env: Object.fromEntries(env), files, warnings };
+  if (process.platform === 'win32') warnings.push(...caseWarnings([...given].map(([name, { value }]) => ({ name, value }))));
+  else if (usesShell(program)) warnings.push(...shellNameWarnings(given.keys()));
+  return { env: Object.fromEntries(env.values()), files, warnings };
+}
+
+/** On Windows, `Path` and `PATH` are one variable. */
+function keyOf(name: string): string {
+  return process.platform === 'win32' ? name.toUpperCase() : name;
 }

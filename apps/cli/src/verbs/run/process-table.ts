@@ -15,6 +15,7 @@ const psOutputBytesMax = 16 * 1024 * 1024;
 
 /** Lists the processes of the machine. The list is empty on Windows. Linux needs no `ps`, which small container images lack. */
 export function runningProcesses(): readonly RunningProcess[] {
+  if (process.platform === 'win32') return [];
   return process.platform === 'linux' ? processesOfProc() : processesOfPs();
 }
 

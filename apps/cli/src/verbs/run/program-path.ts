@@ -1,14 +1,45 @@
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { accessSync, constants, existsSync, lstatSync, statSync } from 'node:fs';
+import { delimiter, extname, join, resolve } from 'node:path';
+
+import type { Io } from '../../output/io.ts';
 
 /** Search path for commands if PATH is not set. */
 const defaultPath = '/bin:/usr/bin';
 
-/** Returns the error code that a start of this program would give, or null. Windows has other rules, and always gets null. */
-export function programProblem(file: string, searchPath: string = defaultPath): 'EACCES' | 'ENOENT' | null {
-  const paths = file.includes('/') ? [file] : searchPath.split(delimiter).map((folder) => join(folder, file));
-  if (process.platform === 'win32' || paths.some(isExecutable)) return null;
+/** PATHEXT also lists documents such as `.js`, which would open in Windows Script Host. */
+const windowsEndings = ['.com', '.exe', '.bat', '.cmd'];
+
+/** Returns the error code that a start of this program would give, or null. */
+export function programProblem(file: string, env: Io['env']): 'EACCES' | 'ENOENT' | null {
+  if (process.platform === 'win32') {
+    if (windowsProgram(file, env) !== null) return null;
+    return existsSync(file) ? 'EACCES' : 'ENOENT';
+  }
+  const paths = file.includes('/') ? [file] : (env['PATH'] ?? defaultPath).split(delimiter).map((folder) => join(folder, file));
+  if (paths.some(isExecutable)) return null;
   return paths.some((path) => existsSync(path)) ? 'EACCES' : 'ENOENT';
+}
+
+/** Finds a program or batch file in the order of cmd.exe. Returns its absolute path, or null. */
+export function windowsProgram(file: string, env: Io['env']): string | null {
+  const variables = new Map(Object.entries(env).map(([name, value]) => [name.toUpperCase(), value]));
+  const endings = variables.get('PATHEXT')?.toLowerCase().split(';') ?? windowsEndings;
+  const names = ['', ...endings]
+    .map((ending) => file + ending)
+    .filter((name) => windowsEndings.includes(extname(name).toLowerCase()));
+  const current = variables.has('NODEFAULTCURRENTDIRECTORYINEXEPATH') ? [] : ['.'];
+  const searched = variables.get('PATH')?.replaceAll('"', '').match(/[^;]+/g) ?? [];
+  const folders = /[\\/]/.test(file) ? ['.'] : [...current, ...searched];
+  return folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(isFileOrLink) ?? null;
+}
+
+/** The programs of the Microsoft Store are links that `stat` cannot follow. */
+function isFileOrLink(path: string): boolean {
+  try {
+    return !lstatSync(path).isDirectory();
+  } catch {
+    return false;
+  }
 }
 
 function isExecutable(path: string): boolean {

@@ -18,14 +18,15 @@ export interface RunArguments {
  * Adds the dot to `env-cli run -- COMMAND`. Scripts can also have written `env-cli run -- ENVIRONMENT COMMAND`. That form keeps its meaning,
  * unless the user has set up the folder and a program has the name of the environment.
  */
-export function completeRunArguments(program: Command, words: readonly string[], env: Io['env']): RunArguments {
+export function completeRunArguments(program: Command, given: readonly string[], env: Io['env']): RunArguments {
+  const words = process.platform === 'win32' ? beforePowerShell(program, given, env) : given;
   const { operands, end } = operandsOfRun(program, words);
   if (operands.length === 3) assertCommandIsSeparated(words, { environment: operands[1]!, command: operands[2]! });
-  if (operands.length === 3 && !isNoProgram(words[operands[1]!]!, env) && process.platform !== 'win32') {
+  if (operands.length === 3 && !isNoProgram(words[operands[1]!]!, env)) {
     const name = shellWord(words[operands[1]!]!);
     return {
       words,
-      hint: `${name} was read as the name of an environment. If it is the command, write 'env-cli run -- ${name} …'.`,
+      hint: `${name} was read as the name of an environment. If it is the command, write 'env-cli run ${process.platform === 'win32' ? '. ' : ''}-- ${name} …'.`,
     };
   }
   if (operands.length !== 1 || words[end] !== '--') return { words, hint: null };
@@ -39,9 +40,22 @@ export function completeRunArguments(program: Command, words: readonly string[],
   return { words: words.toSpliced(end, 0, '.'), hint: null };
 }
 
+/** PowerShell starts `env-cli.ps1` of npm without the first `--`, and with `a b` in place of `a,b`. Returns what the user typed. */
+function beforePowerShell(program: Command, words: readonly string[], env: Io['env']): readonly string[] {
+  const { operands, end } = operandsOfRun(program, words);
+  const [, first, second] = operands;
+  if (first === undefined) return words;
+  const isProgram = (at: number | undefined): boolean => at !== undefined && programProblem(words[at]!, env) === null;
+  const isSeparated = second === undefined && words[end] === '--';
+  // An environment can have the name of a program. A guess would give the command the values of another environment.
+  if (!isSeparated && isProgram(first)) return isProgram(second) ? words : words.toSpliced(first, 0, '.', '--');
+  const listed = words.with(first, words[first]!.replaceAll(' ', ','));
+  return isProgram(second) ? listed.toSpliced(second!, 0, '--') : listed;
+}
+
 /** A repository can have a folder with the name of an environment. */
 function isNoProgram(word: string, env: Io['env']): boolean {
-  const problem = programProblem(word, env['PATH']);
+  const problem = programProblem(word, env);
   return problem === 'ENOENT' || (problem !== null && existsSync(`${word}/.`));
 }
 
@@ -56,9 +70,10 @@ function assertCommandIsSeparated(
   if (!args.slice(operands.command).some(isOption)) return;
   const [environment, command] = [shellWord(args[operands.environment]!), shellWord(args[operands.command]!)];
   const several = args.includes('--') ? ' Separate several environments by commas, without spaces.' : '';
+  const quoted = process.platform === 'win32' ? " In PowerShell, write '--' with its quotes." : '';
   // The message does not contain the arguments of the command, because they may contain a password.
   throw usageError(
-    `the command has its own options. Write -- before the command, and the options of env-cli before the --: 'env-cli run ${environment} -- ${command} …'.${several}`,
+    `the command has its own options. Write -- before the command, and the options of env-cli before the --: 'env-cli run ${environment} -- ${command} …'.${several}${quoted}`,
   );
 }
 

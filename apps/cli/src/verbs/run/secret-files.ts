@@ -1,8 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { accessSync, constants, mkdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+
+import { renameOverSync } from '@env-cli/system';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
@@ -45,7 +47,11 @@ export class SecretFiles {
     if (new Set(names.map(({ pathVariable }) => pathVariable)).size < names.length)
       throw usageError('--secret-file: each file needs its own variable for its path');
     this.#folder = names.length === 0 ? '' : resolve(memoryFolder(secretDir, env), `env-cli-run-${randomUUID()}`);
-    this.files = names.map((each) => ({ ...each, path: join(this.#folder, each.variable) }));
+    this.files = names.map((each, at) => {
+      // The file systems of macOS and Windows ignore the case of names.
+      const first = names.find(({ variable }) => variable.toUpperCase() === each.variable.toUpperCase())!;
+      return { ...each, path: join(this.#folder, first.variable === each.variable ? each.variable : `${at}-${each.variable}`) };
+    });
   }
 
   /** Replaces each file atomically. If the space does not suffice, all of them keep their content. */
@@ -54,7 +60,7 @@ export class SecretFiles {
     try {
       if (this.#remover === null) await this.#create();
       for (const [path, content] of contents) writeFileSync(`${path}~`, content, { mode: 0o600 });
-      for (const path of contents.keys()) renameSync(`${path}~`, path);
+      for (const path of contents.keys()) renameOverSync(`${path}~`, path);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       throw refusedError(`cannot write the secret files in ${this.#folder} (${code}). Name another folder with --secret-dir.`);
@@ -73,6 +79,7 @@ export class SecretFiles {
     // In its own session, the remover outlives a signal to the whole process group.
     this.#remover = spawn(process.execPath, ['--eval', removerScript, this.#folder], {
       detached: true,
+      windowsHide: true,
       env: {},
       stdio: ['pipe', 'ignore', 'ignore'],
     });
@@ -88,7 +95,12 @@ function namesOf(text: string): Omit<SecretFile, 'path'> {
 
 function memoryFolder(named: string | undefined, env: ProcessEnv): string {
   // Other systems do not report whether a volume is a RAM disk.
-  if (process.platform !== 'linux' && named !== undefined && named !== '') return named;
+  if (process.platform !== 'linux') {
+    if (named !== undefined && named !== '') return named;
+    throw refusedError(
+      '--secret-file writes to no disk, and this system has no folder in memory. Name a RAM disk with --secret-dir.',
+    );
+  }
   const candidates = named === undefined ? [env['XDG_RUNTIME_DIR'] ?? '', '/dev/shm'] : [named];
   const found = candidates.find(isWritableMemory);
   if (found !== undefined) return found;

@@ -14,7 +14,8 @@ export function forbiddenFolders(dataDir: string): FolderProblem {
   const directory = resolve(dataDir);
   return (path) => {
     // The data directory can be missing at first, and links in its path can change.
-    const own = existsSync(directory) ? realpathSync(directory) : directory;
+    // Only the native call returns the stored case of names on macOS and Windows, which `path` has.
+    const own = existsSync(directory) ? realpathSync.native(directory) : directory;
     const next = 'use a separate directory for the mirror';
     if (isWithin(path, own)) return `the directory ${path} is inside the data directory of this member, ${own}: ${next}`;
     if (isWithin(own, path)) return `the directory ${path} contains the data directory of this member, ${own}: ${next}`;

@@ -1,7 +1,8 @@
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 
-import { isKeyFilePrivate, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
+import { isKeyFilePrivate } from '@env-cli/system';
 
 const fileBytesMax = 64 * 1024;
 /** The member sets these headers itself. */

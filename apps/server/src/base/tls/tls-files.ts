@@ -2,7 +2,8 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 
-import { isKeyFilePrivate, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
+import { isKeyFilePrivate, privateCommand } from '@env-cli/system';
 
 import { memberOf, memberUriOf } from './certificate-names.ts';
 
@@ -80,7 +81,7 @@ export function readTlsFiles(paths: TlsPaths, nowMs: number, hint?: string): Tls
     if (key.includes('ENCRYPTED'))
       throw new TlsProblem(
         `the private key ${keyFile} is encrypted, and a member cannot ask for the passphrase. ` +
-          `Decrypt it: (umask 077; openssl pkey -in ${keyFile} -out decrypted.pem)`,
+          `Decrypt it: ${privateCommand(`openssl pkey -in ${shellWord(keyFile)} -out decrypted.pem`)}`,
       );
     throw new TlsProblem(`${keyFile} contains no readable private key. It must be PEM without a passphrase`);
   }

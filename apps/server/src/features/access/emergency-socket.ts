@@ -41,6 +41,8 @@ export class EmergencySocket {
     log: Log,
     respond: (request: EmergencyRequest) => Promise<EmergencyResponse>,
   ): Promise<EmergencySocket | null> {
+    // Node.js has only named pipes there, which the data directory does not protect.
+    if (process.platform === 'win32') return null;
     const path = emergencySocketOf(dataDir);
     if (!isSocketPathShort(path)) {
       log.warn(

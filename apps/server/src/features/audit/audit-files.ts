@@ -12,7 +12,7 @@ import {
   lastBatchIn,
   type TextHash,
 } from '@env-cli/audit';
-import { syncDirectory } from '@env-cli/store-lmdb';
+import { syncDirectory } from '@env-cli/system';
 
 import type { Log } from '../../base/observability/log.ts';
 

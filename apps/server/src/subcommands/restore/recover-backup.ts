@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { alarmRequiringStop, StateMachine } from '@env-cli/environments';
@@ -8,10 +8,10 @@ import type { Entry, Index } from '@env-cli/raft';
 import { type BackupFacts, checkBackup } from '@env-cli/snapshot-file';
 import { DataDirectory, DataDirectoryRefused, openState, readRepaired, spool, type Store, syncFile } from '@env-cli/store-lmdb';
 import { assert } from '@env-cli/support';
+import { renameOverSync, syncDirectoryIfSupported } from '@env-cli/system';
 
 import { softwareVersion } from '../../base/version.ts';
 import { alarmMessage } from '../../features/cluster/integrity/alarm-messages.ts';
-import { syncBackupFolder } from '../../member/backup/sync-folder.ts';
 import { storePositionOf } from '../../member/snapshots/store-position.ts';
 
 export interface RecoverOptions {
@@ -161,8 +161,8 @@ async function writeBackup(
     await spool(temporary, pin.tables, { clusterId, position: storePositionOf(pin.tables), backup });
     await syncFile(temporary);
     const facts = await checkBackup(temporary);
-    renameSync(temporary, path);
-    await syncBackupFolder(dirname(path));
+    renameOverSync(temporary, path);
+    await syncDirectoryIfSupported(dirname(path));
     return facts;
   } finally {
     pin.release();

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 
+import { assignmentCommand } from '@env-cli/system';
+
 import { exitCodes } from '../../base/options/exit-codes.ts';
 import { withFreeHttpPorts } from './http-ports.ts';
 import { memberNode, NoMemberNode } from './member-node.ts';
@@ -143,13 +145,12 @@ class Trial {
       return this.#finish(end.code || 1);
     }
     // A member that was killed from outside was healthy. A member that ended by itself would end again for the same reason.
-    if (end.signal !== null && member.restart(() => report(`${member.name} is back`))) {
+    if (end.wasKilled && member.restart(() => report(`${member.name} is back`))) {
       return report(`${what}. It will be restarted in ${restartMs / 1000} s; the other members continue`);
     }
     this.#lost.add(member);
     this.#endedBadly = true;
-    const why =
-      end.signal === null ? `Its last message: ${end.lastLine || 'none'}` : `It was already restarted ${restartsMax} times`;
+    const why = end.wasKilled ? `It was already restarted ${restartsMax} times` : `Its last message: ${end.lastLine || 'none'}`;
     if (this.#clusters.some((members) => 2 * members.filter((each) => this.#lost.has(each)).length < members.length)) {
       return report(
         `${what}. ${why}\n  The other members accept writes. Fix the cause, stop the cluster with Ctrl-C, and start it again`,
@@ -161,7 +162,8 @@ class Trial {
 }
 
 function welcome(settings: TrialSettings, pids: readonly (number | undefined)[]): string {
-  const endpoint = settings.apiPort === defaultApiPort ? '' : `  export ENV_CLI_ENDPOINT=${apiAddresses(settings).join(',')}\n`;
+  const endpoint =
+    settings.apiPort === defaultApiPort ? '' : `  ${assignmentCommand('ENV_CLI_ENDPOINT', apiAddresses(settings).join(','))}\n`;
   const first = settings.hasExample ? 'diff payments/staging payments/prod' : 'create payments/prod --label team=payments';
   return `
 env-cli: a cluster of ${settings.memberCount} members is ready.

@@ -26,11 +26,16 @@ export function memoryFlags(nodeOptions = ''): readonly string[] {
   return flags.filter(({ name }) => !nodeOptions.replaceAll('_', '-').includes(name)).map(({ name, mib }) => `${name}=${mib}`);
 }
 
+/** Windows has no signals. The Task Manager and `taskkill` give a process the first code, and `Stop-Process` the second. */
+const killedCodesOfWindows: readonly (number | null)[] = [1, 0xffff_ffff];
+
 /** How a process ended. */
 export interface End {
   /** Null: a signal ended it. */
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
+  /** False if it ended by itself. */
+  readonly wasKilled: boolean;
   /** Last line of its output. */
   readonly lastLine: string;
 }
@@ -76,10 +81,12 @@ export class TrialMember {
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
         env: { MALLOC_ARENA_MAX: '2', ...process.env },
         detached: true,
+        windowsHide: true,
       },
     ) as ChildProcessByStdio<null, Readable, Readable>;
     this.#process = child;
     let lastLine = '';
+    let hasAnnouncedEnd = false;
     for (const stream of [child.stdout, child.stderr])
       onLines(stream, (line) => {
         lastLine = line;
@@ -90,10 +97,17 @@ export class TrialMember {
       child.once('close', (code: number | null, signal: NodeJS.Signals | null) => {
         this.#process = null;
         ended();
-        this.#options.onEnd(this, { code, signal, lastLine });
+        const wasKilled =
+          signal !== null || (process.platform === 'win32' && !hasAnnouncedEnd && killedCodesOfWindows.includes(code));
+        this.#options.onEnd(this, { code, signal, wasKilled, lastLine });
       });
     });
-    return new Promise((isReady) => child.once('message', () => isReady()));
+    return new Promise((isReady) => {
+      child.on('message', ({ kind }: { readonly kind: string }) => {
+        if (kind === 'ending') hasAnnouncedEnd = true;
+        else isReady();
+      });
+    });
   }
 
   /** Starts the member again after {@link restartMs}. Returns false if that happened too often already. */
@@ -109,7 +123,9 @@ export class TrialMember {
   /** Resolves when its process has ended. */
   stop(): Promise<void> {
     clearTimeout(this.#timer);
-    this.#process?.kill('SIGTERM');
+    // Every signal kills a process on Windows. The message fails only if the member has just ended.
+    if (process.platform === 'win32') this.#process?.send('stop', () => undefined);
+    else this.#process?.kill('SIGTERM');
     return this.#ended;
   }
 }

@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createAuthority, issue } from '@env-cli/certificates';
 import { connect } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
+import { assignmentCommand } from '@env-cli/system';
 
 import { RegionLinks } from './region-links.ts';
 import {
@@ -129,7 +130,7 @@ function welcome(settings: TrialSettings, pids: Parameters<TrialPlan['complete']
     (name, at) =>
       `  ${name.padEnd(width)}  API ${endpointOf(name)}  metrics ${metricsAddresses(settingsOfRegion(settings, name)).join()}  process ${pids[at]!.join()}`,
   );
-  const endpoint = apiPort === defaultApiPort ? '' : `  export ENV_CLI_ENDPOINT=${endpointOf(first)}\n`;
+  const endpoint = apiPort === defaultApiPort ? '' : `  ${assignmentCommand('ENV_CLI_ENDPOINT', endpointOf(first))}\n`;
   const directory = dataDir === resolve(defaultDataDir) ? '' : ` --data-dir ${shellWord(dataDir)}`;
   return `
 env-cli: a federation of ${regions.length} regions is ready. They are ${delayMs} ms apart in each direction.

@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 
-import { isKeyFilePrivate, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
+import { isKeyFilePrivate } from '@env-cli/system';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import type { OptionValues } from '../../base/options/table.ts';

@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
-import { isKeyFilePrivate, shellWord } from '@env-cli/support';
+import { shellWord } from '@env-cli/support';
+import { isKeyFilePrivate, randomFileCommand } from '@env-cli/system';
 
 import { EnvCliError } from '../../errors/error.ts';
 import { sealKeyBytes } from './seal.ts';
@@ -31,8 +32,7 @@ async function contentOf(path: string): Promise<Buffer> {
     const file = await open(path, 'r');
     try {
       const { mode, uid, size } = await file.stat();
-      // Windows has no file modes. The permissions of the directory protect the file there.
-      if (process.platform !== 'win32' && !isKeyFilePrivate({ mode, uid })) {
+      if (!isKeyFilePrivate({ mode, uid })) {
         const octal = (mode & 0o777).toString(8).padStart(4, '0');
         throw refusal(
           `cache.key: other users can access ${path} (mode ${octal})`,
@@ -60,7 +60,6 @@ function decoded(content: Buffer): Uint8Array | null {
 }
 
 function refusal(message: string, next?: string): EnvCliError {
-  const how =
-    'Create a key with (umask 077; head -c 32 /dev/urandom > env-cli.key), and pass its path as `{ file }`, or to the agent with --cache-key-file.';
+  const how = `Create a key with ${randomFileCommand('env-cli.key', sealKeyBytes)}, and pass its path as \`{ file }\`, or to the agent with --cache-key-file.`;
   return new EnvCliError({ reason: 'INVALID_FIELD', message, next: next ?? how });
 }

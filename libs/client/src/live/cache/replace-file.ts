@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+
+import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 /** Minimum age in milliseconds of temporary files that the client removes. Interrupted writes leave them behind. */
 const leftoverAgeMsMin = 10 * 60_000;
@@ -22,12 +24,12 @@ export async function replaceFile(path: string, write: (file: FileHandle) => Pro
     } finally {
       await file.close();
     }
-    await rename(temporary, path);
+    await renameOver(temporary, path);
   } catch (error) {
     await rm(temporary, { force: true });
     throw error;
   }
-  await syncDirectory(dirname(path));
+  await syncDirectoryIfSupported(dirname(path));
 }
 
 /** Removes a file with the temporary files of its interrupted writes. It does not return after a power failure. */
@@ -35,7 +37,7 @@ export async function removeFile(path: string): Promise<void> {
   try {
     await removeLeftovers(path, 0);
     await rm(path);
-    await syncDirectory(dirname(path));
+    await syncDirectoryIfSupported(dirname(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
@@ -48,20 +50,5 @@ async function removeLeftovers(of: string, ageMsMin: number): Promise<void> {
     // Another process can rename or remove the file in the meantime.
     const leftover = await stat(path).catch(() => null);
     if (leftover !== null && Math.abs(Date.now() - leftover.mtimeMs) >= ageMsMin) await rm(path, { force: true });
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  // Windows cannot open directories.
-  if (process.platform === 'win32') return;
-  const directory = await open(path, 'r');
-  try {
-    await directory.sync();
-  } catch (error) {
-    // Some network file systems cannot sync a directory. The cache stays usable, because at worst a crash restores the previous
-    // file.
-    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  } finally {
-    await directory.close();
   }
 }

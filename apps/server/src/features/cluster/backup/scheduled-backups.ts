@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { hexOf } from '@env-cli/support';
+import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 import type { Log } from '../../../base/observability/log.ts';
 import { missingSpace } from '../../../member/backup/disk-space.ts';
-import { syncBackupFolder } from '../../../member/backup/sync-folder.ts';
 import type { Member } from '../../../member/member.ts';
 import { backupName, backupsIn, type Retention, expiredBackups } from './backup-name.ts';
 
@@ -131,8 +131,8 @@ export class ScheduledBackups {
       const takenAtMs = nowMs();
       const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, signal: this.#stop.signal });
       const name = backupName(this.#clusterId, takenAtMs, revision);
-      await rename(temporary, join(folder, name));
-      await syncBackupFolder(folder);
+      await renameOver(temporary, join(folder, name));
+      await syncDirectoryIfSupported(folder);
       this.#taken++;
       this.#lastTakenMs = takenAtMs;
       this.#lastBytes = bytes;

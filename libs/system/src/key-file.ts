@@ -10,5 +10,7 @@ const groupMayRead = 0o037;
  * 0440, and the process that needs them runs as another user.
  */
 export function isKeyFilePrivate({ mode, uid }: { readonly mode: number; readonly uid: number }): boolean {
+  // Windows reports the mode 0666. The access list of the folder protects the file there.
+  if (process.platform === 'win32') return true;
   return (mode & (uid === 0 ? groupMayRead : ownersOnly)) === 0;
 }

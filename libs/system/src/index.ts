@@ -1,0 +1,4 @@
+export { assignmentCommand, privateCommand, randomFileCommand } from './commands.ts';
+export { isKeyFilePrivate } from './key-file.ts';
+export { renameOver, renameOverSync } from './rename-over.ts';
+export { syncDirectory, syncDirectoryAsync, syncDirectoryIfSupported } from './sync-directory.ts';
