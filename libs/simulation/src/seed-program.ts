@@ -8,6 +8,7 @@ interface Simulation {
   readonly run: RunSeeds;
   readonly mutants: readonly Pick<Mutant, 'name' | 'edits'>[];
   readonly canFind: (seed: number, mutant: string) => boolean;
+  readonly lateSeeds?: Readonly<Record<string, number>>;
 }
 
 /** The folder of a simulation, and its flag. */
@@ -18,14 +19,16 @@ export async function loadSimulation(name: SimulationName): Promise<Simulation> 
     const [{ runLinkSeeds }, { linkMutants }] = await Promise.all([import('./links/seeds.ts'), import('./links/mutants.ts')]);
     return { run: runLinkSeeds, mutants: linkMutants, canFind: () => true };
   }
-  const [{ runRegionSeeds, isSharedSeed }, { regionMutants }] = await Promise.all([
+  const [{ runRegionSeeds, isSharedSeed, isSpreadSeed }, { regionMutants, lateSeeds }] = await Promise.all([
     import('./regions/seeds.ts'),
     import('./regions/mutants.ts'),
   ]);
   return {
     run: runRegionSeeds,
     mutants: regionMutants,
-    canFind: (seed, mutant) => isSharedSeed(seed) === mutant.startsWith('shared:'),
+    canFind: (seed, mutant) =>
+      isSharedSeed(seed) === mutant.startsWith('shared:') && (isSpreadSeed(seed) || !mutant.includes('slot')),
+    lateSeeds,
   };
 }
 
@@ -59,7 +62,7 @@ export async function showSeeds(
   return failed === null;
 }
 
-/** Plants each bug whose name contains `text`, and prints the first seed that finds it. Returns false unless all are found. */
+/** Plants each bug whose name contains `text`, and prints a seed that finds it. Returns false unless all are found. */
 export async function plantBugs(simulation: SimulationName, text: string, firstSeed: number, runsMax: number): Promise<boolean> {
   // The loader needs the compiler, which takes long to import.
   const { importPlanted } = await import('./mutant-loader.ts');
@@ -68,8 +71,10 @@ export async function plantBugs(simulation: SimulationName, text: string, firstS
   let areFound = selected.length > 0;
   for (const mutant of selected) {
     const planted = (await importPlanted(mutant, './seed-program.ts')) as { readonly loadSimulation: typeof loadSimulation };
-    const { run, canFind } = await planted.loadSimulation(simulation);
+    const { run, canFind, lateSeeds } = await planted.loadSimulation(simulation);
     let failed: SeedResults['failed'] = null;
+    const lateSeed = lateSeeds?.[mutant.name];
+    if (lateSeed !== undefined) ({ failed } = await run(lateSeed, (runs) => runs < 1));
     for (let seed = firstSeed; failed === null && seed < firstSeed + runsMax; seed++)
       if (canFind(seed, mutant.name)) ({ failed } = await run(seed, (runs) => runs < 1));
     print(

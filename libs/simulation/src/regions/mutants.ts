@@ -92,3 +92,8 @@ export const regionMutants: readonly RegionMutant[] = [
     'true',
   ),
 ];
+
+/** Few seeds find these bugs, so the search tries a known one first. Search again after a change of the workload. */
+export const lateSeeds: Readonly<Record<string, number>> = {
+  'a comparison reads the home after the position': 355,
+};

@@ -44,6 +44,10 @@ export function isSharedSeed(seed: number): boolean {
   return seed % sharedEvery === 0;
 }
 
+export function isSpreadSeed(seed: number): boolean {
+  return seed % spreadEvery === 0;
+}
+
 /** Runs one federation for each seed, until a rule breaks. */
 export async function runRegionSeeds(
   firstSeed: number,
@@ -87,7 +91,7 @@ async function play(world: World, seed: number): Promise<void> {
     writers.writeAny();
     if (world instanceof CombinedWorld) world.work();
   };
-  const isSpread = seed % spreadEvery === 0;
+  const isSpread = isSpreadSeed(seed);
   await prepare(world, writers, isSpread);
   const state = { hasFaults: true };
   scheduler.spawn(injectFaults(world, isSpread).then(() => (state.hasFaults = false)));
