@@ -88,16 +88,6 @@ class MixedCluster {
     return Number(new RegExp(`^env_cli_${name} (\\d+)$`, 'm').exec(metrics)?.[1]);
   }
 
-  /** Expects that all three members send their messages on gRPC streams. At most one of them may run the earlier build. */
-  async expectOnlyStreams(): Promise<void> {
-    for (const member of this.cluster.members) {
-      await until(async () => (await this.metric(member.id, 'peers_connected')) === 2, waitMs);
-      // The oldest release lacks this metric.
-      await until(async () => !((await this.metric(member.id, 'peers_connected_directly')) > 0), waitMs);
-      expect(member.log).not.toMatch(/malformed|received no data|was refused/);
-    }
-  }
-
   /** Resolves once the log of a member contains a string. */
   async waitForLog(memberId: number, text: string): Promise<void> {
     const member = this.cluster.member(memberId);
@@ -106,6 +96,16 @@ class MixedCluster {
         cause: error,
       });
     });
+  }
+}
+
+/** Expects that all three members send their messages on gRPC streams. At most one of them may run the earlier build. */
+async function expectOnlyStreams(mixed: MixedCluster): Promise<void> {
+  for (const member of mixed.cluster.members) {
+    await until(async () => (await mixed.metric(member.id, 'peers_connected')) === 2, waitMs);
+    // The oldest release lacks this metric.
+    await until(async () => !((await mixed.metric(member.id, 'peers_connected_directly')) > 0), waitMs);
+    expect(member.log).not.toMatch(/malformed|received no data|was refused/);
   }
 }
 
@@ -199,7 +199,7 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
   test('two members can be upgraded, and one of them can return to the earlier build', async () => {
     expect(await restarted(1, 'present')).toBe(0);
     expect(await restarted(2, 'present')).toBe(0);
-    await mixed.expectOnlyStreams();
+    await expectOnlyStreams(mixed);
     expect(await mixed.metric(1, 'store_write_buffer_bytes')).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
     expect(await restarted(1, 'earlier')).toBe(0);
     expect(await restarted(1, 'present')).toBe(0);
@@ -310,7 +310,7 @@ test('without TLS, members of both builds stay on their streams, and replace a k
       await client.cluster.transferLeader(leader);
       await write();
       for (const { id } of cluster.members) await mixed.waitUntilApplied(client, id);
-      await mixed.expectOnlyStreams();
+      await expectOnlyStreams(mixed);
       expect(await mixed.metric(1, 'peers_connected_directly')).toBe(0);
       const killedMs = performance.now();
       await cluster.end(leader, 'SIGKILL');
