@@ -52,7 +52,7 @@ describeWhere('npm run release in a new clone', missingOf('git', 'micromamba'), 
   test('the chart of a release uses its image', () => {
     const image = inRelease('gzip -dc env-cli-image-*').trim();
     const manifests = inRelease('helm template env-cli ./env-cli-chart-* --set global.imageRegistry=registry.example.com');
-    expect(/ image: "?([^"\s]+)/.exec(manifests)?.[1]).toBe(`registry.example.com/${image}`);
+    expect([...new Set(manifests.match(/registry\.example\.com[\w/:.-]+/g))]).toEqual([`registry.example.com/${image}`]);
   });
 
   test('a release that fails keeps no files', () => {
