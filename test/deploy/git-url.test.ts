@@ -8,7 +8,7 @@ import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { install, installMsMax, repositoryOfWorkingTree, userEnv } from '../readme/installation.ts';
-import { expectFullSize } from '../readme/package-size.ts';
+import { excessBytes } from '../readme/package-size.ts';
 import { transcript } from '../readme/transcript.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 
@@ -37,7 +37,7 @@ describeWhere('npm install --global from a Git URL', node === null ? 'it needs N
       expect(prefix.sh('npm --version')).toBe(`${npm}\n`);
       prefix.install(url, flags);
       expect(await prefix.session()).toBe(transcript);
-      expectFullSize(join(prefix.folder, 'lib/node_modules'));
+      expect(excessBytes(join(prefix.folder, 'lib/node_modules'))).toEqual({ manual: 0, programs: 0 });
     },
     installMsMax,
   );

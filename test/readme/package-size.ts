@@ -1,8 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { expect } from '@jest/globals';
-
 /** docs/first-steps.md states the sum for the full package with its dependencies. */
 const programBytesMax = 38e6;
 const manualBytesMax = 3e6;
@@ -16,9 +14,9 @@ export function allocatedBytes(root: string): number {
   return filesBelow(root).reduce((sum, path) => sum + statSync(path).blocks * 512, 0);
 }
 
-/** `modules` is the folder `node_modules` that contains the full package. */
-export function expectFullSize(modules: string): void {
+/** The bytes by which the full package in the folder `modules` exceeds its limits. */
+export function excessBytes(modules: string): Record<'manual' | 'programs', number> {
   const manualBytes = allocatedBytes(join(modules, 'env-cli/docs'));
-  expect(manualBytes).toBeLessThan(manualBytesMax);
-  expect(allocatedBytes(modules) - manualBytes).toBeLessThan(programBytesMax);
+  const programBytes = allocatedBytes(modules) - manualBytes;
+  return { manual: Math.max(0, manualBytes - manualBytesMax), programs: Math.max(0, programBytes - programBytesMax) };
 }

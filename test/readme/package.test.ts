@@ -16,7 +16,7 @@ import { GlobalPrefix } from './global-prefix.ts';
 import { describeGlobalPackages } from './global-tests.ts';
 import { git, install, installMsMax, repositoryOfWorkingTree, sh, StartedCluster, userEnv, version } from './installation.ts';
 import { describeOutsideCalls } from './outside-tests.ts';
-import { allocatedBytes, expectFullSize, filesBelow } from './package-size.ts';
+import { allocatedBytes, excessBytes, filesBelow } from './package-size.ts';
 
 const firstSteps = readFileSync('docs/first-steps.md', 'utf8');
 const tour = /## Tour[\s\S]*?```sh\n([\s\S]*?)```/.exec(firstSteps)?.[1]?.trimEnd().split('\n') ?? [];
@@ -114,7 +114,7 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     afterAll(() => cluster?.stop());
 
     test('the package needs at most the disk space that the manual states', () => {
-      expectFullSize(join(user, 'node_modules'));
+      expect(excessBytes(join(user, 'node_modules'))).toEqual({ manual: 0, programs: 0 });
     });
 
     test('env-cli-server starts, or names the Node.js version that it needs', () => {
