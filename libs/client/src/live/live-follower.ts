@@ -1,4 +1,3 @@
-import { offeredHome } from '../calls/home.ts';
 import type { Consistency, ReadOptions, View } from '../calls/options.ts';
 import { backoffMs, type BackoffOptions } from '../connection/backoff.ts';
 import type { Change } from '../environments/change.ts';
@@ -160,7 +159,7 @@ export class LiveFollower {
   async #acceptForwarding(watch: Watch, error: EnvCliError): Promise<boolean> {
     const followsHome = this.#target.handover !== undefined;
     const hasCopy = error.details.metadata['copy'] !== 'none';
-    if (offeredHome(error) === undefined || (hasCopy && !followsHome)) throw error;
+    if (error.offeredHome === undefined || (hasCopy && !followsHome)) throw error;
     // Without a copy, the watch is refused too, unless the name is in a spread placement.
     await watch.started.catch(async (refusal: unknown) => {
       if (followsHome) await this.#readAtHome();
