@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { buildPorcupine } from '../faults/porcupine.ts';
 import { describeWhere } from '../support/capability.ts';
 import { hashDifferences, settled } from '../support/equality.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { LocalFederation } from './federation.ts';
 import { RegionLoad } from './region-load.ts';
 import { arrived, write } from './values.ts';
@@ -31,7 +32,7 @@ describeWhere('regions of three members', typeof porcupine === 'string' ? null :
     async () => {
       const load = new RegionLoad(federation, 'killed/');
       try {
-        for (const nextHome of ['us', 'eu']) {
+        for (const nextHome of isFullRun ? ['us', 'eu'] : ['us']) {
           for (const region of federation.names) {
             await load.progressed(20);
             await federation.killLeader(region);

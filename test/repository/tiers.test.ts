@@ -32,6 +32,11 @@ test('npm test runs the tier quick, or the given files of any tier', () => {
   expect(listed('test/audit/collector')).toEqual(['test/audit/collector.test.ts']);
 });
 
+test('the tier long also runs the suites of which CI runs a part', () => {
+  expect(listed('--tier=long')).toEqual(expect.arrayContaining([...filesOf('long'), 'test/terraform/opentofu.test.ts']));
+  expect(filesOf('platforms')).toContain('test/terraform/opentofu.test.ts');
+});
+
 test('no suite of the tier quick can be skipped or names a program that a machine may lack', () => {
   const requirement = /(describe|test)\.skip|OrSkip\(|describeWhere\(|'openssl'|TestAuthority|selfSigned\(/;
   const others = filesOf('quick').filter((file) => file !== 'test/repository/tiers.test.ts');

@@ -3,10 +3,16 @@
  * started last, the other worker would be idle meanwhile.
  */
 export const longestSuites: readonly string[] = [
+  'test/kubernetes/end-to-end.test.ts',
   'test/readme/package.test.ts',
   'test/console/console.test.ts',
   'test/deploy/first-cluster.test.ts',
   'test/compat/upgrade.test.ts',
+  'test/compat/regions.test.ts',
+  'test/terraform/opentofu.test.ts',
+  'test/sdks/scenarios.test.ts',
+  'test/regions/failures.test.ts',
+  'test/faults/swap.test.ts',
   'test/faults/faults.test.ts',
   'apps/server/src/member/member.test.ts',
   'libs/providers/aws/src/conformance.test.ts',

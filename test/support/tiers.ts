@@ -9,26 +9,24 @@ const patterns = {
     // Members and the command line as processes.
     'apps/cli/src/verbs/completion/completion',
     'apps/server/src/{local-cluster,older-disk,random-requests}',
-    'apps/server/src/features/cluster/{integrity/integrity,membership,without-leader}',
+    'apps/server/src/features/cluster/{membership,without-leader}',
     'apps/server/src/features/environments/watch/stopped-reader',
     'apps/server/src/member/{bootstrap/known-cluster,process-exit}',
-    'apps/server/src/subcommands/{repair/repair,restore/{recover,restore-member,restored-cluster}}',
+    'apps/server/src/subcommands/restore/{restore-member,restored-cluster}',
     'libs/providers/file/src/crash',
     'libs/peers-grpc/src/name-lookup',
     'test/access/{access-control,page}',
-    'test/agent/{agent,edge-page,lambda,run}',
+    'test/agent/{agent,edge-page,run}',
     'test/backup/disk-space',
-    'test/client/{guide,history-retention,live,package,real-cluster}',
-    'test/compat/{federation,mirrored-files}',
+    'test/client/{guide,history-retention,live,package}',
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
-    'test/console/links',
     'test/regions/hashing',
     'libs/simulation/src/regions/{linked/*,spread/sixteen-regions}',
     'test/crash/{log-process,recorder}',
-    'test/faults/{network,slow-leader,swap}',
-    'test/regions/{failures,shared}',
-    'test/secrets/{rotation,schedules}',
+    'test/faults/{network,slow-leader}',
+    'test/regions/shared',
+    'test/secrets/schedules',
     // Platforms and programs of others.
     'libs/providers/aws/src/{lambda,stories}',
     'libs/providers/docker/src/{conformance,rollouts}',
@@ -39,14 +37,13 @@ const patterns = {
     'test/deploy/{cloud-member,container,git-url,mesh-proxies,release}',
     'test/gitops/{apply,controllers,sealed}',
     'test/import/{import,limits,moving-programs,real-readers}',
-    'test/kubernetes/{chart-release,end-to-end,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
+    'test/kubernetes/{chart-release,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
     'test/kubernetes/real-node/*',
     'test/metrics/metrics',
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',
-    'test/observability/{otlp,rules,traces}',
+    'test/observability/otlp',
     'test/platforms/orchestrators',
-    'test/terraform/opentofu',
-    'test/tls/{client-authorities,login}',
+    'test/tls/client-authorities',
     'test/vault/programs',
   ],
   platforms: [
@@ -59,7 +56,7 @@ const patterns = {
     'test/readme/package',
     'test/sdks/*',
     'test/secrets/key-services',
-    'test/terraform/lint',
+    'test/terraform/*',
     'test/vault/manual',
     'test/vault/spring-program',
   ],
@@ -67,17 +64,15 @@ const patterns = {
     // These suites start processes or threads, use disks and sockets, or try many cases.
     'apps/cli/src/{main,verbs/{backup,edit}/*}',
     'apps/server/src/{main,{lifecycle,member,subcommands,transport/regions}/**}',
-    'apps/server/src/calls/{regions/*,requests/decode-request,rights/{canary,sequences*}}',
-    'apps/server/src/calls/{secrets/{key-holders,later-secrets},writes/{interleavings,retries}}',
-    'apps/server/src/features/{audit/**,cluster/backup/*,environments/{history,pipeline}/*,mirrors/{clouds/*,custody,import-sink}}',
-    'libs/client/src/{arguments/checks,client,pipeline/pipeline}',
-    'test/regions/admin/*',
-    'libs/simulation/src/regions/spread/slots',
-    'libs/simulation/src/links/*',
+    'apps/server/src/calls/{{reads,regions,secrets,writes}/*,requests/decode-request,rights/!(matrix)}',
+    'apps/server/src/features/{{access,audit,cluster,links,mirrors,regions}/**,environments/{due-worker,{history,pipeline,watch}/*}}',
+    'libs/client/src/{arguments/checks,client,pipeline/pipeline,watch/watch}',
+    'libs/environments/src/apply/state-machine',
+    'libs/outbox/src/outbox-worker',
+    'test/cluster/!(leader-loss)',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
-    'test/regions/sdk-calls',
     'test/vault/*',
-    'libs/simulation/src/{regions/{copies,gossip,refusals,residency,restores,seeds,shared/scenarios},shrink,state-store}',
+    'libs/simulation/src/{{links,regions}/**,shrink,state-store}',
     // These suites need Linux, root or openssl.
     'apps/cli/src/verbs/{agent/output-file,run/child}',
     'apps/server/src/base/{observability/http,tls/*}',
@@ -89,6 +84,9 @@ const patterns = {
   quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository}/*'],
 } as const;
 
+/** CI runs a part of these suites. The tier `long` runs them again, with all their tests. */
+const alsoLong = ['test/regions/failures', 'test/terraform/opentofu'];
+
 export type Tier = keyof typeof patterns;
 
 export const tierNames = Object.keys(patterns) as readonly Tier[];
@@ -99,10 +97,12 @@ export function tierOf(path: string): Tier | null {
   return tierNames.find((tier) => patterns[tier].some((pattern) => matchesGlob(name, pattern))) ?? null;
 }
 
+export function runsIn(tier: string, path: string): boolean {
+  return tierOf(path) === tier || (tier === 'long' && alsoLong.some((name) => path === `${name}.test.ts`));
+}
+
 /** Returns the patterns that match none of these test files. */
 export function unusedPatterns(paths: readonly string[]): string[] {
   const names = paths.map((path) => path.replace(/\.test\.ts$/, ''));
-  return Object.values(patterns)
-    .flat()
-    .filter((pattern) => !names.some((name) => matchesGlob(name, pattern)));
+  return [...Object.values(patterns), alsoLong].flat().filter((pattern) => !names.some((name) => matchesGlob(name, pattern)));
 }

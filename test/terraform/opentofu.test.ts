@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { describeWhere } from '../support/capability.ts';
 import { condaPrograms } from '../support/conda-programs.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { replaced } from '../support/examples.ts';
 import { goMissing } from '../support/go-checks.ts';
 import { examples, type Machine, startMachine } from './machine.ts';
@@ -41,7 +42,10 @@ async function valuesOf(name: string): Promise<unknown> {
   );
 }
 
-for (const [program, requirement] of Object.entries({ tofu: 'opentofu=1.11.5', terraform: 'terraform=1.15.5' })) {
+for (const [program, requirement] of Object.entries({
+  ...(isFullRun && { tofu: 'opentofu=1.11.5' }),
+  terraform: 'terraform=1.15.5',
+})) {
   const installed = condaPrograms(requirement);
   describeWhere(`the provider with ${program}`, 'missing' in installed ? installed.missing : goMissing, () => {
     beforeAll(async () => {
@@ -126,6 +130,45 @@ function providerTests(): void {
     ).toContain('ACCESS_DENIED');
   });
 
+  if (isFullRun) rareCases();
+
+  test('a state of the released provider plans without changes', async () => {
+    const workspace = await machine.workspace('released', 'maintainer');
+    await cli('grant service:default/released maintainer released/ --namespace staging');
+    workspace.write(
+      environment('released/base', 'values = { A = "1" }', 'templates = { T = "$${A}" }', 'link_grants = { "*" = ["*"] }') +
+        environment('released/a', 'parents = [envcli_environment.base.name]', 'labels = { a = "1" }', key(1)) +
+        variables('${envcli_environment.a.name}', 'values = { B = "2" }') +
+        resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "released/"', 'expires = "2099-01-01T00:00:00Z"'),
+    );
+    const init = 'rm -r .terraform .terraform.lock.hcl; tofu init';
+    const home = await machine.homeWith('level-4-f1b3e8d');
+    // Only the released provider leaves the namespace unknown.
+    expect(await workspace.run(`export HOME='${home}' ENV_CLI_NAMESPACE=staging; ${init}; tofu apply -auto-approve`)).toMatch(
+      /namespace = \(known after apply\).*4 added/,
+    );
+    await workspace.run(`${init}; tofu plan -detailed-exitcode -refresh=false; tofu plan -detailed-exitcode`);
+    expect(await workspace.run('tofu plan -replace envcli_grant.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
+  });
+
+  test('the provider calls the members also on a machine with an agent', async () => {
+    const workspace = await machine.workspace('agent', 'editor');
+    workspace.write(environment('agent/a'));
+    expect(await workspace.run('ENV_CLI_AGENT_URL=http://127.0.0.1:0 tofu apply -auto-approve')).toContain('1 added');
+  });
+
+  test('an apply works without the first member, and no member has logged the secret', async () => {
+    const workspace = await machine.workspace('outage', 'editor');
+    await machine.cluster.end(1);
+    // A write that is in progress during an election can have an unknown outcome.
+    await cli('create outage/a');
+    await workspace.apply(variables('outage/a', key(1)));
+    expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
+    expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
+  });
+}
+
+function rareCases(): void {
   test('a saved plan overwrites no later change, and ignores those of other variables', async () => {
     const workspace = await machine.workspace('late', 'editor');
     await workspace.apply(numbered(1));
@@ -337,40 +380,5 @@ function providerTests(): void {
     expect(await workspace.run('tofu plan')).not.toContain('frozen');
     await cli('link revoke ice/base ice/app');
     expect(await workspace.run('tofu plan')).toContain('Warning: The environment ice/app is frozen');
-  });
-
-  test('a state of the released provider plans without changes', async () => {
-    const workspace = await machine.workspace('released', 'maintainer');
-    await cli('grant service:default/released maintainer released/ --namespace staging');
-    workspace.write(
-      environment('released/base', 'values = { A = "1" }', 'templates = { T = "$${A}" }', 'link_grants = { "*" = ["*"] }') +
-        environment('released/a', 'parents = [envcli_environment.base.name]', 'labels = { a = "1" }', key(1)) +
-        variables('${envcli_environment.a.name}', 'values = { B = "2" }') +
-        resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "released/"', 'expires = "2099-01-01T00:00:00Z"'),
-    );
-    const init = 'rm -r .terraform .terraform.lock.hcl; tofu init';
-    const home = await machine.homeWith('level-4-f1b3e8d');
-    // Only the released provider leaves the namespace unknown.
-    expect(await workspace.run(`export HOME='${home}' ENV_CLI_NAMESPACE=staging; ${init}; tofu apply -auto-approve`)).toMatch(
-      /namespace = \(known after apply\).*4 added/,
-    );
-    await workspace.run(`${init}; tofu plan -detailed-exitcode -refresh=false; tofu plan -detailed-exitcode`);
-    expect(await workspace.run('tofu plan -replace envcli_grant.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
-  });
-
-  test('the provider calls the members also on a machine with an agent', async () => {
-    const workspace = await machine.workspace('agent', 'editor');
-    workspace.write(environment('agent/a'));
-    expect(await workspace.run('ENV_CLI_AGENT_URL=http://127.0.0.1:0 tofu apply -auto-approve')).toContain('1 added');
-  });
-
-  test('an apply works without the first member, and no member has logged the secret', async () => {
-    const workspace = await machine.workspace('outage', 'editor');
-    await machine.cluster.end(1);
-    // A write that is in progress during an election can have an unknown outcome.
-    await cli('create outage/a');
-    await workspace.apply(variables('outage/a', key(1)));
-    expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
-    expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
   });
 }
