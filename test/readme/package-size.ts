@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 /** docs/first-steps.md states the sum for the full package with its dependencies. */
 const programBytesMax = 38e6;
-const manualBytesMax = 3e6;
+const manualBytesMax = 2.5e6;
 
 export function filesBelow(root: string): string[] {
   const entries = readdirSync(root, { recursive: true, withFileTypes: true });
