@@ -129,10 +129,9 @@ export class Swap {
 
   async #begin(): Promise<void> {
     const { cluster, reads, workload } = this;
-    await workload.start(
-      cluster.members.map(({ apiAddress }) => apiAddress),
-      [],
-    );
+    const addresses = cluster.members.map(({ apiAddress }) => apiAddress);
+    // No member stays, so the reader gets all addresses.
+    await workload.start(addresses, [addresses.join(',')]);
     await reads.begin(sdkReaders[0], cluster.addresses, { followLeader: true });
     await reads.begin(sdkReaders[1], cluster.addresses, { followLeader: false });
     await this.#readAt(this.#taken);
