@@ -117,13 +117,13 @@ test('run and the agent write the bytes of a base64 value only with --decode', a
   await cli(`${agent} --decode STORE`);
   expect([readFileSync(path), statSync(path).ino]).toEqual([bytes, ino]);
   // Only Linux has a folder in memory by default.
-  const run = process.platform === 'linux' ? 'run binary' : `run binary --secret-dir ${cluster.directory}`;
+  const verb = process.platform === 'linux' ? 'run binary' : `run binary --secret-dir ${cluster.directory}`;
   const compare = `cmp -s ${path} "$STORE_FILE"`;
-  expect(await cli(`${run} --secret-file STORE --decode STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
+  expect(await cli(`${verb} --secret-file STORE --decode STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
   await cli(agent);
   expect(readFileSync(path, 'utf8')).toBe('/u3+\r\n7QAC');
-  expect(await cli(`${run} --secret-file STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
-  expect(await cli(`${run} --secret-file OTHER --decode OTHER -- true`)).toMatchObject(ends(1, 'OTHER is not base64'));
+  expect(await cli(`${verb} --secret-file STORE -- sh -c`, '', compare)).toMatchObject(ends(0));
+  expect(await cli(`${verb} --secret-file OTHER --decode OTHER -- true`)).toMatchObject(ends(1, 'OTHER is not base64'));
   expect(await cli('run binary --decode STORE -- true')).toMatchObject(ends(2, 'needs a --secret-file'));
   expect(await cli(`${agent} --decode OTHER`)).toMatchObject(ends(2, 'needs a --variable-file'));
 });

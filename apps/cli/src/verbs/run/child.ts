@@ -103,7 +103,7 @@ function spawnCommand(file: string, args: readonly string[], env: ProcessEnv): C
   // cross-spawn would pass an unknown command to cmd.exe, and report it only afterwards.
   const path = windowsProgram(file, env);
   if (path === null) throw toStartError({ code: programProblem(file, env) ?? 'ENOENT' }, file, env);
-  return spawnOnWindows(path, args, env);
+  return spawnOnWindows(file, path, args, env);
 }
 
 /** Checks that the system can start a command with these variables, without running it. Throws the same errors as {@link Child.start}. */

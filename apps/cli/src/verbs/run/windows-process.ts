@@ -1,5 +1,5 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 
 import crossSpawn from 'cross-spawn';
 
@@ -8,13 +8,15 @@ import type { Io } from '../../output/io.ts';
 
 const killMsMax = 10_000;
 
-/** Starts the program or batch file at an absolute path, with the standard streams of this process. */
-export function spawnOnWindows(path: string, args: readonly string[], env: Io['env']): ChildProcess {
+/** Starts the program or batch file that `file` names and that is at `path`, with the standard streams of this process. */
+export function spawnOnWindows(file: string, path: string, args: readonly string[], env: Io['env']): ChildProcess {
   const options = { env, stdio: 'inherit' } as const;
   // cross-spawn would use cmd.exe for the programs of the Microsoft Store, because it cannot read their files.
   if (!/\.(?:bat|cmd)$/i.test(path)) return spawn(path, args, options);
   const at = unsafeBatchArgument(args);
-  if (at === -1) return crossSpawn(path, args, options);
+  // cmd.exe finds the same file by its name and ending, so a folder such as `Program Files` needs no escapes.
+  const command = file.replace(/[^\\/]*$/, () => basename(path));
+  if (at === -1) return crossSpawn(command, args, options);
   // The argument can be a password.
   throw usageError(
     `${path} is a batch file, and cmd.exe would change or run a part of its argument ${at + 1}. Pass this text in a variable, or start the program itself, as in 'node script.js'.`,

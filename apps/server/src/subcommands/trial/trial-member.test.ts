@@ -1,0 +1,26 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, expect, test } from '@jest/globals';
+
+import { asPlatform } from '../../../../../test/support/platform.ts';
+import { type End, TrialMember } from './trial-member.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-trial-member-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test.each([
+  ['stops after a message', 'process.exit(0)', 0, false],
+  ['counts as killed after a silent exit code 1', 'process.exit(1)', 1, true],
+  ['does not count as killed after it announced its end', "process.send({ kind: 'ending' }, () => process.exit(1))", 1, false],
+])('on Windows, a member of a trial %s', async (_title, ending, code, wasKilled) => {
+  const node = join(folder, 'member');
+  const script = `process.on('message', (text) => text === 'stop' && ${ending}).send({ kind: 'ready' })`;
+  writeFileSync(node, `#!/usr/bin/env node\n${script}`, { mode: 0o700 });
+  const ends: End[] = [];
+  const member = new TrialMember({ name: 'member 1', node, flags: [], onEnd: (_member, end) => ends.push(end) });
+  await member.start();
+  await asPlatform('win32', () => member.stop());
+  expect(ends).toMatchObject([{ code, wasKilled }]);
+});
