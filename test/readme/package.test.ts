@@ -72,7 +72,7 @@ function userOf(installation: Installation): string {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-  sh(`"${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env);
+  sh(`flock tools/pack.mjs "${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env);
 }, installMsMax);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

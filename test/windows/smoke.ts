@@ -2,7 +2,7 @@
  * Tries the installed packages on any system: `node test/windows/smoke.ts FOLDER`. The folder has `env-cli` and `@env-cli/client`
  * in its node_modules. The script needs only Node.js 22.19 and npm.
  *
- * `--wine` skips the tests whose programs Wine lacks. `--endpoint` names an empty cluster, and skips the tests of the trial.
+ * `--wine` skips the tests whose programs Wine lacks.
  */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
@@ -18,15 +18,14 @@ import { freePorts, isRunning, type Program, Project, until } from './smoke-proj
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { wine: { type: 'boolean', default: false }, endpoint: { type: 'string' } },
+  options: { wine: { type: 'boolean', default: false } },
 });
 const [installation = '.'] = positionals;
-const withTrial = { skip: flags.endpoint !== undefined };
 const onWindows = { skip: process.platform !== 'win32' };
 const onRealWindows = { skip: onWindows.skip || flags.wine };
 const project = new Project(installation);
 const port = await freePorts(12);
-const endpoint = flags.endpoint ?? [0, 1, 2].map((at) => `127.0.0.1:${port + at}`).join(',');
+const endpoint = [0, 1, 2].map((at) => `127.0.0.1:${port + at}`).join(',');
 const { connect } = createRequire(resolve(installation, 'program.js'))('@env-cli/client') as typeof Sdk;
 const secret = 'Zürich ’; "$x" %PATH% &\nsecond line';
 let trial: Program;
@@ -50,7 +49,7 @@ before(async () => {
   project.write('show.js', 'console.log(JSON.stringify([process.env.SECRET, ...process.argv.slice(2)]))');
   project.write('serve.js', `console.log(process.env.MODE, process.pid); process.stdin.resume();`);
   project.write('package.json', JSON.stringify({ scripts: { start: 'node show.js', serve: 'node serve.js' } }));
-  if (!withTrial.skip) await startTrial();
+  await startTrial();
   await ok(`context set trial --endpoint ${endpoint}`);
   await ok('create shop/dev MODE=first lower=stored --secret', `SECRET=${secret}`);
   await ok('setup shop/dev');
@@ -65,7 +64,7 @@ after(async () => {
   await project.remove();
 });
 
-void test('the trial serves the console', withTrial, async () => {
+void test('the trial serves the console', async () => {
   assert.match(await (await fetch(`http://127.0.0.1:${port + 9}/ui/`)).text(), /<script/);
 });
 
@@ -166,31 +165,23 @@ void test('the agent leaves an equal file, and replaces a file without write per
   await project.contains('log', 'reloaded');
 });
 
-void test(
-  'the mirror replaces a file that a reader had open, and removes the file of a deleted environment',
-  withTrial,
-  async () => {
-    await client.environments.set('old/dev', { A: 'one' }, { createIfAbsent: true });
-    await project.contains('.data/mirror/old/dev.env', 'one');
-    const reader = openSync(project.path('.data/mirror/old/dev.env'), 'r');
-    await ok('set old/dev A=two');
-    await ok('mirror list');
-    closeSync(reader);
-    await project.contains('.data/mirror/old/dev.env', 'two');
-    await client.environments.delete('old/dev');
-    await until('the removal', () => !readdirSync(project.path('.data/mirror')).includes('old'));
-  },
-);
+void test('the mirror replaces a file that a reader had open, and removes the file of a deleted environment', async () => {
+  await client.environments.set('old/dev', { A: 'one' }, { createIfAbsent: true });
+  await project.contains('.data/mirror/old/dev.env', 'one');
+  const reader = openSync(project.path('.data/mirror/old/dev.env'), 'r');
+  await ok('set old/dev A=two');
+  await ok('mirror list');
+  closeSync(reader);
+  await project.contains('.data/mirror/old/dev.env', 'two');
+  await client.environments.delete('old/dev');
+  await until('the removal', () => !readdirSync(project.path('.data/mirror')).includes('old'));
+});
 
-void test(
-  'a mirror cannot use a whole drive, or another spelling of a folder in use',
-  { skip: onWindows.skip || withTrial.skip },
-  async () => {
-    await assert.rejects(mirrorTo(resolve('/')), /root of the file system/);
-    await assert.rejects(mirrorTo(project.path('.data/MIRROR/below/')), /overlap/);
-    await assert.rejects(mirrorTo(project.path('.data/MEMBER-1/below')), /data directory/);
-  },
-);
+void test('a mirror cannot use a whole drive, or another spelling of a folder in use', onWindows, async () => {
+  await assert.rejects(mirrorTo(resolve('/')), /root of the file system/);
+  await assert.rejects(mirrorTo(project.path('.data/MIRROR/below/')), /overlap/);
+  await assert.rejects(mirrorTo(project.path('.data/MEMBER-1/below')), /data directory/);
+});
 
 void test('a backup is written and verified', async () => {
   await ok('backup first.backup');
@@ -208,13 +199,13 @@ void test('the SDK follows a change, and writes its cache', async (context) => {
   assert.notDeepEqual(readdirSync(cache.directory), []);
 });
 
-void test('the trial restarts a killed member, and accepts writes meanwhile', withTrial, async () => {
+void test('the trial restarts a killed member, and accepts writes meanwhile', async () => {
   process.kill(pids[0]!, 'SIGKILL');
   await setMode('cached');
   await trial.prints(/member 1 is back/);
 });
 
-void test('Ctrl-C stops each member gracefully, and run then starts from its cache', withTrial, async () => {
+void test('Ctrl-C stops each member gracefully, and run then starts from its cache', async () => {
   const cached = 'run --timeout 2s --cache-dir cache --cache-key-file cache.key -- node -p process.env.MODE';
   await ok(cached.replace('2s', '60s'));
   await trial.ends();
@@ -222,7 +213,7 @@ void test('Ctrl-C stops each member gracefully, and run then starts from its cac
   assert.equal(await ok(cached), 'cached');
 });
 
-void test('the trial starts again with its data, and its members end when it is killed', withTrial, async () => {
+void test('the trial starts again with its data, and its members end when it is killed', async () => {
   await startTrial();
   assert.equal(await ok('get . SECRET --reveal'), secret);
   trial.child.kill('SIGKILL');

@@ -175,7 +175,7 @@ describe('run --watch', () => {
     Object.assign(fakeMember.handlers, before);
   });
 
-  function change(to: string, kind = ChangeKind.UPDATED): void {
+  function change(to: string, kind: ChangeKind = ChangeKind.UPDATED): void {
     value = to;
     revision += 1n;
     const changes = [
