@@ -6,9 +6,12 @@
  */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readdirSync, statSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { parseArgs } from 'node:util';
 
@@ -65,7 +68,9 @@ after(async () => {
 });
 
 void test('the trial serves the console', async () => {
-  assert.match(await (await fetch(`http://127.0.0.1:${port + 9}/ui/`)).text(), /<script/);
+  // Under Wine 8, fetch cannot connect to any server.
+  const [page] = await once(get(`http://127.0.0.1:${port + 9}/ui/`, { agent: false }), 'response');
+  assert.match(await textOf(page as IncomingMessage), /<script/);
 });
 
 void test('the command line reads a secret', async () => {
