@@ -113,9 +113,11 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
       const writes = new SteadyWrites(client, writesPerSecond);
       try {
         await installRelease(cluster, { ...oneOperator, store: nextImage });
-        expect(await updated(cluster, 'next').finally(() => writes.stop())).toBe(2);
+        expect(await updated(cluster, 'next')).toBe(2);
+        await writes.stop();
         expect(await writes.violations()).toEqual([]);
       } finally {
+        await writes.stop();
         await client.close();
       }
     },

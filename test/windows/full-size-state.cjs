@@ -12,8 +12,8 @@ const { mkdirSync } = fs;
 fs.mkdirSync = (path, options) => {
   const first = mkdirSync(path, options);
   if (/\\state-\d+$/.test(path)) {
-    fs.copyFileSync(process.env.EMPTY_DATABASE, `${path}\\data.mdb`);
-    fs.truncateSync(`${path}\\data.mdb`, mapMib * 2 ** 20);
+    fs.copyFileSync(process.env.EMPTY_DATABASE, `${String(path)}\\data.mdb`);
+    fs.truncateSync(`${String(path)}\\data.mdb`, mapMib * 2 ** 20);
   }
   return first;
 };
