@@ -78,10 +78,10 @@ describeWhere('the Python SDK under uWSGI', 'missing' in uwsgi ? uwsgi.missing :
     4 * changeMsMax,
   );
 
-  test(
-    'a replaced worker of uWSGI serves the current values from its first request on',
-    () =>
-      withUwsgi('current', ['--master'], async (address, setLevel) => {
+  test.each(['current', 'callback'])(
+    'a replaced worker of uWSGI has the newest values at its first request (%s)',
+    (reads) =>
+      withUwsgi(reads, ['--master'], async (address, setLevel) => {
         await workersWith(address, '0');
         await setLevel('1');
         for (const worker of await workersWith(address, '1')) process.kill(worker, 'SIGKILL');

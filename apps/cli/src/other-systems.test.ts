@@ -30,7 +30,7 @@ const { SignalForwarder } = await import('./verbs/run/signal-forwarder.ts');
 const { killTreeOnWindows, unsafeBatchArgument } = await import('./verbs/run/windows-process.ts');
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-systems-'));
-for (const name of ['npm', 'npm.js', 'npm.cmd', 'docker.exe']) writeFileSync(join(folder, name), '');
+for (const name of ['npm', 'npm.js', 'npm.cmd', 'docker.exe', 'prod.cmd']) writeFileSync(join(folder, name), '');
 const env = { Path: `/nowhere;"${folder}"`, PathExt: '.JS;.EXE;.CMD' };
 beforeEach(() => void started.splice(0));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -45,6 +45,8 @@ test.each([
   [['"&echo x'], 0],
   [['"', 'a&b'], 1],
   [['%PATH:a=b%'], 0],
+  [['%db.password:a=b%'], 0],
+  [['%SECRET:a=', '50%'], 0],
   [['a\\\\'], 0],
 ])('of the arguments %j for a batch file, the first unsafe one has the index %i', (args, index) => {
   expect(unsafeBatchArgument(args)).toBe(index);
@@ -54,6 +56,8 @@ test.each([
   ['run|npm|--version', 'run|.|--|npm|--version'],
   ['run|a b|npm|test|--|-x', 'run|a,b|--|npm|test|--|-x'],
   ['run|docker|--|npm', 'run|docker|--|npm'],
+  ['run|prod|echo|hi', 'run|prod|echo|hi'],
+  ['run|npm|docker', 'run|.|--|npm|docker'],
   ['run|docker|npm', 'run|docker|npm'],
 ])('the words %s from PowerShell are read as %s', async (given, read) => {
   const { words } = await asPlatform('win32', () => completeRunArguments(new Command(), given.split('|'), env));

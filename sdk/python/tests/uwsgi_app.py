@@ -1,5 +1,6 @@
 """The application of test/sdks/uwsgi.test.ts. uWSGI loads it, and then forks its workers."""
 
+import hashlib
 import os
 import sys
 import threading
@@ -9,7 +10,15 @@ import env_cli
 
 live = env_cli.live("web")
 levels: list[str] = []
-live.on_change(lambda change: levels.append(change.values["LEVEL"]))
+
+
+@live.on_change
+def remember(change: env_cli.Change) -> None:
+    # This work takes longer than a request.
+    hashlib.pbkdf2_hmac("sha256", b"", b"", 200_000)
+    levels.append(change.values["LEVEL"])
+
+
 threads_after_load = threading.active_count()
 
 if os.environ["READS"] == "current":

@@ -10,7 +10,7 @@ afterEach(() => void jest.useRealTimers());
 function ignore(): void {}
 
 /** The seconds at which a follower calls a cluster that refuses it. */
-async function attemptsS(reason: EnvCliError['reason'], handover?: Handover): Promise<number[]> {
+async function attemptsS(reason: EnvCliError['reason'], handover?: Handover, isIssued = false): Promise<number[]> {
   jest.useFakeTimers({ now: 0 });
   const attempts: number[] = [];
   const refuse = (): never => {
@@ -23,7 +23,7 @@ async function attemptsS(reason: EnvCliError['reason'], handover?: Handover): Pr
       environments: { get: refuse, watch: refuse },
       backoff: { initialMs: 50, maxMs: 2_000 },
       random: () => 1,
-      hasIssuedToken: () => false,
+      hasIssuedToken: () => isIssued,
     },
     target: { name: 'a', namespace: 'default', view: 'full', consistency: 'strong', token: undefined, handover },
     listener: {
@@ -50,5 +50,5 @@ test.each(denials)('a follower pauses 30 s after %s', async (reason) => {
 
 test.each(denials)('after %s, the pause of run --watch doubles up to 30 s', async (reason) => {
   const handover = { environment: { modifyRevision: 1 } as Environment, firstDeniedPauseMs: 1000 };
-  expect(await attemptsS(reason, handover)).toEqual([0, 1, 3, 7, 15, 31, 61, 91]);
+  for (const isIssued of [false, true]) expect(await attemptsS(reason, handover, isIssued)).toEqual([0, 1, 3, 7, 15, 31, 61, 91]);
 });

@@ -6,7 +6,7 @@ import type { Environments } from '../environments/environments.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { Watch } from '../watch/watch.ts';
 import { applyChange } from './apply-change.ts';
-import { asError, FailureRule, isUnavailable, pause } from './failure-rule.ts';
+import { asError, FailureRule, isRevoked, isUnavailable, pause } from './failure-rule.ts';
 import type { Handover } from './live-options.ts';
 
 /** The environment to follow. */
@@ -110,7 +110,7 @@ export class LiveFollower {
         failures = this.#confirmations === confirmationsBefore ? failures + 1 : 1;
         // The newest state can be read at once. After repeated failures, the follower waits.
         if (mustReadAgain(error) && failures === 1) continue;
-        if (isWithdrawn) {
+        if (isWithdrawn || (this.#target.handover !== undefined && isRevoked(error))) {
           await pause(this.#rule.nextDeniedPauseMs(), this.#signal);
           continue;
         }

@@ -1,5 +1,6 @@
 import inspect
 import logging
+import math
 import os
 import sys
 import threading
@@ -22,6 +23,8 @@ WAIT_SECONDS_MAX = 30
 REQUEST_INTERVAL_SECONDS_MIN = 0.01
 # A connection that takes longer waits for the network, and holds no lock of OpenSSL meanwhile.
 FORK_DELAY_SECONDS_MAX = 1
+# A new worker of uWSGI waits this long for current values. During an outage, it must still start.
+WORKER_START_SECONDS_MAX = 2
 
 logger = logging.getLogger("env_cli")
 
@@ -160,12 +163,13 @@ class Live:
                     connection.ended.wait(backoff.seconds(failures))
                     failures += 1
 
-    def _poll(self, connection: Connection) -> Snapshot:
+    def _poll(self, connection: Connection, deadline: float = math.inf) -> Snapshot:
         config, before = self._members.config, self._snapshot
         can_wait = before.status.state == "following" and not connection.is_unused
         wait_seconds = min(max(int(config.timeout), 1), WAIT_SECONDS_MAX) if can_wait else 0
         try:
-            response = self._members.round(connection, Request(self._target, etag=before.etag, wait_seconds=wait_seconds))
+            request = Request(self._target, etag=before.etag, wait_seconds=wait_seconds)
+            response = self._members.round(connection, request, deadline)
             return Snapshot.of(response, before, time.monotonic())
         except EnvCliError as error:
             # The frames refer to the previous snapshot, so an outage would collect all of its errors.
@@ -179,10 +183,13 @@ class Live:
         if status.state != before.state:
             level = logging.WARNING if status.problem else logging.INFO
             logger.log(level, "%s: %s (%s)", self._name, status.state, status.problem or status.address)
+        self._notify()
+
+    def _notify(self) -> None:
         with self._notifying:
             for listener in self._listeners:
                 if not self._connection.ended.is_set():
-                    listener.notify(snapshot)
+                    listener.notify(self._snapshot)
 
 
 def _following_pid() -> int | None:
@@ -223,6 +230,7 @@ def _continue_in_child(*, is_late: bool = False) -> None:
     with _restarting.setdefault(os.getpid(), threading.Lock()):
         if _pid == _following_pid():
             return
+        deadline = time.monotonic() + WORKER_START_SECONDS_MAX
         for live in tuple(_open):
             live._connection.abandon()
             for listener in live._listeners:
@@ -230,7 +238,7 @@ def _continue_in_child(*, is_late: bool = False) -> None:
             live._use(Connection(live._members.config))
             if _pid is None:
                 # uWSGI can replace a worker long after it has loaded the application.
-                live._snapshot = live._poll(live._connection)
+                live._snapshot = live._poll(live._connection, deadline)
                 warn_if_frozen(live._name, live._snapshot.values)
             elif is_late:
                 problem = EnvCliError("UNREACHABLE", "a fork has interrupted the updates. Call live after the fork")
@@ -251,6 +259,9 @@ def _register_with_uwsgi(uwsgi: dict[str, object]) -> None:
 
     def after_fork() -> None:
         _notice_fork()
+        # The first request must not overtake the callbacks.
+        for live in tuple(_open):
+            live._notify()
         if callable(earlier):
             earlier()
 

@@ -40,6 +40,10 @@ export function completeRunArguments(program: Command, given: readonly string[],
   return { words: words.toSpliced(end, 0, '.'), hint: null };
 }
 
+// Only these programs count as the command without `--`. Any other one, such as prod.bat, can have the name of an environment.
+const packageManagers = new Set(['npm', 'npx', 'pnpm', 'yarn']);
+const interpreters = new Set(['node', 'python', 'dotnet']);
+
 /** PowerShell starts `env-cli.ps1` of npm without the first `--`, and with `a b` in place of `a,b`. Returns what the user typed. */
 function beforePowerShell(program: Command, words: readonly string[], env: Io['env']): readonly string[] {
   const { operands, end } = operandsOfRun(program, words);
@@ -47,8 +51,10 @@ function beforePowerShell(program: Command, words: readonly string[], env: Io['e
   if (first === undefined) return words;
   const isProgram = (at: number | undefined): boolean => at !== undefined && programProblem(words[at]!, env) === null;
   const isSeparated = second === undefined && words[end] === '--';
-  // An environment can have the name of a program. A guess would give the command the values of another environment.
-  if (!isSeparated && isProgram(first)) return isProgram(second) ? words : words.toSpliced(first, 0, '.', '--');
+  if (!isSeparated && isProgram(first)) {
+    const isCommand = packageManagers.has(words[first]!) || (interpreters.has(words[first]!) && !isProgram(second));
+    return isCommand ? words.toSpliced(first, 0, '.', '--') : words;
+  }
   const listed = words.with(first, words[first]!.replaceAll(' ', ','));
   return isProgram(second) ? listed.toSpliced(second!, 0, '--') : listed;
 }

@@ -26,9 +26,10 @@ export function spawnOnWindows(file: string, path: string, args: readonly string
 /** The index of the first argument that the quoting of cross-spawn does not protect, or -1. */
 export function unsafeBatchArgument(args: readonly string[]): number {
   let isQuoted = false;
-  return args.findIndex((arg) => {
+  return args.findIndex((arg, at) => {
     // cmd.exe ends the command at a line break, and expands `%NAME:a=b%` despite escapes. cross-spawn doubles only one backslash.
-    if (/[\r\n]|%[A-Za-z_]\w*:.*=.*%|\\\\(?:"|$)/.test(arg)) return true;
+    if (/[\r\n]|\\\\(?:"|$)/.test(arg)) return true;
+    if (/%[A-Za-z_][\w.-]*:/.test(arg) && /:.*=.*%/.test(args.slice(at).join(' '))) return true;
     // A batch file parses its arguments again. Each quote then ends or starts the protection, also for the later arguments.
     for (const character of `"${arg}"`) {
       if (character === '"') isQuoted = !isQuoted;
