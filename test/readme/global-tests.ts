@@ -38,7 +38,7 @@ export function describeGlobalPackages(packedFolder: () => string, newPrefix: ()
       expect(folder).toBe(join(full.packageFolder, 'docs'));
       const pages = programsOf(full).flatMap((path) => readFileSync(path, 'utf8').match(/(?<![\w/-])docs\/[\w/-]+\.md/g) ?? []);
       expect(pages).toContain('docs/mirrors-aws.md');
-      expect(pages.filter((page) => !existsSync(join(folder, '..', page)))).toEqual([]);
+      expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(folder, '..', page)))).toEqual([]);
     });
 
     describeSlimFiles(() => slim);
@@ -108,6 +108,9 @@ function describeSlimCalls(prefixes: () => Record<'slim' | 'full', GlobalPrefix>
       ['env-cli backup copy >&2 && env-cli backup verify copy -o json', '"revision"'],
       ['env-cli export payments/prod -o yaml --reveal', 'LOG_LEVEL'],
       ['env-cli cloud cost -o json', '"mirrors"'],
+      ['env-cli mirror delete files --dry-run --yes -o json', '"deletesData": true'],
+      ['env-cli mirror delete files --dry-run --abandon 2>&1', 'and leave its data'],
+      ['env-cli mirror delete none --dry-run 2>&1 || true', 'no mirror none'],
       ['env-cli mirror create --help', 'aws-ssm'],
     ])('the slim package runs %s', (line, shown) => {
       expect(slim.sh(line)).toContain(shown);

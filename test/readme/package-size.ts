@@ -16,7 +16,14 @@ export function allocatedBytes(root: string): number {
 
 /** The bytes by which the full package in the folder `modules` exceeds its limits. */
 export function excessBytes(modules: string): Record<'manual' | 'programs', number> {
-  const manualBytes = allocatedBytes(join(modules, 'env-cli/docs'));
+  const manualBytes = [
+    'docs',
+    'CHANGELOG.md',
+    'SECURITY.md',
+    'deploy/audit',
+    'deploy/cloud-member.toml',
+    'deploy/member.toml',
+  ].reduce((bytes, path) => bytes + allocatedBytes(join(modules, 'env-cli', path)), 0);
   const programBytes = allocatedBytes(modules) - manualBytes;
   return { manual: Math.max(0, manualBytes - manualBytesMax), programs: Math.max(0, programBytes - programBytesMax) };
 }

@@ -205,11 +205,11 @@ test(
 
 // This test is the last one, because a delayed copy refuses strong lists of all names.
 test.each([
-  ['a delayed copy', 'delayed/', { delays: [{ region: 'us', ms: 200 }] }, false],
-  ['no copy', 'absent/', { copies: ['eu'] }, true],
+  ['a delayed copy', 'delayed/', { delays: [{ region: 'us', ms: 200 }] }],
+  ['no copy', 'absent/', { copies: ['eu'] }],
 ])(
   'run --watch reads at the home in a region with %s',
-  async (_, prefix, settings, isWatchRefused) => {
+  async (_, prefix, settings) => {
     const folder = mkdtempSync(join(tmpdir(), 'env-cli-spread-'));
     try {
       await write(eu, `${prefix}a`, 'first');
@@ -226,7 +226,7 @@ test.each([
         await write(eu, `${prefix}a`, next);
       }
       const { exitCode, stderr } = await running;
-      expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, isWatchRefused]);
+      expect([exitCode, stderr.includes('updates have stopped')]).toEqual([7, false]);
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -31,7 +31,7 @@ afterAll(async () => {
 test('the commands that a trial of regions proposes work, and its data survives a restart', async () => {
   const first = start();
   await first.waitForOutput('Ctrl-C stops');
-  const lines = [...first.output.matchAll(/npx env-cli (.+)/g)].map(([, line]) => line!);
+  const lines = [...first.output.matchAll(/^ {2}(?:npx )?env-cli (.+)/gm)].map(([, line]) => line!);
   const heal = lines.pop()!;
   for (const line of lines) expect(await envCli(eu, line)).toContain(line.includes(' get ') ? 'debug' : '');
   expect(await envCli(eu, 'region status').catch(String)).toContain('the region ap cannot be reached');

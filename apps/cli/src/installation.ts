@@ -24,7 +24,7 @@ export function requireFullPackage(purpose: string): void {
 export function manualHelp(): string {
   const folder = join(installationRoot(), 'docs');
   const place = existsSync(folder)
-    ? `They are in this folder, and its README.md lists them:\n  ${folder}`
+    ? `Their links to source code and to files for platforms work only in the repository.\nThe pages are in this folder, and its README.md lists them:\n  ${folder}`
     : `This installation does not contain them.\nThey are in the folder docs of the repository, and of the full package ${fullPackageFile()}.`;
   return `Messages refer to pages of the manual, such as docs/security.md.\n${place}\n`;
 }

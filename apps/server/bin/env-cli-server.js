@@ -11,7 +11,7 @@ const program = ['../../../dist/lib/main.js', '../dist/main.js']
 if (major < 22 || (major === 22 && minor < 19)) {
   process.stderr.write(
     `env-cli-server: Node.js ${process.versions.node} is too old for a member. Install Node.js 22.19 or newer. ` +
-      "To try a cluster on this machine, 'npx env-cli start' works with Node.js 20 as well.\n",
+      "To try a cluster on this machine, 'env-cli start' works with Node.js 20 as well.\n",
   );
   process.exitCode = 1;
 } else if (program === undefined) {

@@ -59,7 +59,7 @@ describe('a member that cannot start prints the problem, the place and the next 
       2,
       ['mirrors.default_directory', 'is inside the data directory of this member', 'a separate directory'],
     ],
-    ['an unknown flag', () => ['--lisen=a:1'], 2, ['--lisen', 'did you mean listen?', '--help']],
+    ['an unknown flag', () => ['--lisen=a:1'], 2, ['--lisen', 'did you mean --listen?', '--help']],
     [
       'an unknown key',
       () => [`--config=${join(folder, 'member.toml')}`],

@@ -113,3 +113,14 @@ test.each([
   expect(await cli(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(text) });
   expect(methods()).toEqual([]);
 });
+
+test.each(['access revoke bob', 'access revoke bob --and-made', 'cluster compact 9'])(
+  '%s --dry-run says what it does not check',
+  async (line) => {
+    expect((await cli(`${line} --dry-run`)).stderr).toContain('does not check your right');
+  },
+);
+
+test('after Ctrl-D at a question, the message starts on a new line', async () => {
+  expect((await cli('delete a', terminal)).stderr).toContain('[y/N] \n');
+});

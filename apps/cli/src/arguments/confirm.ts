@@ -39,10 +39,13 @@ export async function confirm(io: Io, question: string): Promise<void> {
   if (!hasTerminal(io))
     throw refusedError('there is no terminal for a confirmation. Nothing was changed. If the lines above are correct, add --yes');
   await writeTo(io.stderr, `${question} [y/N] `);
+  let reply = '';
   // A terminal delivers one line at a time.
   for await (const line of io.stdin) {
-    if (/^y(es)?$/i.test(Buffer.from(line).toString().trim())) return;
+    reply = Buffer.from(line).toString();
     break;
   }
-  throw refusedError('cancelled. Nothing was changed.');
+  // Ctrl-D does not end the line of the question.
+  if (!reply.endsWith('\n')) await writeTo(io.stderr, '\n');
+  if (!/^y(es)?$/i.test(reply.trim())) throw refusedError('cancelled. Nothing was changed.');
 }

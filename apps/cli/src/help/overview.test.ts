@@ -52,3 +52,7 @@ test.each([
 ])('the help of %s has examples of %s', async (released, present) => {
   expect(await help(`help ${released}`)).toContain(`$ env-cli ${present}`);
 });
+
+test('the help of who-am-i hides its other spelling', async () => {
+  expect(await help('help who-am-i')).not.toContain('whoami');
+});

@@ -163,7 +163,8 @@ export class LiveFollower {
     // Without a copy, the watch is refused too, unless the name is in a spread placement.
     await watch.started.catch(async (refusal: unknown) => {
       if (followsHome) await this.#readAtHome();
-      throw refusal;
+      // An error that offers the home shows that the values are current.
+      throw followsHome && asError(refusal).reason === 'NOT_HOME' ? error : refusal;
     });
     return hasCopy;
   }

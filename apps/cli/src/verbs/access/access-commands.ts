@@ -47,6 +47,8 @@ function addWhoAmIVerb(program: Command, state: ProgramState): void {
     .command('who-am-i')
     .alias('whoami')
     .description('Show the name that the history records for your changes, and your roles');
+  // The default line would show the alias.
+  whoAmI.configureHelp({ commandUsage: () => `${program.name()} who-am-i [options]` });
   addExamples(addOutputOption(whoAmI), ['env-cli who-am-i']);
   setAction(whoAmI, state, async (invocation) => (await import('./who-am-i.ts')).whoAmI(invocation));
 }

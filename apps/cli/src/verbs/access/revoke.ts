@@ -19,6 +19,7 @@ import { formatGrant, type ScopeFlags, scopeOf } from './scope.ts';
 import { similarWord } from './similar-word.ts';
 
 const everywhere = { namespace: '*', environments: '' } as const;
+const unchecked = 'A dry run does not check your right to revoke, whether an administrator remains, or which mirrors stop.';
 
 /** The grants to remove, as the command line names them. */
 interface Selection {
@@ -70,7 +71,8 @@ export async function revoke(invocation: Invocation, selection: Selection, flags
     );
     return { revoked: selected, stoppedMirrors: stopped, tokens: made };
   });
-  if (flags.dryRun === true) return await printMessage(invocation.io, await printPlan(invocation, { revoked, stoppedMirrors }));
+  if (flags.dryRun === true)
+    return await printMessage(invocation.io, `${await printPlan(invocation, { revoked, stoppedMirrors })} ${unchecked}`);
   await printRevoked(invocation, { revoked, stoppedMirrors });
   if (invocation.output !== 'table') return;
   for (const token of tokens) {
@@ -119,7 +121,7 @@ async function revokeWithMade(invocation: Invocation, subject: string, flags: Co
   if (confirmed) return await printRevoked(invocation, result);
   const summary = await printPlan(invocation, result);
   if (flags.dryRun !== true) throw refusedError(`${summary} To revoke them, add --yes.`);
-  await printMessage(invocation.io, `${summary} To revoke them, use --yes without --dry-run.`);
+  await printMessage(invocation.io, `${summary} ${unchecked} To revoke them, use --yes without --dry-run.`);
 }
 
 /** Lists what would be revoked. Returns a summary. */

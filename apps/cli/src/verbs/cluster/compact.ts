@@ -26,7 +26,10 @@ async function preview(invocation: Invocation, limit: Limit): Promise<void> {
   if (await printAsData(invocation, { dryRun: true, revision, compactedRevision, ...before })) return;
   const loss = 'revision' in limit && limit.revision <= compactedRevision ? 'nothing' : lossOf(invocation, limit);
   const history = `The history has the revisions ${compactedRevision} to ${revision}.`;
-  await printMessage(invocation.io, `${history} This would delete ${loss}. Nothing was changed.`);
+  await printMessage(
+    invocation.io,
+    `${history} This would delete ${loss}. Nothing was changed. A dry run does not check your right to compact.`,
+  );
 }
 
 function lossOf(invocation: Invocation, limit: Limit): string {

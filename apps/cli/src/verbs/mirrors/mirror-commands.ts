@@ -2,7 +2,7 @@ import type { DeliveryFilter } from '@env-cli/client';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { percentArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
-import { addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
+import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
 import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { MirrorFlags } from './mirror.ts';
@@ -117,9 +117,10 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     '--abandon',
     'delete the mirror immediately and leave its data at the target, for example if the target no longer exists',
   );
-  addExamples(addYesOption(remove), ['env-cli mirror delete files', 'env-cli mirror delete files --abandon']);
+  addExamples(addYesOption(addDryRunOption(remove)), ['env-cli mirror delete files', 'env-cli mirror delete files --abandon']);
   setAction<ConfirmFlags & { abandon?: boolean }>(remove, state, async (invocation, { one }, flags) => {
     const { abandon = false } = flags;
+    if (flags.dryRun === true) return await (await import('./deletion-preview.ts')).previewDeletion(invocation, one(0), abandon);
     const data = abandon
       ? '. Its data stays at the target'
       : ', and its data at the target unless its withdrawal policy is leave';

@@ -28,7 +28,7 @@ export function withLiveSources<T>(
   return withEnvironments(invocation, names, (environments, client, frozen) => {
     const follow = (environment: Environment): Source => {
       const options = { handover: { environment, firstDeniedPauseMs }, ...(token !== undefined && { token }) };
-      return liveSource(client.live(environment.name, options), frozen);
+      return liveSource(client.live(environment.name, options), frozen, { pollsHome: true });
     };
     return work(environments.map(follow));
   });

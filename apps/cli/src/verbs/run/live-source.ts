@@ -10,8 +10,8 @@ import type { Source, SourceListener } from './source.ts';
 /** After these errors, the live environment reads again at once, so that updates do not stop. */
 const harmlessReasons: ReadonlySet<Reason> = new Set(['EPOCH_CHANGED', 'REVISION_IN_FUTURE', 'RIGHTS_CHANGED', 'COMPACTED']);
 
-/** The live environment must be ready. */
-export function liveSource(live: Live<unknown>, frozen: FrozenNotices): Source {
+/** The live environment must be ready. `pollsHome`: it has a handover, and so reads at the home while this region has no copy. */
+export function liveSource(live: Live<unknown>, frozen: FrozenNotices, { pollsHome = false } = {}): Source {
   frozen.update(live.environment);
   live.onChange(() => frozen.update(live.environment));
   return {
@@ -22,18 +22,18 @@ export function liveSource(live: Live<unknown>, frozen: FrozenNotices): Source {
     get revision() {
       return live.status.revision;
     },
-    follow: (listener) => follow(live, listener),
+    follow: (listener) => follow(live, listener, pollsHome),
   };
 }
 
-async function follow(live: Live<unknown>, listener: SourceListener): Promise<never> {
+async function follow(live: Live<unknown>, listener: SourceListener, pollsHome: boolean): Promise<never> {
   const { signal } = listener;
   let isDeletionReported = false;
   let wasDenied = false;
   const report = (): void => {
     if (signal.aborted) return;
     const { state, problem, deleted } = live.status;
-    if (state === 'following') listener.onResumed();
+    if (state === 'following' || (pollsHome && problem?.offeredHome !== undefined)) listener.onResumed();
     else if (problem !== null && !harmlessReasons.has(problem.reason)) listener.onStopped(problem);
     // A revocation also sets `deleted`, and an outage can replace it as the problem.
     wasDenied = state !== 'following' && (wasDenied || withdrawalOf(problem)?.kind === 'denied');

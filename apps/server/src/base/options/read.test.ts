@@ -42,7 +42,7 @@ test('options have the precedence flag, variable, file, default', () => {
 
 describe('an invalid configuration is refused with the place and the next step', () => {
   const cases = [
-    ['an unknown flag', sources(['--lisen', 'a:1']), 'there is no flag --lisen; did you mean listen?'],
+    ['an unknown flag', sources(['--lisen', 'a:1']), 'there is no flag --lisen; did you mean --listen? See'],
     ['a flag without its value', sources(['--listen']), 'flag --listen needs a value'],
     ['an argument that is not a flag', sources(['start']), '"start" is not a flag'],
     [

@@ -97,14 +97,14 @@ function readFileInto(file: TomlFile, set: (key: OptionKey, written: unknown, or
     }
     throw new StartRefused(
       'options',
-      `${file.name}, line ${file.lineOf(key)}: there is no option ${key}${hint(key, optionKeys)}. docs/configuration.md lists all options`,
+      `${file.name}, line ${file.lineOf(key)}: there is no option ${key}${hint(key, optionKeys)} docs/configuration.md lists all options`,
     );
   }
 }
 
-function hint(written: string, known: readonly string[]): string {
+function hint(written: string, known: readonly string[], prefix = ''): string {
   const suggestion = nearest(written, known) ?? known.find((word) => word.split('.').at(-1) === written.split('.').at(-1));
-  return suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+  return suggestion === undefined ? '.' : `; did you mean ${prefix}${suggestion}?`;
 }
 
 /** Prefixes of the variables that belong to a member. Others, such as ENV_CLI_ADDRESS, belong to the command line client. */
@@ -121,7 +121,7 @@ function readVariablesInto(env: OptionSources['env'], set: (key: OptionKey, writ
     }
     throw new StartRefused(
       'options',
-      `variable ${name}: there is no such option${hint(name, [...byVariable.keys()])}. Unset it, or see env-cli-server --help`,
+      `variable ${name}: there is no such option${hint(name, [...byVariable.keys()])} Unset it, or see env-cli-server --help`,
     );
   }
 }
@@ -149,7 +149,7 @@ function readFlags(args: readonly string[]): Flags {
     if (key === undefined && name !== 'config') {
       throw new StartRefused(
         'options',
-        `there is no flag --${name}${hint(name, [...byFlag.keys(), 'config', 'print-config', 'check-config'])}. See env-cli-server --help`,
+        `there is no flag --${name}${hint(name, [...byFlag.keys(), 'config', 'print-config', 'check-config'], '--')} See env-cli-server --help`,
       );
     }
     const isSwitch = key !== undefined && typeof optionOf(key).default === 'boolean';

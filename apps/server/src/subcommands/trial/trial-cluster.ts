@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { assignmentCommand } from '@env-cli/system';
 
 import { exitCodes } from '../../base/options/exit-codes.ts';
+import { ownCommand } from './own-command.ts';
 import { withFreeHttpPorts } from './http-ports.ts';
 import { memberNode, NoMemberNode } from './member-node.ts';
 import {
@@ -178,9 +179,9 @@ env-cli: a cluster of ${settings.memberCount} members is ready.
 Open the console: ${consoleUrl(settings)}
 
 Try, in a second terminal:
-${endpoint}  npx env-cli ${first}
-  npx env-cli set payments/prod DB_URL=postgres://db.internal/payments
-  npx env-cli get payments/prod
+${endpoint}  ${ownCommand()} ${first}
+  ${ownCommand()} set payments/prod DB_URL=postgres://db.internal/payments
+  ${ownCommand()} get payments/prod
 
 Ctrl-C stops the cluster and keeps its data.
 `;

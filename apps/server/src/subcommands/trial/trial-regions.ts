@@ -7,6 +7,7 @@ import { connect } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 import { assignmentCommand } from '@env-cli/system';
 
+import { ownCommand } from './own-command.ts';
 import { RegionLinks } from './region-links.ts';
 import {
   apiAddresses,
@@ -141,13 +142,13 @@ Open the console of a region:
 ${regions.map((name) => `  ${name.padEnd(width)}  ${consoleUrl(settingsOfRegion(settings, name))}`).join('\n')}
 
 Try, in a second terminal in this directory:
-${endpoint}  npx env-cli placement set payments/ --home ${first} --copies all
-  npx env-cli -e ${endpointOf(second)} set payments/prod LOG_LEVEL=debug --create
-  npx env-cli -e ${endpointOf(last)} get payments/prod
-  npx env-cli region status
-  npx env-cli trial cut ${last}${directory}
-  npx env-cli -e ${endpointOf(last)} get payments/prod --consistency eventual
-  npx env-cli trial heal${directory}
+${endpoint}  ${ownCommand()} placement set payments/ --home ${first} --copies all
+  ${ownCommand()} -e ${endpointOf(second)} set payments/prod LOG_LEVEL=debug --create
+  ${ownCommand()} -e ${endpointOf(last)} get payments/prod
+  ${ownCommand()} region status
+  ${ownCommand()} trial cut ${last}${directory}
+  ${ownCommand()} -e ${endpointOf(last)} get payments/prod --consistency eventual
+  ${ownCommand()} trial heal${directory}
 
 Ctrl-C stops the regions and keeps their data.
 `;
