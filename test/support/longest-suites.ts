@@ -8,7 +8,6 @@ export const longestSuites: readonly string[] = [
   'test/console/console.test.ts',
   'test/deploy/first-cluster.test.ts',
   'test/compat/upgrade.test.ts',
-  'test/windows/wine.test.ts',
   'test/compat/regions.test.ts',
   'test/terraform/opentofu.test.ts',
   'test/sdks/scenarios.test.ts',
