@@ -63,14 +63,15 @@ const patterns = {
   ],
   system: [
     // These suites start processes or threads, use disks and sockets, or try many cases.
-    'apps/cli/src/{main,verbs/{backup,edit}/*}',
+    'apps/cli/src/{main,verbs/{{backup,edit}/*,program/certs}}',
     'apps/server/src/{main,{lifecycle,member,subcommands,transport/regions}/**}',
     'apps/server/src/calls/{{reads,regions,secrets,writes}/*,requests/decode-request,rights/!(matrix)}',
     'apps/server/src/features/{{access,audit,cluster,links,mirrors,regions}/**,environments/{browsing,due-worker,inheritance,preview,{history,pipeline,watch}/*}}',
-    'libs/client/src/{arguments/checks,client,pipeline/pipeline,watch/watch}',
+    'libs/client/src/{arguments/checks,client,live/live,pipeline/{pipeline,*.fuzz},watch/watch}',
     'libs/environments/src/apply/{preview,state-machine}',
     'libs/outbox/src/outbox-worker',
     'test/cluster/!(leader-loss)',
+    'test/repository/{hand-written-codecs,tiers}',
     'libs/{log-file,peers-grpc,store-lmdb}/**',
     'test/vault/*',
     'libs/simulation/src/{{links,regions}/**,shrink,state-store}',

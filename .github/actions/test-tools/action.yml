@@ -7,7 +7,7 @@ runs:
       run: |
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
         apt-get update
-        apt-get install -y --no-install-recommends bzip2 chromium default-jdk-headless fish iproute2 jq less maven nftables \
+        apt-get install -y --no-install-recommends bzip2 chromium default-jdk-headless fish iproute2 jq less maven nftables wine wine64 \
           python3-dev python3-venv systemd unzip xz-utils zip zsh
     - uses: actions/setup-node@v6
       with: { node-version: 20 }
