@@ -6,6 +6,7 @@ const programBytesMax = 38e6;
 const manualBytesMax = 2.5e6;
 
 export function filesBelow(root: string): string[] {
+  if (statSync(root).isFile()) return [root];
   const entries = readdirSync(root, { recursive: true, withFileTypes: true });
   return entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
 }

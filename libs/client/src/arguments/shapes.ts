@@ -74,6 +74,46 @@ const liveCacheOptionsShape: Shape = {
     'clusterId?': 'string',
   },
 };
+const templateShape: Shape = {
+  properties: { text: { either: ['null', 'string'] }, secret: 'boolean', sources: { items: 'string' } },
+};
+const variableShape: Shape = {
+  properties: {
+    name: 'string',
+    value: { either: ['null', 'string'] },
+    secret: 'boolean',
+    valueBytes: 'count',
+    valueHash: 'string',
+    type: { either: [{ values: ['boolean', 'bytes', 'duration', 'json', 'number', 'string', 'url'] }, 'null'] },
+    comment: 'string',
+    modifyRevision: 'count',
+    'origin?': 'string',
+    'template?': templateShape,
+    'expireTime?': 'date',
+  },
+};
+const environmentLinksShape: Shape = {
+  properties: {
+    parents: { items: 'string' },
+    grants: { items: { properties: { scope: 'string', variables: { items: 'string' } } } },
+    'frozen?': { values: [true] },
+  },
+};
+const environmentShape: Shape = {
+  properties: {
+    namespace: 'string',
+    name: 'string',
+    variables: { items: variableShape },
+    labels: { entries: 'string' },
+    description: 'string',
+    createRevision: 'count',
+    modifyRevision: 'count',
+    version: 'count',
+    'home?': 'string',
+    'links?': environmentLinksShape,
+  },
+};
+const handoverShape: Shape = { properties: { environment: environmentShape, firstDeniedPauseMs: 'number' } };
 const fileFormatShape: Shape = { values: ['dotenv', 'env-file', 'json'] };
 const mirrorLayoutShape: Shape = { values: ['blob', 'per-variable'] };
 const mirrorTargetShape: Shape = {
@@ -485,6 +525,7 @@ const variableUpdateShape: Shape = {
     value: 'string',
     'secret?': 'boolean',
     'type?': variableTypeShape,
+    'removesType?': { values: [true] },
     'comment?': 'string',
     'expireTime?': { either: ['null', 'date'] },
   },
@@ -507,6 +548,7 @@ const keptUpdateShape: Shape = {
     'type?': variableTypeShape,
     'comment?': 'string',
     'expireTime?': { either: ['null', 'date'] },
+    'removesType?': { values: [true] },
   },
 };
 const templateUpdateShape: Shape = {
@@ -938,6 +980,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
               },
             },
@@ -950,6 +993,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
               },
             },
@@ -961,6 +1005,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
                 'schema?': 'absent',
               },
@@ -1429,6 +1474,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
               },
             },
@@ -1441,6 +1487,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
               },
             },
@@ -1452,6 +1499,7 @@ export const methodSignatures = {
                 'cache?': liveCacheOptionsShape,
                 'timeoutMs?': 'limit',
                 'signal?': 'signal',
+                'handover?': handoverShape,
                 'namespace?': 'string',
                 'schema?': 'absent',
               },
