@@ -7,6 +7,7 @@ import { connect, type Client } from '@env-cli/client';
 import { expect, test } from '@jest/globals';
 
 import { LocalCluster, bundledMember } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { releasedBuilds, unpackBuild } from './packed-build.ts';
 
 /** Waits until the mirror is up to date. Returns the content of the file of `shop/prod`. */
@@ -18,7 +19,7 @@ async function mirrored(client: Client, directory: string): Promise<string> {
   return readFileSync(join(directory, 'shop', 'prod.env'), 'utf8');
 }
 
-test.each(releasedBuilds())(
+test.each(releasedBuilds().slice(isFullRun ? 0 : -1))(
   'a mirror that reports drift accepts its files after an upgrade from %s, and after the return to that build',
   async (build) => {
     const folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));

@@ -291,39 +291,40 @@ describe.each(upgradedBuilds)('a rolling upgrade from the released build %s unde
   }, 600_000);
 });
 
-test('without TLS, members of both builds stay on their streams, and replace a killed leader before the election timeout', async () => {
-  const build = releasedBuilds().at(-1)!;
-  const electionMs = 60_000;
-  let flags: string[] = [];
-  const mixed = await MixedCluster.start(3, unpackBuild(build, join(folder, `${build}-streams`)), () => flags);
-  const { cluster } = mixed;
-  const client = await connect(cluster.addresses, { timeoutMs: waitMs });
-  const write = () => client.environments.set('a', { V: String(performance.now()) }, { createIfAbsent: true });
-  try {
-    // The first election needs a timeout, so members get the long one with their restart.
-    flags = ['--heartbeat-interval=100ms', `--election-ticks=${electionMs / 100}`, `--election-timeout-max=${electionMs}ms`];
-    for (const memberId of [1, 2, 3]) {
-      await mixed.change(memberId, memberId === 3 ? 'earlier' : 'present');
-      await cluster.ready();
+if (isFullRun)
+  test('without TLS, members of both builds stay on their streams, and replace a killed leader before the election timeout', async () => {
+    const build = releasedBuilds().at(-1)!;
+    const electionMs = 60_000;
+    let flags: string[] = [];
+    const mixed = await MixedCluster.start(3, unpackBuild(build, join(folder, `${build}-streams`)), () => flags);
+    const { cluster } = mixed;
+    const client = await connect(cluster.addresses, { timeoutMs: waitMs });
+    const write = () => client.environments.set('a', { V: String(performance.now()) }, { createIfAbsent: true });
+    try {
+      // The first election needs a timeout, so members get the long one with their restart.
+      flags = ['--heartbeat-interval=100ms', `--election-ticks=${electionMs / 100}`, `--election-timeout-max=${electionMs}ms`];
+      for (const memberId of [1, 2, 3]) {
+        await mixed.change(memberId, memberId === 3 ? 'earlier' : 'present');
+        await cluster.ready();
+      }
+      for (const leader of [1, 3]) {
+        await client.cluster.transferLeader(leader);
+        await write();
+        for (const { id } of cluster.members) await mixed.waitUntilApplied(client, id);
+        await expectOnlyStreams(mixed);
+        expect(await mixed.metric(1, 'peers_connected_directly')).toBe(0);
+        const killedMs = performance.now();
+        await cluster.end(leader, 'SIGKILL');
+        await write();
+        expect(performance.now() - killedMs).toBeLessThan(electionMs / 2);
+        cluster.startMember(leader);
+        await cluster.ready();
+      }
+    } finally {
+      await client.close();
+      await cluster.close();
     }
-    for (const leader of [1, 3]) {
-      await client.cluster.transferLeader(leader);
-      await write();
-      for (const { id } of cluster.members) await mixed.waitUntilApplied(client, id);
-      await expectOnlyStreams(mixed);
-      expect(await mixed.metric(1, 'peers_connected_directly')).toBe(0);
-      const killedMs = performance.now();
-      await cluster.end(leader, 'SIGKILL');
-      await write();
-      expect(performance.now() - killedMs).toBeLessThan(electionMs / 2);
-      cluster.startMember(leader);
-      await cluster.ready();
-    }
-  } finally {
-    await client.close();
-    await cluster.close();
-  }
-}, 600_000);
+  }, 600_000);
 
 if (isFullRun)
   test.each(releasedBuilds())(

@@ -9,7 +9,7 @@ const patterns = {
     // Members and the command line as processes.
     'apps/cli/src/verbs/completion/completion',
     'apps/server/src/{local-cluster,older-disk,random-requests}',
-    'apps/server/src/features/cluster/{membership,without-leader}',
+    'apps/server/src/features/cluster/{integrity/integrity,membership,without-leader}',
     'apps/server/src/features/environments/watch/stopped-reader',
     'apps/server/src/member/{bootstrap/known-cluster,process-exit}',
     'apps/server/src/subcommands/restore/{restore-member,restored-cluster}',
@@ -18,7 +18,7 @@ const patterns = {
     'test/access/{access-control,page}',
     'test/agent/{agent,edge-page}',
     'test/backup/disk-space',
-    'test/client/{guide,history-retention,live,package}',
+    'test/client/{guide,history-retention,live,package,real-cluster}',
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
     'test/regions/hashing',
@@ -88,7 +88,7 @@ const patterns = {
 } as const;
 
 /** CI runs a part of these suites. The tier `long` runs them again, with all their tests. */
-const alsoLong = ['test/regions/failures', 'test/terraform/opentofu'];
+const alsoLong = ['test/compat/mirrored-files', 'test/compat/upgrade', 'test/regions/failures', 'test/terraform/opentofu'];
 
 export type Tier = keyof typeof patterns;
 

@@ -10,8 +10,9 @@ import { promisify } from 'node:util';
 
 import { type Client, type ClientOptions, connect, type EnvCliError } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
+import { securityOf } from '../../libs/client/src/connection/tls.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
 const run = promisify(execFile);
@@ -257,6 +258,23 @@ describe('client certificates', () => {
     },
     60_000,
   );
+});
+
+test('a client uses its previous certificate and key only while they are being replaced', () => {
+  cpSync(certs, join(folder, 'replaced'), { recursive: true });
+  const tls = tlsOf('alice', join(folder, 'replaced'));
+  const open = (): unknown => securityOf(tls, 'localhost:1');
+  open();
+  const startMs = Date.now();
+  cpSync(tlsOf('mallory', others).keyFile!, tls.keyFile!);
+  const now = jest.spyOn(Date, 'now').mockReturnValue(startMs);
+  try {
+    expect(open).not.toThrow();
+    now.mockReturnValue(startMs + 60_000);
+    expect(open).toThrow('cannot be used together');
+  } finally {
+    now.mockRestore();
+  }
 });
 
 describe('certificates of members', () => {

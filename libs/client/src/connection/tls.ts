@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { shellWord } from '@env-cli/support';
@@ -48,7 +48,7 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
     : {};
   try {
     return {
-      credentials: credentials.createSsl(ca, key, cert, verify),
+      credentials: withMatchingPair(tls, { cert, key }, (pair) => credentials.createSsl(ca, pair.key, pair.cert, verify)),
       options: isIpAddress ? { 'grpc.ssl_target_name_override': placeholderServerName } : {},
     };
   } catch (error) {
@@ -62,6 +62,31 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
       `${files} cannot be used together: ${(error as Error).message}`,
       'Check that the files are in PEM format and that the key belongs to the certificate.',
     );
+  }
+}
+
+type Pair = Readonly<Record<'cert' | 'key', Buffer | null | undefined>>;
+
+/** The last content that worked, by the paths of a certificate and its key. */
+const matchingPairs = new Map<string, Pair>();
+const matchingPairsMax = 64;
+/** A certificate and a key that differ for longer are a mistake. */
+const replacementMsMax = 5_000;
+
+/** Two files cannot be replaced at once. In between, connections use the previous pair. */
+function withMatchingPair<T>({ certFile, keyFile }: TlsOptions, pair: Pair, use: (pair: Pair) => T): T {
+  if (certFile === undefined || keyFile === undefined) return use(pair);
+  const paths = `${certFile}\0${keyFile}`;
+  const previous = matchingPairs.get(paths);
+  try {
+    const result = use(pair);
+    if (previous === undefined && matchingPairs.size >= matchingPairsMax) matchingPairs.clear();
+    matchingPairs.set(paths, pair);
+    return result;
+  } catch (error) {
+    if (previous === undefined || (error as NodeJS.ErrnoException).code !== 'ERR_OSSL_X509_KEY_VALUES_MISMATCH') throw error;
+    if (Date.now() - Math.max(statSync(certFile).ctimeMs, statSync(keyFile).ctimeMs) > replacementMsMax) throw error;
+    return use(previous);
   }
 }
 
