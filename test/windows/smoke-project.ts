@@ -13,6 +13,7 @@ const pollMs = 50;
 /** Node.js cannot send Ctrl-C on Windows, so the program raises the event itself when its input ends. */
 const interruptHook = "data:text/javascript,process.stdin.resume().on('end',()=>process.emit('SIGINT','SIGINT'))";
 
+/** Polls a state without an event, such as the end of another program's child. The script runs without the libraries of a clone. */
 export async function until(what: string, isDone: () => boolean): Promise<void> {
   for (const endMs = performance.now() + waitMsMax; !isDone(); await setTimeout(pollMs))
     assert.ok(performance.now() < endMs, `waited in vain for ${what}`);
@@ -52,10 +53,19 @@ export class Program {
     this.ended = once(child, 'close');
   }
 
-  async prints(pattern: RegExp): Promise<RegExpExecArray> {
-    const found = (): RegExpExecArray | null => pattern.exec(this.stdout + this.stderr);
-    await until(String(pattern), () => found() !== null || this.child.exitCode !== null).catch(() => undefined);
-    return found() ?? assert.fail(`${pattern} is missing in:\n${this.stdout}${this.stderr}`);
+  /** Waits for matching output. Fails if the program ends first. */
+  prints(pattern: RegExp): Promise<RegExpExecArray> {
+    return new Promise((done, reject) => {
+      const check = (): void => {
+        const found = pattern.exec(this.stdout + this.stderr);
+        if (found !== null) done(found);
+      };
+      const fail = (): void => reject(new Error(`${pattern} is missing in:\n${this.stdout}${this.stderr}`));
+      for (const stream of [this.child.stdout, this.child.stderr]) stream.on('data', check);
+      AbortSignal.timeout(waitMsMax).addEventListener('abort', fail);
+      this.ended.then(fail, reject);
+      check();
+    });
   }
 
   /** Closes the input. Returns the standard output after success, and otherwise the messages. */
