@@ -11,7 +11,7 @@ export function namespacesMissing(): string | null {
     if (spawnSync(tool, ['--version']).error !== undefined)
       return `${tool} is not installed (Debian packages: iproute2, nftables, util-linux)`;
   }
-  const name = `${prefix}try`;
+  const name = `${prefix}try${process.pid}`;
   const made = spawnSync('ip', ['netns', 'add', name], { encoding: 'utf8' });
   if (made.status === 0) spawnSync('ip', ['netns', 'delete', name]);
   return made.status === 0 ? null : `root has no permission to create network namespaces: ${made.stderr.trim()}`;

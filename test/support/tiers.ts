@@ -39,6 +39,7 @@ const patterns = {
     'test/import/{import,limits,moving-programs,real-readers}',
     'test/kubernetes/{chart-release,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
     'test/kubernetes/real-node/*',
+    'test/machines/*',
     'test/metrics/metrics',
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',
     'test/observability/otlp',

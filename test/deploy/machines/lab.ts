@@ -1,0 +1,142 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+import { Namespaces, namespacesMissing } from '../../faults/namespaces.ts';
+import { sh, userEnv } from '../../readme/installation.ts';
+import { controlGroups, Machine } from './machine.ts';
+import { npmCacheFor, releasedPackage } from './packages.ts';
+import { type Outcome, outputOf, type ProgramOptions, runProgram } from './program.ts';
+
+const killsMax = 100;
+
+/** The reason why the machines cannot run here, or null. */
+export function labMissing(): string | null {
+  const programs = ['/usr/lib/systemd/systemd', '/usr/sbin/sshd', '/usr/bin/ssh', '/usr/bin/sudo'];
+  if (!programs.every((path) => existsSync(path))) return 'it needs the Debian packages systemd, openssh-server and sudo';
+  return namespacesMissing() ?? (controlGroups() === undefined ? 'it needs control groups of version 2' : null);
+}
+
+/** Empty machines in a private network, and the shell of their administrator. */
+export class Lab {
+  /** The working directory of the administrator. Its contexts are in `config`. */
+  readonly folder: string = mkdtempSync(join(tmpdir(), 'env-cli-lab-'));
+  readonly machines: Machine[] = [];
+  /** The address at which the machines reach servers of the test. */
+  readonly ownHost: string;
+  /** `ssh` reaches the machines, and `env-cli` is the build of this clone. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly #network: Namespaces;
+
+  /** `withRelease` adds the command `env-cli-0.4.0`. */
+  static async start(machineCount: number, { withRelease = false } = {}): Promise<Lab> {
+    const roots = { 'env-cli': resolve(), ...(withRelease && { 'env-cli-0.4.0': await releasedPackage() }) };
+    const ids = Array.from({ length: machineCount }, (_, at) => at + 1);
+    const lab = new Lab(ids);
+    try {
+      await lab.#boot(ids, roots);
+    } catch (error) {
+      await lab.close();
+      throw error;
+    }
+    return lab;
+  }
+
+  private constructor(ids: readonly number[]) {
+    this.#network = new Namespaces(ids);
+    this.ownHost = this.#network.hostOf(254);
+    const base = userEnv(process.execPath);
+    this.env = {
+      ...base,
+      PATH: `${this.path('bin')}:${base['PATH']}`,
+      XDG_CONFIG_HOME: this.path('config'),
+      AWS_EC2_METADATA_DISABLED: 'true',
+      METADATA_SERVER_DETECTION: 'none',
+      no_proxy: [base['no_proxy'] ?? 'localhost', '127.0.0.1', ...[...ids, 254].map((id) => this.#network.hostOf(id))].join(','),
+    };
+  }
+
+  path(name: string): string {
+    return join(this.folder, name);
+  }
+
+  /** The machine whose address ends with this number. */
+  machine(number: number): Machine {
+    return this.machines[number - 1]!;
+  }
+
+  /** Replaces each address 10.0.0.N of the manual by that of machine N. */
+  local(text: string): string {
+    return text.replaceAll('10.0.0.', this.ownHost.replace(/\d+$/, ''));
+  }
+
+  /** Runs a command line of the administrator, after `local`. */
+  run(line: string, options: ProgramOptions = {}): Promise<Outcome> {
+    return runProgram(['sh', '-c', this.local(line)], { cwd: this.folder, env: this.env, ...options });
+  }
+
+  /** Like `run`, but returns the standard output, and throws if the command fails. */
+  sh(line: string, options: ProgramOptions = {}): Promise<string> {
+    return outputOf(['sh', '-c', this.local(line)], { cwd: this.folder, env: this.env, ...options });
+  }
+
+  /**
+   * Repeats a command until it succeeds. Each run is killed at the first match of `step` in its standard error that has killed
+   * no earlier run. Returns these matches. `afterKill` can check the state between two runs.
+   */
+  async killAtEachStep(line: string, step: RegExp, afterKill?: () => Promise<unknown>): Promise<string[]> {
+    const steps: string[] = [];
+    const killsAt = (text: string): boolean => {
+      const match = step.exec(text)?.[0];
+      return match !== undefined && !steps.includes(match) && steps.push(match) > 0;
+    };
+    while (steps.length < killsMax) {
+      const { exitCode, stdout, stderr } = await this.run(line, { killsAt });
+      if (exitCode === 0) return steps;
+      if (exitCode !== null) throw new Error(`${line} failed after the kill at '${steps.at(-1)}': ${stderr}${stdout}`);
+      await afterKill?.();
+    }
+    throw new Error(`${line} has more than ${killsMax} steps`);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.machines.map((machine) => machine.powerOff()));
+    await this.#network.close();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+
+  async #boot(ids: readonly number[], roots: Readonly<Record<string, string>>): Promise<void> {
+    mkdirSync(this.path('bin'));
+    const caches = new Set<string>();
+    for (const [name, root] of Object.entries(roots)) {
+      this.#addCommand(name, `'${process.execPath}' '${root}/apps/cli/bin/env-cli.js'`);
+      caches.add(await npmCacheFor(root));
+    }
+    const keyFile = this.#configureSsh();
+    // The Node.js of the system can be too old for a member, like that of a distribution.
+    const found = sh('command -v node; command -v npm; npm config get registry', this.folder, userEnv('/usr/bin/node'));
+    const [node = '', npm = '', registry = ''] = found.split('\n');
+    const shared = [realpathSync(node), join(realpathSync(npm), '../..'), [...caches].join(':')];
+    for (const id of ids) {
+      const place = { host: this.#network.hostOf(id), launcher: this.#network.launcherOf(id), disk: this.path(`.disks/${id}`) };
+      this.machines.push(new Machine({ ...place, shared, keyFile, registry }));
+    }
+    await Promise.all(this.machines.map((machine) => machine.powerOn()));
+  }
+
+  #configureSsh(): string {
+    const keyFile = this.path('.ssh/key');
+    sh('mkdir .ssh && ssh-keygen -q -t ed25519 -N "" -f .ssh/key', this.folder, this.env);
+    writeFileSync(this.path('.ssh/hosts'), `* ${readFileSync(`${keyFile}.pub`, 'utf8')}`);
+    const options = [`IdentityFile ${keyFile}`, 'IdentityAgent none', `UserKnownHostsFile ${this.path('.ssh/hosts')}`];
+    // The default key exchange needs much more processor time.
+    writeFileSync(this.path('.ssh/config'), [...options, 'KexAlgorithms curve25519-sha256', ''].join('\n'));
+    this.#addCommand('ssh', `/usr/bin/ssh -F '${this.path('.ssh/config')}'`);
+    return keyFile;
+  }
+
+  #addCommand(name: string, words: string): void {
+    writeFileSync(this.path(`bin/${name}`), `#!/bin/sh\nexec ${words} "$@"\n`, { mode: 0o755 });
+  }
+}
