@@ -64,10 +64,15 @@ function addInvitationVerbs(program: Command, state: ProgramState): void {
 
   const join = program.command('join').description('Create a context from an invitation, and log in');
   join.argument('<name>', 'name of the new context').argument('<file>', 'the invitation, or - for standard input');
+  join.option('--new-ca', 'only replace the trusted CAs of the existing context, and keep its login');
   addBrowserOptions(join.option('--yes', 'trust the invitation without a question'));
   addExamples(
     join,
-    ['env-cli join prod invitation.json', 'env-cli join prod invitation.json --device'],
+    [
+      'env-cli join prod invitation.json',
+      'env-cli join prod invitation.json --device',
+      'env-cli join prod invitation.json --new-ca',
+    ],
     'The cluster receives a token of your login, so accept only an invitation of your administrator.\nExisting contexts and logins stay as they are. See docs/identities.md.',
   );
   setAction<JoinFlags>(join, state, async (invocation, { one }, flags) => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -76,6 +76,26 @@ test('join adds no CA to a known address', async () => {
   writeContexts(env, { current: null, contexts: { old: { endpoint: invitation.endpoint, ca } } });
   const stdin = formatInvitation({ ...invitation, ca: `${invitation.ca}\n${(await createAuthority()).certificate}` });
   expect(await refusal({ stdin })).toContain('but not its CA');
+});
+
+test('join --new-ca gives a context both CAs after a confirmation, and keeps its login and the file of the user', async () => {
+  const ca = join(env.HOME, 'ca.pem');
+  writeFileSync(ca, invitation.ca);
+  writeContexts(env, { current: null, contexts: { prod: { endpoint: invitation.endpoint, ca } } });
+  await storeLogin(invitation.endpoint);
+  const both = invitation.ca + (await createAuthority()).certificate;
+  const stdin = formatInvitation({ ...invitation, endpoint: `${invitation.endpoint},other:7371`, ca: both });
+  const flags = ['--new-ca', '--yes'];
+  expect(await refusal({ stdin, flags: ['--new-ca'] })).toContain('add --yes');
+  expect(await refusal({ stdin: formatInvitation({ ...invitation, endpoint: 'other:7371' }), flags })).toContain('no address');
+
+  expect(await run(['join', 'prod', '-', ...flags], { stdin, env })).toMatchObject({ exitCode: 0 });
+  const context = readContexts(env).contexts['prod']!;
+  expect([context.endpoint, readFileSync(context.ca!, 'utf8')]).toEqual([invitation.endpoint, both]);
+  expect([Object.keys(readLogins(env)), readFileSync(ca, 'utf8')]).toEqual([[invitation.endpoint], invitation.ca]);
+
+  await run(['join', 'prod', '-', ...flags], { stdin: formatInvitation(invitation), env });
+  expect(readFileSync(context.ca!, 'utf8')).toBe(invitation.ca);
 });
 
 test.each(['ENV_CLI_TOKEN', 'ENV_CLI_TOKEN_FILE', 'ENV_CLI_CERT', 'ENV_CLI_ENDPOINT'])('join refuses %s', async (name) => {

@@ -6,11 +6,12 @@ import { shellWord } from '@env-cli/support';
 
 import { confirm } from '../../arguments/confirm.ts';
 import { refusedError, usageError } from '../../errors/cli-error.ts';
-import { inputLimits, inputName, readFileWithin } from '../../formats/bounded-input.ts';
+import { inputLimits, inputName } from '../../formats/bounded-input.ts';
 import { readText } from '../../formats/read-text.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { type Io, printMessage } from '../../output/io.ts';
-import { readContexts } from '../../settings/contexts.ts';
+import { readContextFile, replaceContextFiles } from '../../settings/context-files.ts';
+import { findContext, readContexts } from '../../settings/contexts.ts';
 import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
 import { readLogins } from '../../settings/logins.ts';
 import { addContext, overridingVariables, requireFreeContextName } from '../../settings/new-context.ts';
@@ -21,6 +22,7 @@ import { type LoginFlags, loginWith } from './login.ts';
 
 export interface JoinFlags extends Flags, Omit<LoginFlags, 'issuer'> {
   readonly yes?: boolean;
+  readonly newCa?: boolean;
 }
 
 /** `env-cli join NAME FILE`. Connects only after the confirmation, and stores the context only after the login. */
@@ -30,6 +32,7 @@ export async function join(
   flags: JoinFlags,
 ): Promise<void> {
   const { io } = invocation;
+  if (flags.newCa === true) return takeNewAuthority(io, { name, file }, flags);
   requireFreeContextName(io.env, name);
   refuseOtherConnection(io, flags);
   const invitation = parseInvitation(await readText(io, file, inputLimits.invitation), inputName(file));
@@ -43,6 +46,26 @@ export async function join(
   addContext(io.env, { name, options: { endpoint, namespace }, files: { ca }, isDefault });
   const next = isDefault ? 'It is the default.' : `To select it, run 'env-cli context use ${shellWord(name)}'.`;
   await printMessage(io, `Context ${name} was created. ${next}`);
+}
+
+/** Changes only the trusted CAs. The addresses stay, so an invitation cannot send an existing login to another server. */
+async function takeNewAuthority(
+  io: Io,
+  { name, file }: { readonly name: string; readonly file: string },
+  flags: JoinFlags,
+): Promise<void> {
+  const { endpoint = '' } = findContext(readContexts(io.env), name);
+  refuseOtherConnection(io, flags);
+  const invitation = parseInvitation(await readText(io, file, inputLimits.invitation), inputName(file));
+  const invited = invitation.endpoint.split(',');
+  if (!endpoint.split(',').some((address) => invited.includes(address.trim())))
+    throw refusedError(
+      `the context ${name} has no address of the invitation. Nothing was changed. To find the context of this cluster, run 'env-cli context list'`,
+    );
+  for (const line of summaryOf(invitation)) await printMessage(io, line);
+  if (flags.yes !== true) await confirm(io, 'A server with a certificate of these CAs receives your token. Do you trust them?');
+  replaceContextFiles(io.env, name, { ca: invitation.ca });
+  await printMessage(io, `The context ${name} now trusts the CAs of the invitation.`);
 }
 
 async function loginTo(invocation: Invocation, invitation: Invitation, flags: JoinFlags): Promise<void> {
@@ -83,7 +106,7 @@ function refuseKnownEndpoint({ env }: Io, { endpoint, ca }: Invitation): void {
   for (const [name, context] of Object.entries(readContexts(env).contexts)) {
     if (context.endpoint === endpoint && (context.ca === undefined || !containsAll(context.ca, ca))) {
       throw refusedError(
-        `the context ${name} has the address of the invitation, but not its CA. Nothing was changed. If your administrator confirms the new CA, run 'env-cli context delete ${shellWord(name)}' first`,
+        `the context ${name} has the address of the invitation, but not its CA. Nothing was changed. If your administrator confirms the new CA, run 'env-cli join ${shellWord(name)} FILE --new-ca'`,
       );
     }
   }
@@ -95,12 +118,8 @@ function refuseKnownEndpoint({ env }: Io, { endpoint, ca }: Invitation): void {
 
 /** False also if the file cannot be read. */
 function containsAll(caFile: string, pem: string): boolean {
-  try {
-    const trusted = certificatesIn(readFileWithin(caFile, inputLimits.credential).toString());
-    return certificatesIn(pem).every(({ raw }) => trusted.some((each) => each.raw.equals(raw)));
-  } catch {
-    return false;
-  }
+  const trusted = certificatesIn(readContextFile(caFile));
+  return certificatesIn(pem).every(({ raw }) => trusted.some((each) => each.raw.equals(raw)));
 }
 
 /** Compares only the client, because one issuer can have several spellings of its address. */

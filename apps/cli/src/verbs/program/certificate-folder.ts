@@ -7,6 +7,9 @@ import { renameOverSync } from '@env-cli/system';
 import { CliError, refusedError } from '../../errors/cli-error.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 
+/** The new CA between `cluster renew --new-ca` and `--retire-old-ca`. */
+export const nextAuthorityName = 'next-ca';
+
 /** A directory with a CA and its certificates. A name such as `member-1` stands for `member-1.pem` and `member-1-key.pem`. */
 export class CertificateFolder {
   readonly path: string;
@@ -64,6 +67,14 @@ export class CertificateFolder {
       key: this.#read(`${this.#ca}-key`, `This key signs new certificates. ${next}`),
       certificate: this.#read(this.#ca, next),
     };
+  }
+
+  /** The new CA as soon as `ca.pem` contains it, so that the certificate of a user outlasts the old CA. */
+  authorityOfUsers(): Credential {
+    const present = this.authority();
+    if (!this.has(nextAuthorityName)) return present;
+    const next = new CertificateFolder(this.path, nextAuthorityName).authority();
+    return present.certificate.includes(next.certificate) ? next : present;
   }
 
   async createAuthority(): Promise<Credential> {

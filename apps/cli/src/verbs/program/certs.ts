@@ -63,7 +63,7 @@ export async function create({ io }: Invocation, directory: string, flags: Certs
   const plans = members.map((id) => planOf(folder, id, flags.host ?? (folder.has(`member-${id}`) ? undefined : hostsDefault)));
   const authority = folder.has('ca') ? folder.authority() : await folder.createAuthority();
   await writeMembers(folder, authority, plans, flags.days);
-  if (user !== null) folder.write(`user-${user}`, await issue(authority, { user }, flags.days));
+  if (user !== null) folder.write(`user-${user}`, await issue(folder.authorityOfUsers(), { user }, flags.days));
   const holders = `members ${members.join(', ')}${user === null ? '' : ` and user ${user}`}`;
   await printMessage(io, `Created certificates for ${holders} in ${folder.path}. They are valid for ${flags.days} days.`);
   await printMessage(io, `  a member  --tls-ca ca.pem --tls-cert member-N.pem --tls-key member-N-key.pem`);
@@ -101,7 +101,7 @@ export async function createUsers({ io }: Invocation, users: readonly string[], 
   const folder = new CertificateFolder(flags.directory);
   const invalid = users.find((user) => !isUserName(user));
   if (invalid !== undefined) throw usageError(`invalid user name '${oneLine(invalid)}'. ${userNameRule}`);
-  const authority = folder.authority();
+  const authority = folder.authorityOfUsers();
   requireRenew(
     folder,
     users.map((user) => `user-${user}`),
