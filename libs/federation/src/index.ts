@@ -1,3 +1,4 @@
+export { failoverRiskOf } from './admin/failover.ts';
 export { isGivenUp, lostRegionsOf, lostSlotsOf } from './admin/lost-slots.ts';
 export { addRegion, rejoin, removeRegion } from './admin/membership.ts';
 export { mayHaveBeenForced, moveHome, outsideError, takeHome, takeSlots } from './admin/moves.ts';
@@ -5,7 +6,7 @@ export { activeFederation, findPlacement, type Operation, regionNamed, requirePl
 export { adoptPlacement, catchUp, type PlacementRequest, removePlacement, setPlacement } from './admin/placements.ts';
 export { runGossip } from './gossip.ts';
 export { LocalRegion } from './local-region.ts';
-export type { HoldingReport } from './messages.ts';
+export { type HoldingReport, siteProblemLengthMax, type SiteRisk } from './messages.ts';
 export type {
   Destination,
   Freshness,

@@ -1,4 +1,4 @@
-import type { CommandResult } from '@env-cli/environments';
+import { type CommandResult, correctionsLevel, positionOf } from '@env-cli/environments';
 import type { ReadTables } from '@env-cli/keyspace';
 import {
   type Directory,
@@ -9,6 +9,7 @@ import {
   learn,
   type Region,
   type RegionIdentity,
+  withoutFailover,
 } from '@env-cli/regions';
 
 import type { Freshness, Propose, RegionPorts } from './ports.ts';
@@ -65,9 +66,12 @@ export class LocalRegion {
   }
 
   /** Commits the records of a directory, unless this region knows them. */
-  async learn(directory: Directory, sender: RegionIdentity, propose?: Propose): Promise<void> {
-    if (directory.regions.length + directory.placements.length === 0) return;
-    const known = await this.federation('any');
+  async learn(received: Directory, sender: RegionIdentity, propose?: Propose): Promise<void> {
+    if (received.regions.length + received.placements.length === 0) return;
+    const { known, directory } = await this.read('any', (state, tables) => ({
+      known: state,
+      directory: storable(received, tables),
+    }));
     if (known !== null && learn(known, directory, sender) !== known)
       await this.change({ kind: 'learn', directory, sender }, propose);
   }
@@ -110,6 +114,12 @@ export class LocalRegion {
     });
     signal.throwIfAborted();
   }
+}
+
+/** A directory without the fields that the feature level of this region does not have. */
+export function storable(directory: Directory, tables: ReadTables): Directory {
+  if (positionOf(tables).featureLevel >= correctionsLevel) return directory;
+  return { ...directory, placements: directory.placements.map(withoutFailover) };
 }
 
 export function requireAccepted(result: CommandResult): void {

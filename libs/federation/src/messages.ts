@@ -178,6 +178,18 @@ const reportShape = object({
 /** What one region has of one placement. */
 export type HoldingReport = shape.Of<typeof reportShape>;
 
+export const siteProblemLengthMax = 512;
+
+const siteRiskShape = object({
+  /** A clause about the region, such as `it has only one voter`. */
+  problem: text(siteProblemLengthMax),
+  /** False while the restart of a member can explain it. */
+  isLasting: flag,
+});
+
+/** Why a region would not survive the loss of one of its sites. */
+export type SiteRisk = shape.Of<typeof siteRiskShape>;
+
 /** Names the federation, and the number that the caller expects the receiver to have. */
 const envelope = { federation: idShape, to: natural };
 const delay = { delayMs: natural, releasedMs: natural };
@@ -208,6 +220,8 @@ export const methods = {
       featureLevel: natural,
       directory: directoryShape,
       reports: list(reportShape, knownPlacementsMax),
+      /** From feature level 5 on, a region without it survives the loss of any one site. */
+      siteRisk: optional(siteRiskShape),
     }),
   },
   /** Asks for the point at which a fill can begin. Without an epoch, the region is a relay, and returns the point of its own copy. */

@@ -2,6 +2,8 @@ import type { CommandBody, CommandResult } from '@env-cli/environments';
 import type { ReadTables, Variable } from '@env-cli/keyspace';
 import type { CopyProblem, Region, RegionIdentity, Scope } from '@env-cli/regions';
 
+import type { SiteRisk } from './messages.ts';
+
 /**
  * - `strong`: contains everything that was committed before the read.
  * - `recent`: from a member that had contact to a quorum within the last seconds.
@@ -101,6 +103,8 @@ export interface RegionPorts {
   isValidPattern(pattern: string): boolean;
   /** This region as its certificate, its options and its cluster describe it now. */
   describe(): Omit<Region, 'number' | 'version' | 'isRemoved'>;
+  /** Null if this region survives the loss of any one site now. */
+  siteRisk(): SiteRisk | null;
   /** Throws to prevent a feed or fill that cannot be recorded. */
   report(event: RegionEvent): void;
 }

@@ -1,3 +1,4 @@
+import { withNewestFailover } from './failover.ts';
 import { type Federation, type KnownPlacement, ownRegion, regionNumbered } from './federation.ts';
 import { regionLimits } from './limits.ts';
 import { isInside, mayHold, maySee, type Placement, type PlacementSettings, placementShape, type Tenure } from './placement.ts';
@@ -80,6 +81,7 @@ function merged(
     const isHome = tenure.home === federation.number && federation.restoredRevision === null;
     settings = isHome ? overruled(known.settings, settings, federation.name) : known.settings;
   }
+  settings = withNewestFailover(settings, [known.settings, other.settings]);
   if (tenure === known.tenure && settings === known.settings) return known;
   const movedVersion = tenure.epoch === known.tenure.epoch ? known.movedVersion : federation.version + 1;
   return { ...known, settings, tenure, movedVersion };

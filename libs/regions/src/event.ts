@@ -56,3 +56,10 @@ export const eventShape = variants({
 
 /** A change of the federation, as a command contains it. */
 export type FederationEvent = Of<typeof eventShape>;
+
+/** Whether an event has settings with `failover`, which a member below feature level 5 would not store. */
+export function containsFailover(event: FederationEvent): boolean {
+  if ('steps' in event) return event.steps.some(containsFailover);
+  if ('directory' in event) return event.directory.placements.some(({ settings }) => settings.failover !== undefined);
+  return 'settings' in event && event.settings.failover !== undefined;
+}

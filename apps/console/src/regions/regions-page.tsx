@@ -22,6 +22,8 @@ const tones: Readonly<Record<string, Tone>> = {
   none: 'neutral',
   'names-exist': 'bad',
   overlap: 'bad',
+  ready: 'good',
+  ended: 'bad',
 };
 
 export function RegionsPage(): ReactNode {
@@ -92,6 +94,7 @@ function Placements({ status }: { readonly status: RegionsStatusResponse }): Rea
               : placement!.spread?.hashedHome
                 ? 'Homes by hash'
                 : `At ${placement!.home}`,
+          Failover: (row) => <Failover row={row} />,
           'Stays in': ({ placement }) => placement!.stay.join(', ') || <span className="muted">no limit</span>,
           ...Object.fromEntries(
             status.regions.map(({ name }) => [name, (row: PlacementStatus) => <Copy row={row} region={name} />]),
@@ -104,6 +107,16 @@ function Placements({ status }: { readonly status: RegionsStatusResponse }): Rea
           <Command>env-cli placement move --help</Command>
         </div>
       </Section>
+    </>
+  );
+}
+
+function Failover({ row: { placement, failover } }: { readonly row: PlacementStatus }): ReactNode {
+  if (failover === undefined) return <span className="muted">{placement!.merge ? 'not needed' : 'manual'}</span>;
+  return (
+    <>
+      <Tag tone={tones[failover.state] ?? 'warn'}>automatic, {failover.state}</Tag>
+      {failover.problem && <small>{failover.problem}</small>}
     </>
   );
 }

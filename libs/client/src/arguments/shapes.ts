@@ -808,6 +808,7 @@ const placementOptionsShape: Shape = {
     'outside?': { values: ['forward', 'hide', 'refuse'] },
     'shared?': 'boolean',
     'merge?': { values: ['environment', 'variable'] },
+    'failover?': { values: ['automatic', 'manual'] },
     'followAfterMs?': { entries: 'number' },
     'force?': 'boolean',
     'namespace?': 'string',

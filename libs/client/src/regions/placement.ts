@@ -21,6 +21,8 @@ export interface Placement {
   readonly outside: 'refuse' | 'forward' | 'hide';
   /** Null unless the placement is shared. Each copy then accepts writes, which compete for each variable or the whole environment. */
   readonly merge: 'variable' | 'environment' | null;
+  /** Present if the home must survive the loss of any one site. Absent if the failover is manual, and in a region below feature level 5. */
+  readonly failover?: 'automatic';
   /** The delays of regions that follow later on purpose. */
   readonly followAfterMs: Readonly<Record<string, number>>;
   /** Rises with each change of the settings. */
@@ -59,6 +61,13 @@ export interface PlacementStatus {
   readonly placement: Placement;
   /** One for each region, sorted by its name. */
   readonly copies: readonly CopyStatus[];
+  /** Whether an automatic failover would work now. Absent if it is manual. */
+  readonly failover?: {
+    /** It is `interrupted` while a restart or a move can explain the problem, and has `ended` with an alarm. */
+    readonly state: 'ready' | 'interrupted' | 'ended' | 'unknown';
+    /** Empty if it is ready. */
+    readonly problem: string;
+  };
 }
 
 /** A region as the called one sees it. */
@@ -110,6 +119,7 @@ export function placementOf(placement: WirePlacement): Placement {
     stay,
     outside: outside as Placement['outside'],
     merge: (placement.merge || null) as Placement['merge'],
+    ...(placement.failover === 'automatic' && { failover: placement.failover }),
     followAfterMs,
     settingsVersion: numberOf(settingsVersion),
     ...(spread && {
@@ -132,9 +142,12 @@ export function federationStatusOf(response: RegionsStatusResponse): FederationS
       health: (health || null) as RegionStatus['health'],
       phi,
     })),
-    placements: response.placements.map(({ placement, copies }) => ({
+    placements: response.placements.map(({ placement, copies, failover }) => ({
       placement: placementOf(placement!),
       copies: copies.map(copyStatusOf),
+      ...(failover && {
+        failover: { state: failover.state as NonNullable<PlacementStatus['failover']>['state'], problem: failover.problem },
+      }),
     })),
     alarms: response.alarms.map(({ kind, region, problem, next }) => ({ kind, region, problem, next })),
   };

@@ -49,6 +49,8 @@ export interface PlacementOptions extends CallOptions {
   readonly shared?: boolean;
   /** With `shared`: what concurrent writes compete for. Defaults to `variable` for a new placement, and cannot change. */
   readonly merge?: 'variable' | 'environment';
+  /** Defaults to `manual` for a new placement. `automatic` rejects with REGION_NOT_READY unless the home survives the loss of any one site. */
+  readonly failover?: 'automatic' | 'manual';
   /** Changes the delays of these regions, up to 24 hours. 0 ends a delay. */
   readonly followAfterMs?: Readonly<Record<string, number>>;
   /** Creates the placement although a region does not respond, or has environments with its prefix. */
@@ -152,6 +154,7 @@ export class Regions {
       outside,
       shared: options.shared ?? false,
       merge: options.merge ?? '',
+      failover: options.failover ?? '',
       followAfter: Object.fromEntries(
         Object.entries(followAfterMs).map(([region, ms]) => [region, durationFromMs(Math.ceil(ms))]),
       ),

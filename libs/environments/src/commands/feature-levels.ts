@@ -1,5 +1,6 @@
 import type { AccessEdit } from '@env-cli/access';
 import type { MirrorDefinition, MirrorOption } from '@env-cli/mirroring';
+import { containsFailover } from '@env-cli/regions';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { CommandBody, WriteBody } from './command.ts';
@@ -74,7 +75,8 @@ const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'aud
 export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
-  if (body.kind === 'change-regions' && body.event.kind.endsWith('-reservation')) return correctionsLevel;
+  if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
+    return correctionsLevel;
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;

@@ -20,6 +20,7 @@ import { fetchPolicies } from '../receiver/fetch-policies.ts';
 import { beginFill, newestRelay } from '../receiver/fills.ts';
 import { orError, RegionError } from '../region-error.ts';
 import { type Survey, surveyAllMembers, surveyRegions } from '../survey.ts';
+import { requireFailoverAt } from './failover.ts';
 import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
 import { configure, settingsAfter } from './settings.ts';
@@ -91,14 +92,16 @@ export async function moveHome(operation: Operation, scope: Scope, to: string): 
 async function awaitTarget(
   { local, signal }: Operation,
   federation: Federation,
-  { id, tenure }: Placement,
+  placement: Placement,
   target: Region,
 ): Promise<string | null> {
   const { clock } = local.ports;
+  const { id, tenure } = placement;
   for (const untilMs = clock.monotonicMs() + catchUpMsMax; ; await local.pause(catchUpPauseMs, signal)) {
     const revision = await local.read('any', (_, tables) => readProgress(tables).revision);
     const { reached, unreached } = await surveyRegions(local, federation, signal, [target]);
     if (unreached[0] !== undefined) throw unreached[0].error;
+    requireFailoverAt(target.name, reached[0]!.state, placement);
     const problem = problemOfTarget(
       reached[0]!.state.reports.find((report) => report.id === id),
       tenure.epoch,

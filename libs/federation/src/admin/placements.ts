@@ -19,13 +19,14 @@ import { shellWord } from '@env-cli/support';
 
 import { askRegion, destinationOf } from '../region-calls.ts';
 import { orError, RegionError } from '../region-error.ts';
+import { type FailoverRequest, withFailover } from './failover.ts';
 import { activeFederation, findPlacement, type Operation, requireFreeNames, requireHome, requirePlacement } from './operation.ts';
 import { requireFittingPolicies, requireUncutLinks } from './placed-links.ts';
 import { configure, defaultSettings, settingsAfter, type SettingsRequest, withTable } from './settings.ts';
 import { requireShareable } from './shared-placements.ts';
 import { requireGathered, type SpreadRequest, withSpread } from './spread-settings.ts';
 
-export interface PlacementRequest extends Scope, SettingsRequest, SpreadRequest {
+export interface PlacementRequest extends Scope, SettingsRequest, SpreadRequest, FailoverRequest {
   /** Creates the placement although a region does not respond, or has environments with its names. */
   readonly force: boolean;
 }
@@ -35,11 +36,8 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   const federation = await activeFederation(operation);
   if (findPlacement(federation, request) !== null) {
     const { placement } = requireHome(federation, request);
-    await configure(
-      operation,
-      placement,
-      withSpread(settingsAfter(federation, placement.settings, request), request, { isNew: false }),
-    );
+    const changed = withSpread(settingsAfter(federation, placement.settings, request), request, { isNew: false });
+    await configure(operation, placement, await withFailover(operation, changed, request));
     return;
   }
   const { local, propose } = operation;
@@ -47,7 +45,8 @@ export async function setPlacement(operation: Operation, request: PlacementReque
   requireNewScope(federation, request);
   const merge = request.merge === 'any' ? 'variable' : (request.merge ?? null);
   const chosen = settingsAfter(federation, { ...defaultSettings, merge }, { ...request, copies: request.copies ?? 'all' });
-  const settings = withTable(federation, request, withSpread(chosen, request, { isNew: true }));
+  const spread = withTable(federation, request, withSpread(chosen, request, { isNew: true }));
+  const settings = await withFailover(operation, spread, request);
   requireSpace(federation, settings.spread?.table.length ?? 0);
   await requireUncutLinks(operation, request, settings);
   const id = local.randomId();

@@ -120,6 +120,8 @@ export async function configure(
     after.spread = withTable(federation, placement, { ...after, spread: { ...after.spread, table } }).spread!;
   }
   const stamp = nextStamp(settings.stamp, local.ports.random());
+  if (after.failover && after.failover.isAutomatic !== settings.failover?.isAutomatic)
+    after.failover = { ...after.failover, stamp };
   await local.change({ kind: 'configure', id, replaces: settings.stamp, settings: { ...after, stamp } }, propose);
 }
 

@@ -22,7 +22,7 @@ const servers: { readonly [M in Method]: Serve<M> } = {
   join: serveJoin,
   news: serveNews,
   state: (local, { peer, body }) =>
-    local.read('strong', (state, tables) => regionStateOf(admitRegion(state, body, peer), tables, peer)),
+    local.read('strong', (state, tables) => regionStateOf(admitRegion(state, body, peer), tables, peer, local.ports.siteRisk())),
   start: serveStart,
   count: serveCount,
   feed: serveFeed,

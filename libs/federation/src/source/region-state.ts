@@ -16,15 +16,27 @@ import {
 } from '@env-cli/regions';
 import { unreachable } from '@env-cli/support';
 
-import type { HoldingReport, ResponseOf } from '../messages.ts';
+import type { HoldingReport, ResponseOf, SiteRisk } from '../messages.ts';
 
 export type RegionState = ResponseOf<'state'>;
 
 /** What this region tells another one about itself. The reports name placements only by their ids. */
-export function regionStateOf(federation: Federation, tables: ReadTables, receiver: RegionIdentity): RegionState {
+export function regionStateOf(
+  federation: Federation,
+  tables: ReadTables,
+  receiver: RegionIdentity,
+  siteRisk: SiteRisk | null,
+): RegionState {
   const { revision, featureLevel } = positionOf(tables);
   const reports = allPlaced(federation).map((placed) => reportOf(federation, tables, placed));
-  return { number: federation.number, revision, featureLevel, directory: directoryFor(federation, receiver), reports };
+  return {
+    number: federation.number,
+    revision,
+    featureLevel,
+    directory: directoryFor(federation, receiver),
+    reports,
+    ...(siteRisk && { siteRisk }),
+  };
 }
 
 function reportOf(federation: Federation, tables: ReadTables, { placement, holding }: Placed): HoldingReport {

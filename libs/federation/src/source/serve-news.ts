@@ -60,7 +60,7 @@ function unsent({ regions, placements }: Directory, sent: Map<number, string>): 
   for (const { id, prefix, settings, tenure } of placements)
     sent.set(
       id,
-      `${prefix} ${settings.stamp} ${tenure.epoch} ${tenure.home} ${tenure.start === null} ${JSON.stringify(tenure.policies)}`,
+      `${prefix} ${settings.stamp} ${tenure.epoch} ${tenure.home} ${tenure.start === null} ${JSON.stringify([tenure.policies, settings.failover])}`,
     );
   return { regions, placements: placements.filter(({ id }) => sent.get(id) !== before.get(id)) };
 }

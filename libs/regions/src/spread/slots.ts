@@ -19,7 +19,7 @@ export function slotsOf(federation: Federation, { slot }: Scope): Placed[] {
 
 /** Adds the slots of a head that this region has just confirmed. They begin here, with the environments that it has. */
 export function withSlots(federation: Federation, { placement: head, holding }: Placed): Federation {
-  const { spread, ...common } = head.settings;
+  const { spread, failover: _failover, ...common } = head.settings;
   if (spread === undefined) return federation;
   const settings = { ...common, copies: [federation.name], copiesToAll: false };
   const slots = spread.table.map((_, index) => ({

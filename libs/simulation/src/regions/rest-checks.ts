@@ -94,7 +94,7 @@ export function isErased(cluster: Cluster, { placement }: Placed): boolean {
     rowsMax: Infinity,
     bytesMax: Infinity,
   });
-  const report = regionStateOf(cluster.federation!, tables, cluster.identity).reports.find((each) => each.id === id)!;
+  const report = regionStateOf(cluster.federation!, tables, cluster.identity, null).reports.find((each) => each.id === id)!;
   return (
     !changes.some(({ name }) => selects(placement, name)) &&
     report.former?.isErased === (conflictsOf(cluster, prefix).length === 0)

@@ -173,6 +173,7 @@ export class World {
       clock: { monotonicMs: () => scheduler.nowMs, wallMs: () => cluster.wallMs, after: (ms, run) => scheduler.after(ms, run) },
       gossipIntervalMs,
       random: () => scheduler.random.fraction(),
+      siteRisk: () => null,
       isValidPattern: (pattern) => pattern !== '(',
       describe: () => ({
         ...description,

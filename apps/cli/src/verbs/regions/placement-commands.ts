@@ -79,6 +79,12 @@ function defineSet(set: Command, state: ProgramState): void {
         'hide',
       ]),
     )
+    .addOption(
+      new Option(
+        '--failover <policy>',
+        'automatic needs a home that survives the loss of any site (for a new placement: manual)',
+      ).choices(['automatic', 'manual']),
+    )
     .option('--shared', 'let each copy of a new placement accept writes, also during a cut')
     .addOption(
       new Option('--merge <unit>', 'with --shared: what concurrent writes compete for (default: variable)').choices([
@@ -93,6 +99,7 @@ function defineSet(set: Command, state: ProgramState): void {
     set,
     [
       'env-cli placement set payments/ --home eu --copies all',
+      'env-cli placement set payments/ --failover automatic',
       'env-cli placement set customers/ --home eu --stay eu',
       'env-cli placement set switches/ --shared',
       'env-cli placement set payments/ --follow-after ap=10m',

@@ -16,6 +16,7 @@ import { formatDuration } from '../../output/progress.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { formatStoppedMirrors } from '../mirrors/stuck-mirrors.ts';
+import { failoverWarnings, withFailoverStatus } from './failover.ts';
 import { changeOptions, placementWords, printChange } from './federation-change.ts';
 import { waitForPlacement } from './placement-wait.ts';
 import { copiesMessage, formatSilence } from './status-tables.ts';
@@ -27,6 +28,7 @@ export interface SetFlags {
   /** False: `--no-stay`. */
   readonly stay?: readonly string[] | false;
   readonly outside?: Placement['outside'];
+  readonly failover?: NonNullable<PlacementOptions['failover']>;
   readonly shared?: true;
   readonly merge?: NonNullable<Placement['merge']>;
   readonly followAfter?: Readonly<Record<string, number>>;
@@ -48,6 +50,7 @@ const columns: readonly Column[] = [
   { title: 'PLACEMENT' },
   { title: 'HOME' },
   { title: 'COPIES', wraps: true },
+  { title: 'FAILOVER', optional: true },
   { title: 'SHARED', optional: true },
   { title: 'STAY', optional: true },
   { title: 'OUTSIDE', optional: true },
@@ -57,10 +60,13 @@ const attempt = { checkCommand: 'env-cli region status', fields: { force_reason:
 
 /** `env-cli placement list`. */
 export async function list(invocation: Invocation): Promise<void> {
-  const response = await withClient(invocation, (client) => client.regions.placements());
+  const response = await withClient(invocation, async ({ regions }) => {
+    const { header, placements } = await regions.placements();
+    return { header, placements: await withFailoverStatus(regions, placements) };
+  });
   if (await printAsData(invocation, response)) return;
   const rows = response.placements.map(
-    ({ namespace, prefix, home, copies, copiesToAll, stay, outside, merge, followAfterMs, spread }) => {
+    ({ namespace, prefix, home, copies, copiesToAll, stay, outside, merge, followAfterMs, spread, failoverStatus }) => {
       const delays = Object.entries(followAfterMs).map(([region, ms]) => `${region} ${formatDuration(ms / 1000)}`);
       const regions =
         spread === undefined
@@ -72,6 +78,7 @@ export async function list(invocation: Invocation): Promise<void> {
         prefix,
         spread?.hashedHome ? `hash (${home})` : home,
         holders,
+        failoverStatus === undefined ? '' : `automatic (${failoverStatus.state})`,
         merge === null ? '' : `by ${merge}`,
         stay.join(','),
         stay.length === 0 ? '' : outside,
@@ -82,6 +89,7 @@ export async function list(invocation: Invocation): Promise<void> {
   if (rows.length === 0)
     await printMessage(invocation.io, "There are no placements. To create one, run 'env-cli placement set PREFIX'.");
   else await printData(invocation.io, formatTable(columns, rows, invocation));
+  for (const warning of failoverWarnings(response.placements)) await printMessage(invocation.io, warning);
 }
 
 /** `env-cli placement set PREFIX`. */
@@ -126,6 +134,7 @@ function settingsOf({
   slots,
   stay,
   outside,
+  failover,
   shared,
   merge,
   followAfter = {},
@@ -147,6 +156,7 @@ function settingsOf({
     ...(copies !== undefined && { copies: word === 'none' ? [] : (word ?? copies) }),
     ...(stay !== undefined && { stay: stay || [] }),
     ...(outside !== undefined && { outside }),
+    ...(failover !== undefined && { failover }),
     ...(shared && { shared }),
     ...(merge !== undefined && { merge }),
     followAfterMs: followAfter,
@@ -165,8 +175,9 @@ function recalled({ region, held }: CopyStatus, now: Date): string[] {
   ];
 }
 
-function described({ prefix, home, copies, stay, merge, spread }: Placement): string {
-  const limit = stay.length === 0 ? '' : ` It must stay in the jurisdiction ${stay.join(' or ')}.`;
+function described({ prefix, home, copies, stay, merge, spread, failover }: Placement): string {
+  const residency = stay.length === 0 ? '' : ` It must stay in the jurisdiction ${stay.join(' or ')}.`;
+  const limit = `${residency}${failover === undefined ? '' : ' Its failover is set to automatic.'}`;
   if (merge !== null)
     return oneLine(
       `${prefix} accepts writes in ${[home, ...copies].toSorted().join(', ')}, and merges them by ${merge}. Its home ${home} manages the settings.${limit}`,
@@ -225,6 +236,8 @@ export async function move(invocation: Invocation, prefix: string, flags: MoveFl
         : `If the old home returns, 'env-cli conflicts list ${placementWords(response.placement)}' there shows the writes that did not leave it.`;
     await printChange(invocation, response, `${described(response.placement)}\n${next}`);
     for (const gap of response.gaps ?? []) await printMessage(invocation.io, `The copy was incomplete: ${oneLine(gap)}.`);
+    for (const warning of failoverWarnings(await withFailoverStatus(regions, [response.placement])))
+      await printMessage(invocation.io, warning);
   });
 }
 

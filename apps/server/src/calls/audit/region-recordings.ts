@@ -32,6 +32,7 @@ function settingsOf({
   hashedHome,
   copyCount,
   slotCount,
+  failover,
 }: RegionsSetPlacementRequest): Words {
   return [
     home !== '' && `--home ${home}`,
@@ -42,6 +43,7 @@ function settingsOf({
     copies !== undefined && `--copies ${copies.names.join(',') || 'none'}`,
     stay !== undefined && (stay.names.length === 0 ? '--no-stay' : `--stay ${stay.names.join(',')}`),
     outside !== '' && `--outside ${outside}`,
+    failover !== '' && `--failover ${failover}`,
     shared && '--shared',
     merge !== '' && `--merge ${merge}`,
     ...Object.entries(followAfter).map(([region, delay]) => `--follow-after ${region}=${durationMs(delay) / 1000}s`),

@@ -311,6 +311,7 @@ const regions = {
       home: 'harmless',
       copies: 'harmless',
       copiesToAll: 'harmless',
+      failover: 'harmless',
       copyCount: 'harmless',
       hashedHome: 'harmless',
       slotCount: 'harmless',

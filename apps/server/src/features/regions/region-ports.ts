@@ -12,6 +12,7 @@ import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
 import { problemOfPattern } from '../../calls/writes/patterns.ts';
 import { type Member, MemberUnavailable, type ReadNeed } from '../../member/member.ts';
+import { SiteWatch } from './site-watch.ts';
 
 /** Shorter than the time for which another region waits, so that it learns the cause. */
 const readMsMax = 4_000;
@@ -33,6 +34,7 @@ export interface PortParts {
 /** Connects `libs/federation` to a member. */
 export function regionPortsOf({ member, secrets, transport, options }: PortParts, report: RegionPorts['report']): RegionPorts {
   const regionMember = regionMemberOf(member);
+  const sites = new SiteWatch();
   const clusterId = hexOf(member.identity.clusterId);
   return {
     member: regionMember,
@@ -55,6 +57,7 @@ export function regionPortsOf({ member, secrets, transport, options }: PortParts
       clusterId,
       clusterEpoch: member.identity.epoch,
     }),
+    siteRisk: () => sites.risk(member.view().members, performance.now()),
     report,
   };
 }

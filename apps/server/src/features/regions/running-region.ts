@@ -10,11 +10,13 @@ import {
 } from '@env-cli/federation';
 import { assert } from '@env-cli/support';
 import { token } from '../../base/providers.ts';
+import { every } from '../../base/services.ts';
 import type { MemberRegion, RegionRouter } from '../../calls/regions/region.ts';
 import { Listeners } from '../../member/listeners.ts';
 import type { Member } from '../../member/member.ts';
 import { EventLog, type EventLogParts } from './event-log.ts';
 import { asRegionError, type PortParts, regionPortsOf } from './region-ports.ts';
+import { siteCheckMs } from './site-watch.ts';
 
 /** Serves other regions on each member, and runs the replication manager while the member is the leader. */
 export class RunningRegion implements MemberRegion {
@@ -25,6 +27,7 @@ export class RunningRegion implements MemberRegion {
   readonly #listeners = new Listeners<RegionEvent>();
   readonly #handlers: Map<string, RegionHandler>;
   readonly #unsubscribe: () => void;
+  readonly #stopSiteChecks: () => void;
   /** The manager of an earlier term can still wait for its proposals. */
   readonly #runs = new Set<Promise<void>>();
   readonly #stopped = new AbortController();
@@ -41,6 +44,7 @@ export class RunningRegion implements MemberRegion {
     );
     this.#handlers = new Map(regionHandlers(this.local));
     this.#runs.add(runGossip(this.local, this.#stopped.signal));
+    this.#stopSiteChecks = every(siteCheckMs, () => void this.local.ports.siteRisk());
     this.#unsubscribe = parts.member.onLeadership((leading) => this.#setLeading(leading !== null));
   }
 
@@ -59,6 +63,7 @@ export class RunningRegion implements MemberRegion {
 
   async stop(): Promise<void> {
     this.#unsubscribe();
+    this.#stopSiteChecks();
     this.#stopped.abort();
     this.#setLeading(false);
     await Promise.all(this.#runs);

@@ -13,11 +13,13 @@ export function scopeOf(request: Scope): Scope {
 
 export function placementRequestOf(request: RegionsSetPlacementRequest): PlacementRequest {
   const { copies, copiesToAll, stay, outside, followAfter, force } = request;
-  const { copyCount, slotCount, hashedHome, home } = request;
+  const { copyCount, slotCount, hashedHome, home, failover } = request;
   if (hashedHome && home !== '') throw invalid('home', 'must be empty with hashed_home');
   if (copiesToAll && copies !== undefined) throw invalid('copies', 'must be absent with copies_to_all');
   if (outside !== '' && outside !== 'refuse' && outside !== 'forward' && outside !== 'hide')
     throw invalid('outside', 'must be refuse, forward or hide');
+  if (failover !== '' && failover !== 'automatic' && failover !== 'manual')
+    throw invalid('failover', 'must be automatic or manual');
   return {
     ...scopeOf(request),
     ...(copiesToAll && { copies: 'all' }),
@@ -27,6 +29,7 @@ export function placementRequestOf(request: RegionsSetPlacementRequest): Placeme
     ...((hashedHome || home !== '') && { isHomeHashed: hashedHome }),
     ...(stay && { stay: stay.names }),
     ...(outside !== '' && { outside }),
+    ...(failover !== '' && { failover }),
     delays: Object.entries(followAfter).map(([region, delay]) => ({ region, ms: durationMs(delay) })),
     ...mergeOf(request),
     force,

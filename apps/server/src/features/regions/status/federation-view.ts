@@ -76,7 +76,7 @@ export function viewOf(member: MemberRegion, { reached, unreached }: Survey): Pr
     const regions = listedRegions(federation).map((region): RegionView => {
       const isOwn = region.name === federation.name;
       const state = isOwn
-        ? regionStateOf(federation, tables, ownRegion(federation))
+        ? regionStateOf(federation, tables, ownRegion(federation), member.local.ports.siteRisk())
         : (reached.find((each) => each.region.name === region.name)?.state ?? null);
       const heartbeats = isOwn ? undefined : manager?.heartbeatsOf(region);
       const position = oldestPosition(federation, region);

@@ -1,6 +1,14 @@
 import { create } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
-import { allPlaced, type Federation, isSlot, type KnownPlacement, mayHold, type Region } from '@env-cli/regions';
+import {
+  allPlaced,
+  type Federation,
+  hasAutomaticFailover,
+  isSlot,
+  type KnownPlacement,
+  mayHold,
+  type Region,
+} from '@env-cli/regions';
 import { type Placement, PlacementSchema } from '@env-cli/wire';
 
 /** This region and the others that are not removed, sorted by name. */
@@ -35,6 +43,7 @@ export function placementMessage(federation: Federation, { namespace, prefix, se
     stay: [...settings.stay],
     outside: settings.outside,
     merge: settings.merge ?? '',
+    failover: hasAutomaticFailover(settings) ? 'automatic' : '',
     followAfter: Object.fromEntries(delays.map(({ region, ms }) => [region, durationFromMs(ms)])),
     settingsVersion: BigInt(settings.stamp),
     ...(settings.spread && {

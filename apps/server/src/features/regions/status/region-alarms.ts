@@ -13,6 +13,7 @@ import {
 
 import { listedRecords } from './placement-messages.ts';
 import { awaitsAcceptance, pendingOf } from './copy-status.ts';
+import { failoverStatusOf } from './failover-status.ts';
 import type { FederationView, RegionView } from './federation-view.ts';
 
 export const regionAlarmKinds = [
@@ -29,6 +30,7 @@ export const regionAlarmKinds = [
   'not-accepted',
   'connection-broken',
   'clock-skew',
+  'failover-ended',
 ] as const;
 
 /** Alarms are derived from the state, so they end with their causes. */
@@ -56,6 +58,7 @@ export function alarmsOf({ federation, regions }: FederationView, placements: re
     for (const view of regions) add(view.region.name, [...ofSilence(view, live), ...ofClock(view)]);
   for (const placement of live) {
     add(placement.tenure.homeName, ofHome(federation, placement));
+    add(placement.tenure.homeName, ofFailover({ federation, regions }, placement));
     // The residency of a slot is that of its head, also before its home has applied it.
     const { stay } = placedById(federation, placement.slot?.head ?? placement.id)?.placement.settings ?? placement.settings;
     const wanted = { ...placement, settings: { ...placement.settings, stay } };
@@ -148,6 +151,18 @@ function* ofHome(federation: Federation, placement: Placement): Generator<Findin
       next: `Move the home with \`${move}\`${keep}`,
     };
   }
+}
+
+function* ofFailover(view: FederationView, placement: Placement): Generator<Finding> {
+  const status = failoverStatusOf(view, placement);
+  if (status?.state === 'ended')
+    yield {
+      kind: 'failover-ended',
+      problem: `the automatic failover of ${placement.prefix} has ended, because ${status.problem}`,
+      next:
+        `Check \`env-cli cluster status\` in ${placement.tenure.homeName}, and start or replace the missing voters. ` +
+        `Otherwise, move the home, or run \`env-cli placement set ${scopeWords(placement)} --failover manual\``,
+    };
 }
 
 function* ofOutsideSlot(federation: Federation, slot: Placement): Generator<Finding> {

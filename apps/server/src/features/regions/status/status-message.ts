@@ -5,6 +5,7 @@ import type { Federation, Placement, Scope } from '@env-cli/regions';
 import { type CopyStatus, CopyStatusSchema, type RegionsStatusResponseSchema } from '@env-cli/wire';
 
 import { pendingOf } from './copy-status.ts';
+import { failoverStatusOf } from './failover-status.ts';
 import type { FederationView, RegionView } from './federation-view.ts';
 import { listedPlacements, placementMessage } from './placement-messages.ts';
 import { alarmsOf } from './region-alarms.ts';
@@ -30,6 +31,7 @@ export function statusMessage(view: FederationView, scope: Scope | null): Messag
     })),
     placements: (chosen ?? listedPlacements(federation)).map((placement) => ({
       placement: placementMessage(federation, placement),
+      failover: failoverStatusOf(view, placement) ?? undefined,
       copies: withSlotStatus(
         view,
         placement,
