@@ -38,11 +38,26 @@ function addInitVerb(cluster: Command, state: ProgramState): void {
     .requiredOption('--machines <hosts>', 'host names or IP addresses, separated by commas', filledNamesArgument)
     .requiredOption('--admin <name>', 'user name of the first administrator')
     .option('--public-url <address>', 'address of the console for browsers; all certificates contain its host')
+    .option('--backup-url <url>', 'object store for the scheduled backups, such as s3://BUCKET/PREFIX')
+    .option('--locations <locations>', 'REGION or REGION/ZONE of each machine, in the same order', filledNamesArgument)
+    .option('--leader-preference <locations>', 'where the leader should run, the best location first', filledNamesArgument)
+    .option('--region <name>', 'name of the cluster in a federation')
+    .option('--jurisdiction <names>', 'jurisdictions whose data the region may hold', filledNamesArgument)
+    .option(
+      '--region-principals <callers>',
+      'callers whose calls other regions can forward, such as us=alice',
+      filledNamesArgument,
+    )
+    .option('--federation <folder>', 'folder of the first region (default: a new federation)')
     .option('--directory <directory>', 'folder to create (default: the name)');
   addExamples(
     addValidityOption(init),
-    ['env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice'],
-    'The script install-all in the folder then installs the members. See docs/first-cluster.md.',
+    [
+      'env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice',
+      'env-cli cluster init eu --machines a,b,c --admin alice --region eu --locations fra,ams,par',
+      'env-cli cluster init us --machines d,e,f --admin alice --region us --federation eu',
+    ],
+    "'env-cli cluster apply' then installs the members. See docs/first-cluster.md and docs/regions.md.",
   );
   setAction<InitFlags>(init, state, async (invocation, { one }, flags) => {
     await (await import('./init/init.ts')).init(invocation, one(0), flags);

@@ -19,16 +19,25 @@ const jurisdictionsMax = 16;
 /** Not `region-ca`, which is the certificate of a region in Canada. */
 const authorityName = 'federation-ca';
 
-/** `env-cli certs region`. The first call also creates the CA of the federation. */
-export async function createRegion({ io }: Invocation, region: string, flags: RegionCertsFlags): Promise<void> {
-  const given = flags.jurisdiction && [...new Set(flags.jurisdiction.flatMap((names) => names.split(',')))];
-  const invalid = [region, ...(given ?? [])].find((each) => !namePattern.test(each));
+export function isRegionName(name: string): boolean {
+  return namePattern.test(name);
+}
+
+/** Throws a usage error unless a certificate can have these names. */
+export function requireRegionNames(region: string, jurisdictions: readonly string[]): void {
+  const invalid = [region, ...jurisdictions].find((each) => !isRegionName(each));
   if (invalid !== undefined)
     throw usageError(`invalid name '${oneLine(invalid)}'. Use 1 to 32 characters of a-z and 0-9, with - between them`);
   if (region.endsWith('-key'))
     throw usageError('the name of a region cannot end with -key, like the file of a key. Choose another name');
-  if ((given?.length ?? 0) > jurisdictionsMax)
+  if (jurisdictions.length > jurisdictionsMax)
     throw usageError(`a region has at most ${jurisdictionsMax} jurisdictions. Name fewer`);
+}
+
+/** `env-cli certs region`. The first call also creates the CA of the federation. */
+export async function createRegion({ io }: Invocation, region: string, flags: RegionCertsFlags): Promise<void> {
+  const given = flags.jurisdiction && [...new Set(flags.jurisdiction.flatMap((names) => names.split(',')))];
+  requireRegionNames(region, given ?? []);
   const folder = new CertificateFolder(flags.directory, authorityName);
   const name = `region-${region}`;
   if (folder.has(name) && flags.renew !== true)

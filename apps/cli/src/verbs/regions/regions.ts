@@ -1,12 +1,10 @@
-import { shellWord } from '@env-cli/support';
-
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';
-import { changeOptions, printChange } from './federation-change.ts';
+import { changeOptions, pendingHomeLines, printChange } from './federation-change.ts';
 import { copiesMessage, formatStatus } from './status-tables.ts';
 
 const columns: readonly Column[] = [
@@ -43,10 +41,7 @@ export async function add(invocation: Invocation, name: string, given: readonly 
     client.regions.add(name, addresses, { ...changeOptions(invocation), force }),
   );
   await printChange(invocation, response, `${name} is a region of the federation. '${checkCommand}' shows its copies.`);
-  for (const { region, problem } of response.pendingHomes) {
-    const line = `${name} gets no copies from ${region} until you run 'env-cli region add ${shellWord(name)}' there (${problem}).`;
-    await printMessage(invocation.io, oneLine(line));
-  }
+  for (const line of pendingHomeLines(name, response)) await printMessage(invocation.io, line);
 }
 
 /** `env-cli region remove NAME`. */

@@ -6,30 +6,38 @@ import { usualFormOf } from '@env-cli/certificates';
 import { usageError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
 import { isUserName, userNameRule } from '../../program/certs.ts';
+import { type LocationFlags, locationsOf } from './locations.ts';
+import { type RegionFlags, type RegionPlan, regionPlanOf } from './region-plan.ts';
 
-export interface InitFlags {
+export interface InitFlags extends LocationFlags, RegionFlags {
   readonly machines: readonly string[];
   readonly admin: string;
   readonly publicUrl?: string;
+  readonly backupUrl?: string;
   readonly directory?: string;
   readonly days: number;
 }
 
 /** The checked settings of a new cluster. */
-export interface ClusterPlan {
+export interface ClusterPlan extends Required<LocationFlags> {
   readonly clusterId: string;
   /** In the order of the member ids, which start at 1. */
   readonly hosts: readonly string[];
   readonly admin: string;
   readonly publicUrl: URL | null;
+  readonly backupUrl: string | null;
+  readonly region: RegionPlan | null;
   readonly days: number;
 }
 
-const ports = { api: 7371, peer: 7381, http: 7391 } as const;
+const ports = { region: 7361, api: 7371, peer: 7381, http: 7391 } as const;
 const machineCounts = [1, 3, 5, 7];
+/** Where systemd puts the credentials of the unit. */
+const credentials = '/run/credentials/env-cli-server.service';
 
 /** Throws a usage error for invalid flags. */
-export function planOf({ machines, admin, publicUrl, days }: InitFlags): ClusterPlan {
+export function planOf(flags: InitFlags): ClusterPlan {
+  const { machines, admin, publicUrl, backupUrl, days } = flags;
   const hosts = machines.map(hostOf);
   const repeated = hosts.find((host, at) => hosts.indexOf(host) !== at);
   if (repeated !== undefined) throw usageError(`--machines names ${repeated} twice. Each member needs its own machine`);
@@ -42,6 +50,9 @@ export function planOf({ machines, admin, publicUrl, days }: InitFlags): Cluster
     admin,
     days,
     publicUrl: publicUrl === undefined ? null : originOf(publicUrl),
+    backupUrl: backupUrl ?? null,
+    ...locationsOf(flags, hosts.length),
+    region: regionPlanOf(flags, hosts),
   };
 }
 
@@ -77,8 +88,9 @@ export function certifiedHostsOf({ publicUrl }: ClusterPlan, host: string): read
   return publicUrl === null ? [host] : [...new Set([host, bareHostOf(publicUrl)])];
 }
 
-/** The file `member.toml`. No checked value needs an escape. */
-export function configurationOf({ clusterId, hosts, admin, publicUrl }: ClusterPlan, memberId: number): string {
+/** The file `member.toml`. Names and hosts need no escape. */
+export function configurationOf(plan: ClusterPlan, memberId: number): string {
+  const { clusterId, hosts, admin, publicUrl, backupUrl, region } = plan;
   const host = hosts[memberId - 1]!;
   // On the machine itself, its name can resolve to loopback or to the address of a gateway.
   const bound = isIP(host) === 0 ? '0.0.0.0' : host;
@@ -101,8 +113,36 @@ ${publicUrl === null ? '' : `public_url = "${publicUrl.origin}"\n`}
 first_admin = "${admin}"
 # Allows logins and tokens. Each call still needs an identity.
 client_certificates = "optional"
-
+${locationTable(plan, memberId)}${region === null ? '' : regionTable(region, bound)}
 [backup]
 directory = "/var/lib/env-cli-backups"
+${backupUrl === null ? '' : `url = ${JSON.stringify(backupUrl)}\n`}`;
+}
+
+function listOf(values: readonly string[]): string {
+  return `[${values.map((value) => JSON.stringify(value)).join(', ')}]`;
+}
+
+function locationTable({ locations, leaderPreference }: ClusterPlan, memberId: number): string {
+  const [region, zone] = locations[memberId - 1]?.split('/') ?? [];
+  if (region === undefined) return '';
+  return `
+[location]
+region = "${region}"
+${zone === undefined ? '' : `zone = "${zone}"\n`}leader_preference = ${listOf(leaderPreference)}
+`;
+}
+
+/** Without `region_advertise`, the addresses of the region follow the replacement of a member. */
+function regionTable({ name, principals }: RegionPlan, boundHost: string): string {
+  return `
+[distributed]
+region = "${name}"
+region_listen = "${addressOf(boundHost, 'region')}"
+region_ca_file = "${credentials}/federation-ca.pem"
+region_cert_file = "${credentials}/region.pem"
+region_key_file = "${credentials}/region-key.pem"
+# The callers whose calls another region can forward to this one, as REGION=NAME.
+region_principals = ${listOf(principals)}
 `;
 }

@@ -7,6 +7,8 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { readContexts } from '../../../settings/contexts.ts';
 import { run, type RunResult } from '../../../testing/run-program.ts';
+import { parseConfiguration } from '../machines/member-configuration.ts';
+import { neededSite } from './locations.ts';
 
 let home: string;
 beforeEach(() => {
@@ -44,6 +46,32 @@ test('each machine gets only its own keys, and other users can read no key', asy
   });
 });
 
+test('each member gets its own location, and the region and the backup URL of the cluster', async () => {
+  const locations = '--locations fra/a,ams/b,fra/c --leader-preference fra/c,ams';
+  const { stderr } = await init(
+    `eu --machines a,fd00::2,c ${locations} --region eu --region-principals us=a"*,ap=* --backup-url s3://backups/eu`,
+  );
+  expect(stderr).toContain('the cluster stops if it loses fra.');
+  expect(Object.fromEntries(parseConfiguration(read('prod/member-2/member.toml'), '').options)).toMatchObject({
+    'location.region': 'ams',
+    'location.zone': 'b',
+    'location.leader_preference': ['fra/c', 'ams'],
+    'distributed.region': 'eu',
+    'distributed.region_listen': '[fd00::2]:7361',
+    'distributed.region_principals': ['us=a"*', 'ap=*'],
+    'backup.url': 's3://backups/eu',
+  });
+});
+
+test.each([
+  ['a,a,b,b,c', null],
+  ['a/1,a/2,a/3', null],
+  ['a/1,a/2,a/2', 'a/2'],
+  ['a,b,c,c,c', 'c'],
+])('the locations %s need the site %s', (locations, site) => {
+  expect(neededSite(locations.split(','))).toBe(site);
+});
+
 test('a second run with the same context or the same folder changes nothing', async () => {
   await init('prod --machines a');
   const before = files();
@@ -71,6 +99,19 @@ test.each([
   ['prod --machines a --admin ../x', 'invalid --admin'],
   ['prod --machines a --public-url http://a', 'invalid --public-url'],
   ['prod --machines a --public-url https://a/ui', 'invalid --public-url'],
+  ['prod --machines a,b,c --locations x,y', 'one location for each machine'],
+  ['prod --machines a,b,c --locations x/1,y,z', 'zones of all machines'],
+  ['prod --machines a --locations x/1/2', 'invalid location'],
+  ['prod --machines a --locations x --leader-preference y', "no machine is in 'y'"],
+  ['prod --machines a --region EU', 'invalid name'],
+  ['prod --machines a --region=', 'invalid name'],
+  ['prod --machines a --region eu --jurisdiction a/b', 'invalid name'],
+  ['prod --machines a --region eu --federation=', 'Omit it'],
+  ...['jurisdiction', 'federation', 'region-principals'].map((flag) => [`prod --machines a --${flag} x`, 'need --region']),
+  ...['alice', 'us=', 'eu=alice', 'us=*a'].map((entry) => [
+    `prod --machines a --region eu --region-principals ${entry}`,
+    'invalid entry',
+  ]),
   ['../prod --machines a', 'not a valid context name'],
 ])('cluster init %s writes nothing', async (line, message) => {
   expect(await init(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });

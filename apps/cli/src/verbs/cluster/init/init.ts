@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 
 import { createAuthority, type Credential, issue } from '@env-cli/certificates';
 import { shellWord } from '@env-cli/support';
@@ -10,14 +10,25 @@ import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
 import { addContext, overridingVariables, requireFreeContextName } from '../../../settings/new-context.ts';
 import { CertificateFolder } from '../../program/certificate-folder.ts';
+import type { FolderEdits } from '../machines/cluster-folder.ts';
 import { addressOf, certifiedHostsOf, type ClusterPlan, configurationOf, type InitFlags, planOf } from './cluster-plan.ts';
+import { neededSite } from './locations.ts';
+import { memberEdits } from './member-folder.ts';
 import { OwnPackage } from './own-package.ts';
+import { joinEdit } from './pending-join.ts';
+import { regionNotices, type RegionPlan } from './region-plan.ts';
 
 interface ClusterKeys {
   readonly authority: Credential;
   readonly admin: Credential;
   readonly members: readonly Credential[];
   readonly masterKey: string;
+  readonly region: RegionKeys | null;
+}
+
+interface RegionKeys extends RegionPlan {
+  readonly authority: Credential;
+  readonly credential: Credential;
 }
 
 /** `env-cli cluster init NAME`. Writes the folder and the context, or nothing. Connects to no machine. */
@@ -43,11 +54,16 @@ export async function init({ io }: Invocation, name: string, flags: InitFlags): 
       `cannot write a file (${(error as Error).message}). Nothing was changed. Check the directory and its disk`,
     );
   }
+  const site = neededSite(plan.locations);
   const lines = [
     `Created ${folder} for the cluster ${plan.clusterId}. Its certificates are valid for ${plan.days} days.`,
     `The context ${name} connects as ${plan.admin}, and is now the default.`,
     ...overridingVariables(io.env).map((variable) => `Unset ${variable} before you use this context.`),
-    `To install and start the members with ssh, run: ${shellWord(join(folder, 'install-all'))}`,
+    ...(site === null
+      ? []
+      : [`Warning: the cluster stops if it loses ${site}. For automatic failover, no site may have most of the machines.`]),
+    ...(plan.region === null ? [] : regionNotices(plan.region, folder, plan.admin)),
+    `To install and start the members with ssh, run: env-cli cluster apply ${shellWord(folder)}`,
     'Then move the folder to a safe place. Its keys give full access, and no backup can be decrypted without its master key.',
   ];
   for (const line of lines) await printMessage(io, line);
@@ -61,6 +77,16 @@ async function createKeys(plan: ClusterPlan): Promise<ClusterKeys> {
     admin: await issue(authority, { user: plan.admin }, plan.days),
     members: await Promise.all(holders.map((holder) => issue(authority, holder, plan.days))),
     masterKey: `${randomBytes(32).toString('base64')}\n`,
+    region: plan.region && (await createRegionKeys(plan.region, plan.days)),
+  };
+}
+
+async function createRegionKeys(plan: RegionPlan, days: number): Promise<RegionKeys> {
+  const authority = plan.federation?.authority ?? (await createAuthority());
+  return {
+    ...plan,
+    authority,
+    credential: await issue(authority, { region: plan.name, jurisdictions: plan.jurisdictions }, days),
   };
 }
 
@@ -76,26 +102,58 @@ function createFolder(folder: string): void {
 }
 
 function writeCluster(folder: string, plan: ClusterPlan, keys: ClusterKeys, own: OwnPackage): void {
-  const write = (path: string, text: string, mode = 0o600): void =>
-    writeFileSync(join(folder, path), text, { mode, flush: true });
-  write('.gitignore', '*\n');
-  write('machines', plan.hosts.map((host, at) => `member-${at + 1} ${host}\n`).join(''));
-  write('install-all', own.read('deploy/machine/install-all'), 0o700);
+  writeFiles(folder, {
+    '.gitignore': '*\n',
+    machines: plan.hosts.map((host, at) => `member-${at + 1} ${host}\n`).join(''),
+    'install-all': own.read('deploy/machine/install-all'),
+    ...(keys.region && regionFiles(folder, keys.region)),
+  });
+  chmodSync(join(folder, 'install-all'), 0o700);
   const certs = new CertificateFolder(join(folder, 'certs'));
   certs.write('ca', keys.authority);
   certs.write(`user-${plan.admin}`, keys.admin);
+  const shared = sharedFiles(plan, keys, own);
   for (const [at, credential] of keys.members.entries()) {
-    const member = `member-${at + 1}`;
-    certs.write(member, credential);
-    mkdirSync(join(folder, member), { mode: 0o700 });
-    write(`${member}/ca.pem`, keys.authority.certificate);
-    write(`${member}/member.pem`, credential.certificate);
-    write(`${member}/member-key.pem`, credential.key);
-    write(`${member}/master.key`, keys.masterKey);
-    write(`${member}/member.toml`, configurationOf(plan, at + 1));
-    write(`${member}/new-cluster`, `${plan.clusterId}\n`);
-    write(`${member}/env-cli-server.service`, own.read('deploy/env-cli-server.service'));
-    write(`${member}/install`, own.read('deploy/machine/install'), 0o700);
-    own.copyTo(join(folder, member, 'package'));
+    const id = at + 1;
+    writeFiles(folder, memberEdits({ id, configuration: configurationOf(plan, id), credential, shared }));
+    chmodSync(join(folder, `member-${id}/install`), 0o700);
+    own.copyTo(join(folder, `member-${id}/package`));
+  }
+}
+
+/** Only the first region has the key of the CA, because that key can act as any region. */
+function regionFiles(folder: string, { name, federation, authority, credential }: RegionKeys): FolderEdits {
+  return {
+    'certs/federation-ca.pem': authority.certificate,
+    [`certs/region-${name}.pem`]: credential.certificate,
+    [`certs/region-${name}-key.pem`]: credential.key,
+    ...(federation === null ? { 'certs/federation-ca-key.pem': authority.key } : joinEdit(folder, federation.folder)),
+  };
+}
+
+function sharedFiles(
+  { clusterId }: ClusterPlan,
+  { authority, masterKey, region }: ClusterKeys,
+  own: OwnPackage,
+): Record<string, string> {
+  return {
+    'ca.pem': authority.certificate,
+    'master.key': masterKey,
+    'new-cluster': `${clusterId}\n`,
+    'env-cli-server.service': own.read('deploy/env-cli-server.service'),
+    install: own.read('deploy/machine/install'),
+    ...(region && {
+      'federation-ca.pem': region.authority.certificate,
+      'region.pem': region.credential.certificate,
+      'region-key.pem': region.credential.key,
+    }),
+  };
+}
+
+function writeFiles(folder: string, files: FolderEdits): void {
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    if (text !== null) writeFileSync(path, text, { mode: 0o600, flush: true });
   }
 }
