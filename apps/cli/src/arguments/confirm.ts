@@ -14,11 +14,10 @@ export function isConfirmed({ yes = false, dryRun = false }: ConfirmFlags): bool
 
 /**
  * Lets a user on a terminal cancel a verb that deletes data. `loss` completes "This deletes". Scripts get no question, because the verbs were
- * released without one. Some CI services give their jobs a terminal that has no user.
+ * released without one.
  */
 export async function confirmDeletion({ io, settings }: Invocation, flags: ConfirmFlags, loss: string): Promise<void> {
-  const isCiJob = !['', '0', 'false'].includes(io.env['CI'] ?? '');
-  if (flags.yes === true || flags.dryRun === true || isCiJob || !hasTerminal(io)) return;
+  if (flags.yes === true || flags.dryRun === true || !hasUser(io)) return;
   // A flag or a variable can replace the endpoint of the context.
   const { from } = settings.origins.endpoint;
   await printMessage(io, `This deletes ${loss}.`);
@@ -28,6 +27,11 @@ export async function confirmDeletion({ io, settings }: Invocation, flags: Confi
 /** A name for a question, with its namespace unless that is the default one. */
 export function withNamespace({ settings: { namespace } }: Invocation, name: string): string {
   return namespace === 'default' ? name : `${name} (namespace ${namespace})`;
+}
+
+/** Some CI services give their jobs a terminal that has no user. */
+export function hasUser(io: Io): boolean {
+  return ['', '0', 'false'].includes(io.env['CI'] ?? '') && hasTerminal(io);
 }
 
 function hasTerminal(io: Io): boolean {

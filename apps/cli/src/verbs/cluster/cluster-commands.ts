@@ -15,11 +15,14 @@ import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addSnapshotVerb } from '../backup/backup-commands.ts';
 import type { InitFlags } from './init/cluster-plan.ts';
 import { addKeyVerbs } from './key-commands.ts';
+import { addApplyVerb, addUpgradeVerb } from './machines/apply-commands.ts';
 
 /** Registers `env-cli cluster …`. */
 export function addClusterVerbs(program: Command, state: ProgramState): void {
   const cluster = program.command('cluster').description('Show the status of the cluster, and maintain it');
   addInitVerb(cluster, state);
+  addApplyVerb(cluster, state);
+  addUpgradeVerb(cluster, state);
   addStatusVerb(cluster, state);
   addSnapshotVerb(cluster, state);
   addTransferLeaderVerb(cluster, state);

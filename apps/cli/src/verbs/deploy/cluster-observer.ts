@@ -4,13 +4,15 @@ import type { RollMember } from '@env-cli/operating';
 /** Time limits for a response. The second one must be shorter than a restart. */
 const timeoutMs = { member: 2000, alone: 300 } as const;
 
+type KnownMember = Pick<MemberInfo, 'memberId' | 'apiAddress' | 'role'>;
+
 /** Asks each member at its own address, so that it does not matter which member `--endpoint` names. */
 export class ClusterObserver {
   readonly #connect: (address: string) => Promise<Client>;
   readonly #clients = new Map<string, Promise<Client>>();
-  #members: readonly MemberInfo[];
+  #members: readonly KnownMember[];
 
-  constructor(members: readonly MemberInfo[], connect: (address: string) => Promise<Client>) {
+  constructor(members: readonly KnownMember[], connect: (address: string) => Promise<Client>) {
     this.#members = members;
     this.#connect = connect;
   }
@@ -44,15 +46,15 @@ export class ClusterObserver {
     for (const client of this.#clients.values()) await (await client).close();
   }
 
-  #statusOf(member: MemberInfo, limitMs: number = timeoutMs.member): Promise<ClusterStatus | null> {
+  #statusOf(member: KnownMember, limitMs: number = timeoutMs.member): Promise<ClusterStatus | null> {
     return this.#ask(member, ({ cluster }) => cluster.status({ timeoutMs: limitMs }));
   }
 
-  #listOf(member: MemberInfo | undefined): Promise<readonly MemberInfo[] | null> {
+  #listOf(member: KnownMember | undefined): Promise<readonly MemberInfo[] | null> {
     return this.#ask(member, async ({ cluster }) => (await cluster.members({ timeoutMs: timeoutMs.member })).members);
   }
 
-  async #ask<T>(member: MemberInfo | undefined, call: (client: Client) => Promise<T>): Promise<T | null> {
+  async #ask<T>(member: KnownMember | undefined, call: (client: Client) => Promise<T>): Promise<T | null> {
     if (member === undefined || member.apiAddress === '') return null;
     const client = this.#clients.get(member.apiAddress) ?? this.#connect(member.apiAddress);
     this.#clients.set(member.apiAddress, client);

@@ -6,7 +6,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { credentialsOf } from '../../settings/credentials.ts';
 import { Child, type ProcessEnv } from '../run/child.ts';
 import { ClusterObserver } from './cluster-observer.ts';
-import { orderOf, rollMembers, type RollPorts } from './rolling-update.ts';
+import { orderOf, rollLimitsOf, rollMembers, type RollPorts } from './rolling-update.ts';
 
 export interface RollFlags {
   readonly members?: readonly number[];
@@ -18,20 +18,15 @@ export interface RollFlags {
 }
 
 const placeholder = '{member}';
-const waitMsDefault = 600_000;
-const waitMsMax = 86_400_000;
-const settleMsDefault = 10_000;
 /** Time between SIGTERM and SIGKILL for a command that takes too long. */
 const graceMs = 10_000;
 
 /** `env-cli deploy roll -- COMMAND…` */
 export async function roll(invocation: Invocation, command: readonly string[], flags: RollFlags): Promise<void> {
   const { io, settings } = invocation;
-  const { wait: waitMs = waitMsDefault, settle: settleMs = settleMsDefault } = flags;
   if (!command.some((word) => word.includes(placeholder)))
     throw usageError(`the command must contain ${placeholder}, so that it restarts only one member`);
-  if (waitMs <= settleMs || waitMs > waitMsMax)
-    throw usageError(`--wait must be longer than --settle (${settleMs / 1000}s), and at most 1d`);
+  const limits = rollLimitsOf(flags);
   const { members } = await withClient(invocation, (client) => client.cluster.members());
   const known = members.map(({ memberId }) => memberId);
   const ids = [...new Set(flags.members ?? known)];
@@ -70,7 +65,7 @@ export async function roll(invocation: Invocation, command: readonly string[], f
       await printData(io, order.map(({ memberId, role, connected }) => `${memberId} ${connected ? role : 'down'}\n`).join(''));
       return;
     }
-    await rollMembers(ids, ports, { waitMs, settleMs });
+    await rollMembers(ids, ports, limits);
     await printMessage(io, 'The update is complete, and all members are healthy.');
   } finally {
     await observer.close();

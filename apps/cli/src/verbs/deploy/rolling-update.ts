@@ -1,6 +1,6 @@
 import { restartObstacle, rollOrder, type RollMember } from '@env-cli/operating';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 
 /** The connections of an update to the world. */
 export interface RollPorts {
@@ -11,6 +11,8 @@ export interface RollPorts {
   /** Runs the command for at most `limitMs`. Returns its problem, or null. Never rejects. */
   readonly restart: (memberId: number, limitMs: number) => Promise<string | null>;
   readonly report: (line: string) => Promise<void>;
+  /** Gets the line before a restart. Defaults to `report`. */
+  readonly announce?: (line: string) => Promise<void>;
   readonly pause: (durationMs: number) => Promise<void>;
   readonly nowMs: () => number;
 }
@@ -22,7 +24,18 @@ export interface RollLimits {
 
 const pollMs = { stop: 50, health: 250 } as const;
 /** No member has this id, so the rule for all others applies to every member. */
-const noMember = 0;
+export const noMember = 0;
+const waitMsDefault = 600_000;
+const waitMsMax = 86_400_000;
+const settleMsDefault = 10_000;
+
+/** Checks `--wait` and `--settle`. */
+export function rollLimitsOf(flags: { readonly wait?: number; readonly settle?: number }): RollLimits {
+  const { wait: waitMs = waitMsDefault, settle: settleMs = settleMsDefault } = flags;
+  if (waitMs <= settleMs || waitMs > waitMsMax)
+    throw usageError(`--wait must be longer than --settle (${settleMs / 1000}s), and at most 1d`);
+  return { waitMs, settleMs };
+}
 
 /** A member that is down is first. Otherwise a failed update could not be reverted. */
 export function orderOf(members: readonly RollMember[], ids: readonly number[]): RollMember[] {
@@ -32,7 +45,12 @@ export function orderOf(members: readonly RollMember[], ids: readonly number[]):
 }
 
 /** Restarts the members one at a time. The order is chosen again at each step, because the leader can change. */
-export async function rollMembers(ids: readonly number[], ports: RollPorts, limits: RollLimits): Promise<void> {
+export async function rollMembers(
+  ids: readonly number[],
+  ports: RollPorts,
+  limits: RollLimits,
+  adviceFor: (remaining: readonly number[]) => string = continuationOf,
+): Promise<void> {
   let remaining = ids;
   try {
     while (remaining.length > 0) {
@@ -41,11 +59,12 @@ export async function rollMembers(ids: readonly number[], ports: RollPorts, limi
     }
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    throw new CliError(
-      error.exitCode,
-      `${error.message}. See 'env-cli cluster status', and continue with --members ${remaining.join(',')}. Omit a member that is already updated, because it would not restart`,
-    );
+    throw new CliError(error.exitCode, `${error.message}${adviceFor(remaining)}`);
   }
+}
+
+function continuationOf(remaining: readonly number[]): string {
+  return `. See 'env-cli cluster status', and continue with --members ${remaining.join(',')}. Omit a member that is already updated, because it would not restart`;
 }
 
 async function rollOne(remaining: readonly number[], ports: RollPorts, { waitMs, settleMs }: RollLimits): Promise<number> {
@@ -59,7 +78,7 @@ async function rollOne(remaining: readonly number[], ports: RollPorts, { waitMs,
   };
 
   const { memberId, role, connected } = await nextMember(remaining, ports, waitBecause);
-  await ports.report(`Restarting member ${memberId} (${connected ? role : 'down'}).`);
+  await (ports.announce ?? ports.report)(`Restarting member ${memberId} (${connected ? role : 'down'}).`);
   let hasFailed = false;
   const command = ports.restart(memberId, deadlineMs - ports.nowMs()).then((problem) => {
     hasFailed = problem !== null;

@@ -36,6 +36,15 @@ export function markerEdit(marker: JobMarker | null): FolderEdits {
   return { [markerFile]: marker === null ? null : `${JSON.stringify(marker)}\n` };
 }
 
+/** The folder can be on a network share, which cannot sync a directory. */
+function syncNames(directory: string): void {
+  try {
+    syncDirectory(directory);
+  } catch (error) {
+    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
+}
+
 /** The folder of `cluster init`: the wanted state of the machines. It caches nothing. Paths in it use `/` on all systems. */
 export class ClusterFolder {
   readonly path: string;
@@ -64,7 +73,7 @@ export class ClusterFolder {
   /** Makes all edits or none, also if the process is killed. */
   write(edits: FolderEdits): void {
     writePrivateFile(this.pathOf(journalFile), JSON.stringify(edits));
-    syncDirectory(this.path);
+    syncNames(this.path);
     this.#complete(edits);
   }
 
@@ -155,9 +164,9 @@ export class ClusterFolder {
       const path = this.pathOf(file);
       if (text === null) rmSync(path, { recursive: true, force: true });
       else writePrivateFile(path, text);
-      if (existsSync(dirname(path))) syncDirectory(dirname(path));
+      if (existsSync(dirname(path))) syncNames(dirname(path));
     }
     rmSync(this.pathOf(journalFile), { force: true });
-    syncDirectory(this.path);
+    syncNames(this.path);
   }
 }

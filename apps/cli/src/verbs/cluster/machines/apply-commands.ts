@@ -1,0 +1,39 @@
+import type { Command } from 'commander';
+
+import { addExamples } from '../../../arguments/command-options.ts';
+import { type ProgramState, setAction } from '../../../verb-action.ts';
+import { addJobOptions, type JobFlags } from './job-options.ts';
+import type { UpgradeFlags } from './upgrade/upgrade.ts';
+
+const folderText = "the folder that 'cluster init' wrote";
+
+export function addApplyVerb(cluster: Command, state: ProgramState): void {
+  const apply = cluster
+    .command('apply')
+    .description('Install the members with ssh, or bring edits of the folder to them')
+    .argument('<folder>', folderText);
+  addExamples(
+    addJobOptions(apply),
+    ['env-cli cluster apply prod --dry-run', 'env-cli cluster apply prod --ssh-user alice'],
+    'Members restart one at a time. After an interruption, run the same command again. See docs/maintenance.md.',
+  );
+  setAction<JobFlags>(apply, state, async (invocation, { one }, flags) => {
+    await (await import('./apply.ts')).apply(invocation, one(0), flags);
+  });
+}
+
+export function addUpgradeVerb(cluster: Command, state: ProgramState): void {
+  const upgrade = cluster
+    .command('upgrade')
+    .description('Take a backup, and upgrade the members to the version of this program')
+    .argument('<folder>', folderText)
+    .option('--rollback', 'return to the earlier version; possible until the feature level rises');
+  addExamples(
+    addJobOptions(upgrade),
+    ['env-cli cluster upgrade prod', 'env-cli cluster upgrade prod --rollback'],
+    'Members restart one at a time. After an interruption, run the same command again. See docs/upgrading.md.',
+  );
+  setAction<UpgradeFlags>(upgrade, state, async (invocation, { one }, flags) => {
+    await (await import('./upgrade/upgrade.ts')).upgrade(invocation, one(0), flags);
+  });
+}

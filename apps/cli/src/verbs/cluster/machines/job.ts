@@ -1,0 +1,215 @@
+import { gzipSync } from 'node:zlib';
+
+import { shellWord } from '@env-cli/support';
+
+import { confirm, hasUser } from '../../../arguments/confirm.ts';
+import { CliError, exitCodes, usageError } from '../../../errors/cli-error.ts';
+import { requireFullPackage } from '../../../installation.ts';
+import type { Invocation } from '../../../invocation.ts';
+import { printData, printMessage } from '../../../output/io.ts';
+import { rollLimitsOf } from '../../deploy/rolling-update.ts';
+import { hasExpired } from './certificate-checks.ts';
+import { checkCluster, idOf } from './cluster-checks.ts';
+import { ClusterFolder, type FolderMember } from './cluster-folder.ts';
+import { JobConnections } from './job-connections.ts';
+import type { JobFlags } from './job-options.ts';
+import type { Machine } from './machine.ts';
+import { type MemberPlan, type Plan, planLines, planMembers } from './plan.ts';
+import { filesInputOf, Restarts } from './restarts.ts';
+import { encoded, isSamePackage, type Package, packagePathOf, readPackage, wantedStateOf } from './wanted-state.ts';
+
+export interface JobScope {
+  /** The machines of other members get no connection. */
+  readonly only?: readonly number[];
+  /** Members that can have an empty machine, and that the cluster may not know yet. */
+  readonly newMembers?: readonly number[];
+  /** The verb knows that no client can connect. */
+  readonly outage?: boolean;
+  /** Replaces the package of the folder, and allows another version. */
+  readonly package?: Package;
+}
+
+export interface CheckOptions extends JobScope {
+  /** A view with the edits that the verb plans. */
+  readonly folder?: ClusterFolder;
+  /** A new job accepts a stopped member, and starts it first. A continued job always does. */
+  readonly repairs?: boolean;
+}
+
+export interface ApplyOptions extends JobScope {
+  /** Runs for each empty machine before any member starts. The package is in /opt/env-cli.next, and the files in /etc/env-cli.next. */
+  readonly beforeStart?: (member: FolderMember, machine: Machine) => Promise<void>;
+  /** False: a started member only has to listen for its peers. */
+  readonly awaitsHealth?: boolean;
+}
+
+/** Has the digest of each state that the folder has sent. A machine with another digest got it from another copy of the folder. */
+const historyFile = 'sent-states';
+const historyLinesMax = 1000;
+
+/** Opens the folder, and closes all connections after `work`. */
+export async function runJob<T>(
+  invocation: Invocation,
+  { verb, path, flags }: { readonly verb: string; readonly path: string; readonly flags: JobFlags },
+  work: (job: Job) => Promise<T>,
+): Promise<T> {
+  requireFullPackage(`'cluster ${verb}'`);
+  rollLimitsOf(flags);
+  if (!/^\w[\w.@-]*$/.test(flags.sshUser ?? 'root')) throw usageError('invalid --ssh-user. Write only the name of the user');
+  const folder = ClusterFolder.open(path);
+  const { marker } = folder;
+  // No other job can end while a machine is lost.
+  const takesOver = verb === 'restore' || (verb === 'replace' && marker?.verb !== 'restore');
+  if (marker !== null && marker.verb !== verb && !takesOver) {
+    const command = [marker.verb, path, ...marker.words].map((word) => shellWord(word)).join(' ');
+    throw new CliError(exitCodes.conflict, `${folder.path} has an unfinished job. First run 'env-cli cluster ${command}'`);
+  }
+  const job = new Job(invocation, folder, flags);
+  try {
+    return await work(job);
+  } finally {
+    await job.close();
+  }
+}
+
+/** The routine that makes the machines equal to the folder. It keeps no progress, so a repetition continues any interrupted run. */
+export class Job extends JobConnections {
+  /** The digests that a server has accepted in this job. */
+  readonly #accepted = new Set<string>();
+
+  /** Makes all refusals, and changes nothing. A server that is not on its machine yet checks its files in `sendPackages`. */
+  async check(options: CheckOptions = {}): Promise<Plan> {
+    const { folder = this.folder, only, newMembers = [], outage = false, repairs = this.folder.marker !== null } = options;
+    const states = folder.members
+      .filter(({ id }) => only?.includes(id) ?? true)
+      .map((member) => wantedStateOf(folder, member, options.package ?? readPackage(packagePathOf(folder, member))));
+    const comparisons = await inParallel(states, async (wanted) => ({
+      wanted,
+      found: await (await this.machine(wanted.member.host)).inspect(),
+    }));
+    const members = planMembers(comparisons, {
+      folderPath: folder.path,
+      history: this.#history(),
+      newMembers,
+      overwrites: this.flags.overwrite === true,
+      isUpgrade: options.package !== undefined,
+    });
+    const plan = await checkCluster(this, members, { folder, newMembers, outage });
+    if (!repairs && !plan.isOutage) this.#requireRunning(members);
+    await inParallel(members, async (each) => {
+      if (each.action === 'install')
+        await this.#call(each, 'checkEmpty', { configuration: String(each.wanted.files['member.toml']) });
+      if (each.action !== 'none' && !lacksPackage(each)) await this.#checkFiles(each);
+    });
+    return plan;
+  }
+
+  /** Shows the plan, and asks on a terminal. Returns false for a dry run. */
+  async confirm(plan: Plan | null, extraLines: readonly string[] = []): Promise<boolean> {
+    const { io } = this.invocation;
+    const interrupts = plan?.interruptsService === true;
+    const warnings = interrupts ? ['With fewer than three voters, the cluster is unavailable while a voter restarts.'] : [];
+    const lines = [...(plan === null ? [] : planLines(plan)), ...extraLines, ...warnings];
+    await printData(io, lines.map((line) => `${line}\n`).join(''));
+    if (this.flags.dryRun === true) return false;
+    const isEmpty = extraLines.length === 0 && plan?.members.every(({ action }) => action === 'none') === true;
+    if (this.flags.yes === true || isEmpty) return true;
+    if (hasUser(io)) await confirm(io, 'Continue?');
+    else if (interrupts)
+      throw new CliError(
+        exitCodes.refused,
+        'the cluster cannot spare a member. Nothing was changed. To accept the interruption, add --yes',
+      );
+    return true;
+  }
+
+  /** Announces a change before it happens. */
+  step(line: string): Promise<void> {
+    return printMessage(this.invocation.io, `==> ${line}`);
+  }
+
+  /** Installs packages beside the running ones, and lets their servers check the files. */
+  async sendPackages({ members }: Plan): Promise<void> {
+    const lacking = members.filter(lacksPackage);
+    if (lacking.length === 0) return;
+    const hosts = lacking.map(({ wanted }) => wanted.member.host).join(', ');
+    await this.step(`Sending version ${lacking[0]!.wanted.package.version} to ${hosts}.`);
+    await inParallel(lacking, async (each) => {
+      const archive = gzipSync(JSON.stringify(encoded(each.wanted.package.files)), { level: 1 }).toString('base64');
+      await this.#call(each, 'stagePackage', { archive });
+      await this.#checkFiles(each);
+    });
+  }
+
+  /** Checks again, and makes the changes without a question. */
+  async apply({ beforeStart, awaitsHealth = true, ...scope }: ApplyOptions = {}): Promise<void> {
+    const plan = await this.check({ ...scope, repairs: true });
+    this.removeLeftovers();
+    await this.sendPackages(plan);
+    const empty = plan.members.filter(({ action }) => action === 'install');
+    if (empty.length > 0) await this.step(`Preparing ${empty.map(({ wanted }) => wanted.member.host).join(', ')}.`);
+    await inParallel(empty, (each) => this.#prepare(each, scope.newMembers ?? []));
+    await this.#record(plan);
+    for (const { wanted } of empty) await beforeStart?.(wanted.member, await this.machine(wanted.member.host));
+    await new Restarts(this, (line) => this.step(line)).run(plan, awaitsHealth);
+  }
+
+  #requireRunning(members: readonly MemberPlan[]): void {
+    const stopped = members.find(
+      ({ action, found }) => action === 'start' && !hasExpired(found.certificate, this.invocation.io.now()),
+    );
+    if (stopped !== undefined && members.some(({ action }) => action === 'restart'))
+      throw new CliError(
+        exitCodes.unavailable,
+        `the cluster cannot spare a member: member ${idOf(stopped)} is stopped. To start it, run 'env-cli cluster apply ${shellWord(this.folder.path)}'`,
+      );
+  }
+
+  async #checkFiles(plan: MemberPlan): Promise<void> {
+    if (!this.#accepted.has(plan.wanted.digest)) await this.#call(plan, 'checkFiles', filesInputOf(plan));
+    this.#accepted.add(plan.wanted.digest);
+  }
+
+  async #prepare(plan: MemberPlan, newMembers: readonly number[]): Promise<void> {
+    const { hasPermit, files, member } = plan.wanted;
+    await this.#call(plan, 'stageFiles', filesInputOf(plan));
+    if (!hasPermit || newMembers.includes(member.id)) return;
+    const permit = this.folder.read(`${member.name}/new-cluster`);
+    await this.#call(plan, 'stagePermit', { configuration: String(files['member.toml']), permit });
+  }
+
+  /** The folder knows each digest before a machine has it, and loses its permits before a member can use one. */
+  async #record({ members }: Plan): Promise<void> {
+    const history = this.#history();
+    const digests = members.map(({ wanted }) => wanted.digest).filter((digest) => !history.includes(digest));
+    const permits = members
+      .filter(({ wanted }) => wanted.hasPermit)
+      .map(({ wanted }) => [`${wanted.member.name}/new-cluster`, null] as const);
+    if (digests.length + permits.length > 0)
+      this.folder.write({
+        [historyFile]: `${[...history, ...digests].slice(-historyLinesMax).join('\n')}\n`,
+        ...Object.fromEntries(permits),
+      });
+    const adopted = members.filter(({ action, found, wanted }) => action === 'none' && found.record.digest !== wanted.digest);
+    await inParallel(adopted, (each) => this.#call(each, 'record', { hashes: each.wanted.hashes, digest: each.wanted.digest }));
+  }
+
+  #history(): readonly string[] {
+    return this.folder.has(historyFile) ? this.folder.read(historyFile).trim().split('\n') : [];
+  }
+
+  async #call({ wanted }: MemberPlan, operation: string, input: object): Promise<void> {
+    await (await this.machine(wanted.member.host)).call(operation, input);
+  }
+}
+
+function lacksPackage({ changesPackage, found, wanted }: MemberPlan): boolean {
+  return changesPackage && !isSamePackage(found.nextPackage, wanted.package);
+}
+
+/** Waits for all items, and reports the failure of the first one. */
+async function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  const results = items.map(work);
+  await Promise.allSettled(results);
+  return await Promise.all(results);
+}

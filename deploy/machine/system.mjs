@@ -1,0 +1,64 @@
+// The modules in this folder run as root on the machine of a member, with Node.js 18 or newer and without dependencies.
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+
+export const service = 'env-cli-server';
+export const unitName = `${service}.service`;
+export const unitPath = `/etc/systemd/system/${unitName}`;
+export const etc = '/etc/env-cli';
+export const opt = '/opt/env-cli';
+/** systemd gives this directory to the user of the member, and links /var/lib/env-cli to it. */
+export const privateData = '/var/lib/private/env-cli';
+export const recordName = '.record.json';
+
+const programMsMax = 900_000;
+
+/** Never rejects. */
+export function run([program, ...args], options = {}) {
+  return new Promise((resolve) => {
+    const done = (error, stdout, stderr) => resolve({ code: error === null ? 0 : Number(error.code) || 1, stdout, stderr });
+    execFile(program, args, { cwd: '/', timeout: programMsMax, ...options }, done).stdin.end();
+  });
+}
+
+export async function mustRun(...command) {
+  const { code, stderr } = await run(command);
+  if (code !== 0) throw new Error(`'${command.join(' ')}' failed: ${stderr.trim()}`);
+}
+
+export function textOf(path) {
+  return existsSync(path) ? readFileSync(path, 'utf8') : null;
+}
+
+export function hashOf(bytes) {
+  return createHash('sha256').update(bytes).digest('hex');
+}
+
+export function remove(path) {
+  rmSync(path, { recursive: true, force: true });
+}
+
+/** The names of the plain files, without hidden ones. */
+export function filesIn(directory) {
+  const isFile = (name) => statSync(`${directory}/${name}`, { throwIfNoEntry: false })?.isFile();
+  return (existsSync(directory) ? readdirSync(directory) : []).filter((name) => !name.startsWith('.') && isFile(name));
+}
+
+export function installedPath(name) {
+  return name === unitName ? unitPath : `${etc}/${name}`;
+}
+
+/** The values of an option in all sections of member.toml. `name` is a regular expression. */
+export function optionsIn(configuration, name) {
+  return [...configuration.matchAll(new RegExp(`^\\s*(?:${name})\\s*=\\s*["']?([^"'\\s#]+)`, 'gm'))].map(([, value]) => value);
+}
+
+export function isSameMember(one, other) {
+  return ['cluster_id', 'member_id'].every((name) => optionsIn(one, name)[0] === optionsIn(other, name)[0]);
+}
+
+export function dataDirOf(configuration) {
+  const [path = privateData] = optionsIn(configuration, 'data_dir');
+  return path === '/var/lib/env-cli' && !existsSync(path) ? privateData : path;
+}
