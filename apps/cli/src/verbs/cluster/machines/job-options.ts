@@ -21,5 +21,7 @@ export function addJobOptions(command: Command): Command {
     .option('--admin <name>', 'administrator with a certificate in the folder (default: the first one)')
     .option('--overwrite', 'replace files that were changed on a machine, and keep a copy there')
     .option('--wait <duration>', 'time limit for each member (default: 10m)', durationArgument)
-    .option('--settle <duration>', 'time for which a member must stay healthy (default: 10s)', durationArgument);
+    .option('--settle <duration>', 'time for which a member must stay healthy (default: 10s)', (text) =>
+      text === '0s' ? 0 : durationArgument(text),
+    );
 }
