@@ -41,8 +41,8 @@ export async function issue(authority: Credential, holder: Holder, days: number,
 /** Also true for a string that is no certificate. */
 export function needsRenewal(certificate: string, nowMs: number): boolean {
   try {
-    const { validFromDate, validToDate } = new X509Certificate(certificate);
-    return nowMs - validFromDate.getTime() >= (validToDate.getTime() - validFromDate.getTime()) * renewalShare;
+    const { validFrom, validTo } = new X509Certificate(certificate);
+    return nowMs - Date.parse(validFrom) >= (Date.parse(validTo) - Date.parse(validFrom)) * renewalShare;
   } catch {
     return true;
   }

@@ -15,7 +15,7 @@ export async function memberCertificateCause(address: string, problem: 'expired'
     const endMs = Date.parse(end);
     // Otherwise a CA in the chain has expired, or the certificate could not be read.
     if (!(endMs <= Date.now())) return 'the certificate of the member has expired, or that of its CA: renew it';
-    return `the certificate of the member has expired, at ${new Date(endMs).toISOString()}: renew it with '${renew}'`;
+    return `the certificate of the member has expired, at ${new Date(endMs).toISOString()}: renew it with '${renew}', or all certificates with 'env-cli cluster renew FOLDER'`;
   }
   const hosts = [...names.matchAll(/(?:DNS|IP Address):([\w.:*-]+)/g)].map(([, host]) => host).join(' ');
   const only = hosts === '' ? '' : `, only for ${hosts.slice(0, namesLengthMax)}`;

@@ -1,0 +1,36 @@
+import { readFileSync } from 'node:fs';
+
+import type { Lab } from '../deploy/machines/lab.ts';
+
+export const jobMsMax = 900_000;
+const killsMax = 60;
+
+/** Installs three members of 0.4.0 from the folder `prod`, with the secret `PIN` in `shop`. */
+export async function installRelease(lab: Lab): Promise<void> {
+  await lab.sh('env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && prod/install-all');
+  await lab.sh('env-cli create shop --secret PIN=4711 --timeout 1m');
+}
+
+/** The checksums of the folder, of the contexts and of the files on the machines. */
+export function checksums(lab: Lab): Promise<string> {
+  return lab.sh('find prod config .disks/*/etc/env-cli/ -name package -prune -o -type f -exec sha256sum {} + | sort');
+}
+
+/**
+ * Repeats a job until it succeeds, and kills it once at each step. A step counts again after the job has changed `file`, because
+ * a job can restart the members twice. Returns the output of all runs.
+ */
+export async function killInEachRound(lab: Lab, line: string, file: string, afterKill: () => Promise<unknown>): Promise<string> {
+  const steps = new Set<string>();
+  const killsAt = (text: string): boolean =>
+    text.startsWith('==> ') && steps.size < steps.add(text + readFileSync(lab.path(file), 'utf8')).size;
+  let output = '';
+  while (steps.size < killsMax) {
+    const { exitCode, stdout, stderr } = await lab.run(line, { killsAt });
+    output += stdout + stderr;
+    if (exitCode === 0) return output;
+    if (exitCode !== null) break;
+    await afterKill();
+  }
+  throw new Error(`${line} did not succeed: ${output}`);
+}
