@@ -20,3 +20,12 @@ test('the oldest values are removed when the cache reaches its limit', () => {
   for (const number of [1, 2, 3]) values.add(nonce(number), place, text);
   expect([1, 2, 3].map((number) => values.find(nonce(number), place) !== null)).toEqual([false, true, true]);
 });
+
+test('a variable that changes often keeps only its newest values, and displaces no other variable', () => {
+  const values = new DecryptedValueCache(20_000);
+  const other = { ...place, variable: 'B' };
+  values.add(nonce(0), other, text);
+  for (let number = 1; number <= 100; number++) values.add(nonce(number), place, text);
+  expect([92, 93, 100].map((number) => values.find(nonce(number), place) !== null)).toEqual([false, true, true]);
+  expect(values.find(nonce(0), other)).toBe(text);
+});

@@ -5,6 +5,10 @@ import type { SecretPlace } from './secrets.ts';
 /** Size of the cache, and the overhead of an entry, in bytes. */
 const cachedBytesMax = 32 * 1024 * 1024;
 const entryBytes = 250;
+/** Number of variables whose replaced values are removed early. Without this, a few that change often would fill the cache. */
+const trackedVariablesMax = 4096;
+/** Watches need the values before and after a change, and some of them are a few changes behind. */
+const valuesPerVariableMax = 8;
 
 interface DecryptedValue {
   readonly place: SecretPlace;
@@ -18,6 +22,8 @@ interface DecryptedValue {
 export class DecryptedValueCache {
   /** By nonce. */
   readonly #values: EvictingMap<string, DecryptedValue>;
+  /** The keys in `#values` for each variable, oldest first. */
+  readonly #keys = new EvictingMap<string, string[]>(trackedVariablesMax);
 
   constructor(bytesMax: number = cachedBytesMax) {
     this.#values = new EvictingMap(bytesMax, ({ text }) => text.length + entryBytes);
@@ -35,7 +41,12 @@ export class DecryptedValueCache {
 
   add(nonce: Uint8Array, place: SecretPlace, text: Uint8Array): void {
     const key = keyOf(nonce);
-    if (this.#values.get(key) === undefined) this.#values.set(key, { place, text });
+    if (this.#values.get(key) !== undefined) return;
+    const name = `${place.namespace} ${place.environment} ${place.variable}`;
+    const keys = this.#keys.get(name) ?? [];
+    if (keys.push(key) > valuesPerVariableMax) this.#values.delete(keys.shift()!);
+    this.#keys.set(name, keys);
+    this.#values.set(key, { place, text });
   }
 }
 
