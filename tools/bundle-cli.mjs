@@ -23,8 +23,16 @@ const { metafile } = await build({
   target: 'node22',
   conditions: ['@env-cli/source'],
   // One rarely used verb needs this package. It stays outside the bundle and is loaded on use.
-  // The adapters of mirrors run only in members.
-  external: ['@peculiar/x509', 'reflect-metadata', '*/adapter.ts'],
+  // The adapters of mirrors run only in members. The SDKs of object stores are loaded on use.
+  external: [
+    '@peculiar/x509',
+    'reflect-metadata',
+    '*/adapter.ts',
+    '@aws-sdk/*',
+    '@azure/*',
+    '@googleapis/*',
+    'google-auth-library',
+  ],
 });
 // Removes chunks of earlier bundles.
 for (const output of Object.keys(metafile.outputs)) before.delete(output.split('/').at(-1));

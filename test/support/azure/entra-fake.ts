@@ -13,6 +13,7 @@ export class EntraFake {
   clientSecret = 'the-client-secret-of-the-fake';
   /** A token of another authority, such as a Kubernetes cluster, that also proves the identity of the client. */
   readonly federatedToken = 'the-federated-token-of-the-fake';
+  newToken: (scope: string) => string = () => randomUUID();
   readonly #tokens = new Map<string, string>();
 
   handle({ method, path, body }: FakeRequest, url: string): FakeResponse {
@@ -35,8 +36,9 @@ export class EntraFake {
       const text = 'AADSTS7000215: Invalid client secret provided.';
       return { status: 401, body: { error: 'invalid_client', error_description: text, error_codes: [7_000_215] } };
     }
-    const token = randomUUID();
-    this.#tokens.set(token, form.get('scope')!.split(' ')[0]!);
+    const scope = form.get('scope')!.split(' ')[0]!;
+    const token = this.newToken(scope);
+    this.#tokens.set(token, scope);
     return { status: 200, body: { token_type: 'Bearer', expires_in: 3_600, ext_expires_in: 3_600, access_token: token } };
   }
 

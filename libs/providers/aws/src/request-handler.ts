@@ -11,8 +11,11 @@ const responseBytesMax = 64 * 1_048_576;
 /** Sends the calls of the SDK with the HTTP client of env-cli, so that they have its proxies, limits and errors. */
 export class RequestHandler {
   readonly #client: HttpClient;
+  readonly #limits: { readonly timeoutMs?: null };
 
-  constructor(env: ProxyEnvironment) {
+  /** With a `timeoutMs` of null, only the signal of the caller ends a call. */
+  constructor(env: ProxyEnvironment, limits: { readonly timeoutMs?: null } = {}) {
+    this.#limits = limits;
     this.#client = new HttpClient({ env, connectionsMax });
   }
 
@@ -27,6 +30,7 @@ export class RequestHandler {
       body: (request.body ?? undefined) as string | Uint8Array | undefined,
       signal: options.abortSignal as AbortSignal | undefined,
       responseBytesMax,
+      ...this.#limits,
     });
     const joined = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
     return { response: new HttpResponse({ statusCode: status, headers: joined, body: Readable.from([body]) }) };

@@ -50,3 +50,4 @@ export {
 export { WorkloadStore } from './workloads/workload-store.ts';
 export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './workloads/workload-target.ts';
 export { unansweredCall } from './unanswered-call.ts';
+export { type Bucket, type BucketAddress, bucketError, type ObjectPage, objectPartBytes, type Upload } from './bucket.ts';

@@ -5,18 +5,29 @@ import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { BackupFlags } from './backup.ts';
 import type { VerifyFlags } from './verify.ts';
 
-/** Registers `env-cli backup` and `env-cli backup verify`. */
+/** Registers `env-cli backup` and its verbs. */
 export function addBackupVerbs(program: Command, state: ProgramState): void {
   const backup = program.command('backup').argument('<file>', fileArgumentHelp);
   backup.description('Write the whole state of the cluster, with its history, to a file');
   setBackupAction(backup, state);
 
+  const list = backup.command('list <location>').description('List the scheduled backups in a directory or an object store');
+  addExamples(addOutputOption(list), ['env-cli backup list s3://acme-backups/prod', 'env-cli backup list /srv/backups']);
+  setAction(list, state, async (invocation, { one }) => {
+    await (await import('./list.ts')).list(invocation, one(0));
+  });
+
   const verify = backup.command('verify <file>').description('Check a backup, and show its properties and its master key');
   verify.option('--master-key-file <file>', 'also decrypt the secrets with a master key in this file');
-  addExamples(addOutputOption(verify), [
-    'env-cli backup verify monday.backup',
-    'env-cli backup verify monday.backup --master-key-file master.key',
-  ]);
+  addExamples(
+    addOutputOption(verify),
+    [
+      'env-cli backup verify monday.backup',
+      'env-cli backup verify monday.backup --master-key-file master.key',
+      'env-cli backup verify s3://acme-backups/prod',
+    ],
+    'The file can also be the URL of an object. A directory or the URL of a prefix selects its newest backup.',
+  );
   setAction<VerifyFlags>(verify, state, async (invocation, { one }, flags) => {
     await (await import('./verify.ts')).verify(invocation, one(0), flags);
   });

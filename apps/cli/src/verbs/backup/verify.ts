@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData } from '../../output/io.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { byteProgress } from './byte-progress.ts';
+import { withBackupFile } from './stored-backups.ts';
 
 export interface VerifyFlags {
   readonly masterKeyFile?: string;
@@ -20,9 +21,12 @@ interface Checked {
   readonly openedValues: number | null;
 }
 
-/** `env-cli backup verify FILE`. */
-export async function verify(invocation: Invocation, file: string, flags: VerifyFlags): Promise<void> {
-  const checked = await check(invocation, file, flags);
+/** `env-cli backup verify FILE|DIRECTORY|URL`. */
+export async function verify(invocation: Invocation, location: string, flags: VerifyFlags): Promise<void> {
+  const { file, checked } = await withBackupFile(invocation, location, {}, async (local, origin) => ({
+    file: origin,
+    checked: await check(invocation, local, flags),
+  }));
   const { facts, keys, openedValues } = checked;
   const { takenAtMs, ...rest } = facts;
   const secrets = { masterKey: keys && hexOf(keys.keyring.masterKey), keyHolders: keys?.holders ?? [], openedValues };

@@ -252,8 +252,8 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
   backup_scheduled_total: counter('Scheduled backups that this member started as the leader, by outcome.', {
     labels: { outcome: '`taken`, `failed`' },
   }),
-  backup_last_timestamp_seconds: gauge('Time of this member’s last scheduled backup, in seconds since 1970.', {
-    details: 'It is 0 if the member created no backup since its start.',
+  backup_last_timestamp_seconds: gauge('Time of the newest scheduled backup that this member knows, in seconds since 1970.', {
+    details: 'It is 0 if the member knows none. With a directory and an object store, it is the earlier of their times.',
   }),
   backup_interval_seconds: gauge('Time between two scheduled backups (`backup.interval`).'),
   backup_last_bytes: gauge('Size of this member’s last scheduled backup.'),

@@ -1,3 +1,4 @@
+import { parseStoreUrl, storeUrlForms } from '@env-cli/provider-registry/store-url';
 import { regionLimits, regionNamePattern } from '@env-cli/regions';
 import { leaderRankLast, locationNamePattern } from '@env-cli/replica';
 import { durationUnitsMs, parseDurationMs, parseSizeBytes, sizeUnitsBytes } from '@env-cli/support';
@@ -87,6 +88,12 @@ export const optionalBaseUrl: OptionKind<string> = kind(
     .string()
     .max(2_048)
     .refine((text) => text === '' || isBaseUrl(text)),
+  (value) => JSON.stringify(value),
+);
+
+export const optionalStoreUrl: OptionKind<string> = kind(
+  `nothing, or ${storeUrlForms}`,
+  z.string().refine((text) => text === '' || parseStoreUrl(text) !== null),
   (value) => JSON.stringify(value),
 );
 

@@ -25,6 +25,7 @@ export function helpText(): string {
     '',
     '  restore --from FILE   Creates the data directory of one member of a new cluster from a backup, then exits. Restore all members from',
     '                        the same file and with the same --members, then start them. See docs/backup.md.',
+    '                        FILE can also be the URL of an object. A directory or the URL of a prefix selects its newest backup.',
     '                        For a test, add --drill: the cluster never calls a mirror target, region, backup directory or audit receiver.',
     '  repair                Replaces a damaged or lost state with the state of another member, then exits. Log, vote and member id stay.',
     '                        Use the configuration of the member. See docs/operating.md.',

@@ -9,7 +9,7 @@ import { stateBytes, STORAGE_BYTES } from '../../base/storage.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Backups } from './backup/backups.ts';
-import { ScheduledBackups } from './backup/scheduled-backups.ts';
+import { BackupSchedules } from './backup/backup-schedules.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { IntegrityWatch } from './integrity/integrity-watch.ts';
 import { KeyRotation } from './key-rotation.ts';
@@ -49,7 +49,11 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
     background([ReaderAdvice], samplingService),
     background([MEMBER, OPTIONS, LOG], missingVotersWarning),
     background([MEMBER, LOG], replacedMembersService),
-    background([MEMBER, OPTIONS, STORAGE_BYTES, LOG], scheduledBackupService),
+    service(BackupSchedules, [MEMBER, OPTIONS, STORAGE_BYTES, LOG], (member, options, storageBytes, log) => ({
+      start: () => new BackupSchedules(member, options, storageBytes, log),
+      stop: (schedules) => schedules.stop(),
+      figures: (schedules) => schedules.figures(),
+    })),
   ],
 })
 export class ClusterModule {}
@@ -108,31 +112,4 @@ function samplingService(advice: ReaderAdvice): Service<() => void> {
 
 function replacedMembersService(member: Member, log: Log): Service<ReplacedMembers> {
   return { start: () => new ReplacedMembers(member, { log }), stop: (replaced) => replaced.stop() };
-}
-
-function scheduledBackupService(
-  member: Member,
-  options: OptionValues,
-  storageBytes: () => number,
-  log: Log,
-): Service<ScheduledBackups> | null {
-  if (member.isDrill || options['backup.directory'] === '') return null;
-  return {
-    start: () =>
-      new ScheduledBackups(member, {
-        folder: options['backup.directory'],
-        intervalMs: options['backup.interval'],
-        keepCount: options['backup.keep_count'],
-        keepMs: options['backup.keep_time'],
-        storageBytes,
-        log,
-        nowMs: () => Date.now(),
-        after: (milliseconds, run) => {
-          const timer = setTimeout(run, milliseconds);
-          return () => clearTimeout(timer);
-        },
-      }),
-    stop: (backups) => backups.stop(),
-    figures: (backups) => backups.figures(),
-  };
 }

@@ -1,9 +1,11 @@
 import type { MirrorRow } from '@env-cli/mirroring';
+import { BackupStoreError, withStoredBackup } from '@env-cli/provider-registry';
 import { BackupRefused } from '@env-cli/snapshot-file';
 import { DataDirectoryRefused, StoreFailed } from '@env-cli/store-lmdb';
 
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { showAddress } from '../../base/options/kinds.ts';
+import { providerSettingsOf } from '../../base/options/provider-settings.ts';
 import type { OptionValues } from '../../base/options/table.ts';
 import { regionCertificateOf } from '../../base/tls/region-certificate.ts';
 import { knownClusterOf } from '../../member/bootstrap/known-cluster.ts';
@@ -21,12 +23,33 @@ export interface ProgramOutput {
   write(text: string): unknown;
 }
 
-/** `env-cli-server restore --from FILE`. Throws {@link StartRefused}, and then leaves no files. */
+type RestoreChoices = Pick<RestoreMemberOptions, 'access' | 'isDrill'>;
+
+/** `env-cli-server restore --from FILE|DIRECTORY|URL`. Throws {@link StartRefused}, and then leaves no files. */
 export async function runRestore(
+  location: string,
+  options: OptionValues,
+  output: ProgramOutput,
+  choices: RestoreChoices = {},
+): Promise<void> {
+  const { signal } = new AbortController();
+  const source = { location, clusterId: options['server.cluster_id'], settings: providerSettingsOf(options), signal };
+  try {
+    await withStoredBackup(source, (file, origin) => {
+      if (origin !== location) output.write(`Restoring ${origin}\n`);
+      return restoreFile(file, options, output, choices);
+    });
+  } catch (error) {
+    if (!(error instanceof BackupStoreError)) throw error;
+    throw new StartRefused(error.code === 'invalid-url' ? 'options' : 'data', error.message);
+  }
+}
+
+async function restoreFile(
   from: string,
   options: OptionValues,
   output: ProgramOutput,
-  { access = null, isDrill = false }: Pick<RestoreMemberOptions, 'access' | 'isDrill'> = {},
+  { access = null, isDrill = false }: RestoreChoices,
 ): Promise<void> {
   const memberId = options['server.member_id'];
   const dataDir = options['server.data_dir'];

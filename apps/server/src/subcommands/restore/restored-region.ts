@@ -1,14 +1,8 @@
-import { readProgress, type ReadTables } from '@env-cli/keyspace';
-import {
-  allPlaced,
-  conflictsIn,
-  FederationReader,
-  isInside,
-  type Placed,
-  type RegionIdentity,
-  standingOf,
-} from '@env-cli/regions';
+import type { ReadTables } from '@env-cli/keyspace';
+import { FederationReader, isInside, type RegionIdentity, standingOf } from '@env-cli/regions';
 import { BackupRefused } from '@env-cli/snapshot-file';
+
+import { containedPlacements } from '../../member/backup/contained-placements.ts';
 
 /**
  * Throws `BackupRefused` unless a region with this certificate may have a restored state. Returns the name of the region if it must
@@ -19,7 +13,7 @@ export function checkRestoredRegion(path: string, tables: ReadTables, certificat
   if (federation === null) return null;
   const { name } = federation;
   const isRemoved = standingOf(federation) === 'removed';
-  const contained = allPlaced(federation).filter((placed) => isContained(tables, placed));
+  const contained = containedPlacements(tables, federation);
   if (isRemoved && contained.length === 0) return null;
   if (certificate?.name !== name) {
     const given =
@@ -33,12 +27,4 @@ export function checkRestoredRegion(path: string, tables: ReadTables, certificat
   const next =
     'Nothing was changed. Restore it with a certificate for that jurisdiction, or use a backup without this placement.';
   throw new BackupRefused('region-certificate', path, `${what}, but the certificate lacks that jurisdiction`, next);
-}
-
-/** A deleted copy stays in the history until that is compacted. The last home of a removed placement has its names as local ones. */
-function isContained(tables: ReadTables, { placement, holding }: Placed): boolean {
-  const { held } = placement;
-  if (held === null) return false;
-  if (held.until === null) return holding.kind !== 'ended';
-  return held.until.revision > readProgress(tables).sweptRevision || !conflictsIn(tables, placement).next().done;
 }

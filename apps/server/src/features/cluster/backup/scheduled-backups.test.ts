@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { backupName, backupsIn, expiredBackups } from '@env-cli/provider-registry';
 import { checkBackup } from '@env-cli/snapshot-file';
 
 import { FakeMember } from '../../../testing/fake-member.ts';
-import { backupName, backupsIn, expiredBackups } from './backup-name.ts';
+import { directoryDestination } from './backup-schedules.ts';
 import { ScheduledBackups, type ScheduleOptions } from './scheduled-backups.ts';
 
 const hour = 3_600_000;
@@ -39,7 +40,7 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
   let waiting: { readonly milliseconds: number; readonly run: () => void } | null = null;
   let notifyWaiting: (() => void) | undefined;
   const made = new ScheduledBackups(of, {
-    folder,
+    ...directoryDestination(of, options.folder ?? folder),
     intervalMs: hour,
     keepCount: 0,
     keepMs: 0,
@@ -118,7 +119,7 @@ describe('scheduled backups', () => {
     await pass();
     expect(await waits()).toBe(300_000);
     expect([errors, names()]).toEqual([['the disk is full'], [first]]);
-    expect(await made.figures()).toMatchObject({
+    expect(made.figures()).toMatchObject({
       'backup_scheduled_total{outcome="taken"}': 1,
       'backup_scheduled_total{outcome="failed"}': 1,
       backup_last_timestamp_seconds: begin / 1_000,

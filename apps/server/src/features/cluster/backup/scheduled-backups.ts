@@ -3,21 +3,48 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import {
+  backupName,
+  backupsOf,
+  type BackupStore,
+  expiredBackups,
+  type NamedBackup,
+  type Retention,
+} from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
-import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 import type { Log } from '../../../base/observability/log.ts';
 import { missingSpace } from '../../../member/backup/disk-space.ts';
 import type { Member } from '../../../member/member.ts';
-import { backupName, backupsIn, type Retention, expiredBackups } from './backup-name.ts';
 
-export interface ScheduleOptions extends Retention {
-  /** The folder for the backups. It is created if its parent exists. */
+export interface Destination {
+  readonly store: BackupStore;
+  /** The folder in which a backup is written and verified. It is created if its parent exists. */
   readonly folder: string;
+  /** The start of the names of unfinished backups in that folder. */
+  readonly temporaryPrefix: string;
+  readonly acceptsCompression: boolean;
+  /** Why the present state must not go to the store; null if it may. */
+  readonly obstacle: () => Promise<string | null>;
+}
+
+export interface ScheduleState {
+  /** The directory or the URL. */
+  readonly destination: string;
+  readonly intervalMs: number;
+  /** Time of the newest backup of this cluster in the last list. 0 if there is none; null before the first list of this leadership. */
+  readonly newestMs: number | null;
+  /** Why the last check failed; empty if it succeeded. */
+  readonly problem: string;
+  /** Null on a follower, whose other fields are stale. */
+  readonly leadingSinceMs: number | null;
+}
+
+export interface ScheduleOptions extends Retention, Destination {
   /** Interval between two backups in milliseconds. */
   readonly intervalMs: number;
   readonly storageBytes: () => number;
-  readonly log: Pick<Log, 'error' | 'info'>;
+  readonly log: Pick<Log, 'error' | 'warn' | 'info'>;
   /** Wall clock and timer. Tests replace them. */
   readonly nowMs: () => number;
   readonly after: (milliseconds: number, run: () => void) => () => void;
@@ -26,28 +53,34 @@ export interface ScheduleOptions extends Retention {
 /** Maximum delay in milliseconds before a failed backup is retried. */
 const retryMsMax = 300_000;
 
-/** Interval in milliseconds at which a new cluster is checked for its first entry. */
-const bootstrapWaitMs = 1_000;
+/** Interval in milliseconds at which the local state is checked until it allows a backup. */
+const stateWaitMs = 1_000;
 
 /** Maximum delay in milliseconds between two checks. Clocks may change, and members may share the folder. */
 const checkIntervalMsMax = 3_600_000;
 
+/** A backup further in the future has the time of a wrong clock. It neither delays the schedule nor displaces other backups. */
+const clockSkewMsMax = 300_000;
+
 /**
- * Writes periodic backups to a folder while this member is the leader.
+ * Writes periodic backups to a store while this member is the leader.
  *
- * The names in the folder show when the next backup is due. With a shared folder, a new leader or a restart therefore causes no
+ * The names in the store show when the next backup is due. With a shared store, a new leader or a restart therefore causes no
  * extra backup. A backup gets its name only after it was synced, read again and verified. Older ones are deleted only after that.
  */
 export class ScheduledBackups {
   readonly #member: Member;
   readonly #options: ScheduleOptions;
   readonly #clusterId: string;
-  readonly #temporaryPrefix: string;
   readonly #unsubscribe: () => void;
   readonly #stop = new AbortController();
-  #isLeader = false;
+  #leadingSinceMs: number | null = null;
+  #newestMs: number | null = null;
+  #problem = '';
   #cancel: (() => void) | null = null;
   #running: Promise<void> | null = null;
+  /** True from a stored backup until the expired ones are deleted. */
+  #isRetentionDue = false;
   #taken = 0;
   #failed = 0;
   #lastTakenMs = 0;
@@ -57,30 +90,41 @@ export class ScheduledBackups {
     this.#member = member;
     this.#options = options;
     this.#clusterId = hexOf(member.identity.clusterId);
-    // The prefix contains the member id, so that a member does not delete the unfinished backup of another one.
-    this.#temporaryPrefix = `.new-env-cli-${this.#clusterId.slice(0, 8)}-member-${member.identity.memberId}-`;
     this.#unsubscribe = member.onLeadership((leading) => {
-      this.#isLeader = leading !== null;
+      this.#leadingSinceMs = leading === null ? null : options.nowMs();
+      this.#newestMs = null;
+      this.#problem = '';
       this.#cancel?.();
       this.#cancel = null;
-      if (this.#isLeader) this.#check();
+      this.#check();
     });
   }
 
-  figures(): Promise<Record<string, number>> {
-    return Promise.resolve({
+  state(): ScheduleState {
+    const { store, intervalMs } = this.#options;
+    return {
+      destination: store.location,
+      intervalMs,
+      newestMs: this.#newestMs,
+      problem: this.#problem,
+      leadingSinceMs: this.#leadingSinceMs,
+    };
+  }
+
+  figures() {
+    return {
       'backup_scheduled_total{outcome="taken"}': this.#taken,
       'backup_scheduled_total{outcome="failed"}': this.#failed,
-      backup_last_timestamp_seconds: this.#lastTakenMs / 1_000,
+      backup_last_timestamp_seconds: Math.max(this.#lastTakenMs, this.#newestMs ?? 0) / 1_000,
       backup_interval_seconds: this.#options.intervalMs / 1_000,
       backup_last_bytes: this.#lastBytes,
-    });
+    };
   }
 
   /** Stops the schedule and cancels a running backup. */
   async stop(): Promise<void> {
     this.#unsubscribe();
-    this.#isLeader = false;
+    this.#leadingSinceMs = null;
     this.#cancel?.();
     this.#stop.abort();
     await this.#running;
@@ -88,65 +132,99 @@ export class ScheduledBackups {
 
   /** Starts a check if this member is the leader and none is running. */
   #check(): void {
-    if (!this.#isLeader || this.#running !== null) return;
+    if (this.#leadingSinceMs === null || this.#running !== null) return;
     this.#running = this.#runCheck();
   }
 
   async #runCheck(): Promise<void> {
     const waitMs = await this.#takeIfDue();
     this.#running = null;
-    if (this.#isLeader) this.#cancel = this.#options.after(Math.min(waitMs, checkIntervalMsMax), () => this.#check());
+    if (this.#leadingSinceMs !== null)
+      this.#cancel = this.#options.after(Math.min(waitMs, checkIntervalMsMax), () => this.#check());
   }
 
   /** Writes a backup if one is due. Returns the delay until the next check. */
   async #takeIfDue(): Promise<number> {
-    const { folder, intervalMs, nowMs, log } = this.#options;
+    const { store, intervalMs, nowMs, log } = this.#options;
     // The first entry of a new cluster is not applied yet.
-    if (this.#member.view().appliedIndex === 0) return bootstrapWaitMs;
+    if (this.#member.view().appliedIndex === 0) return stateWaitMs;
     try {
-      if (!existsSync(folder)) await mkdir(folder, { mode: 0o700 });
-      const names = await readdir(folder);
-      for (const name of names) if (name.startsWith(this.#temporaryPrefix)) await rm(join(folder, name), { force: true });
-      const [newest] = backupsIn(names, this.#clusterId);
+      if (await this.#isBlocked()) return stateWaitMs;
+      await this.#prepareFolder();
+      const [newest] = await this.#list();
       const waitMs = newest === undefined ? 0 : newest.takenAtMs + intervalMs - nowMs();
-      if (waitMs > 0) return waitMs;
-      await this.#take();
-      return intervalMs;
+      if (waitMs <= 0) await this.#take();
+      if (this.#isRetentionDue) await this.#removeExpired();
+      this.#problem = '';
+      return waitMs > 0 ? waitMs : intervalMs;
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
       this.#failed++;
-      const problem = error instanceof Error ? error.message : String(error);
-      log.error({ folder, problem }, 'the scheduled backup failed and will be retried; older backups are kept');
+      this.#problem = error instanceof Error ? error.message : String(error);
+      log.error(
+        { folder: store.location, problem: this.#problem },
+        'the scheduled backup failed and will be retried; older backups are kept',
+      );
       return Math.min(intervalMs, retryMsMax);
+    } finally {
+      // The next check reads the credentials again.
+      store.close();
     }
   }
 
+  async #isBlocked(): Promise<boolean> {
+    const { store, obstacle, log } = this.#options;
+    const problem = await obstacle();
+    if (problem === null) return false;
+    if (problem !== this.#problem) log.warn({ folder: store.location, problem }, 'scheduled backups to the object store wait');
+    this.#problem = problem;
+    return true;
+  }
+
+  async #prepareFolder(): Promise<void> {
+    const { folder, temporaryPrefix } = this.#options;
+    if (!existsSync(folder)) await mkdir(folder, { mode: 0o700 });
+    for (const name of await readdir(folder)) if (name.startsWith(temporaryPrefix)) await rm(join(folder, name), { force: true });
+  }
+
+  async #list(): Promise<NamedBackup[]> {
+    const { store, nowMs } = this.#options;
+    const all = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#stop.signal });
+    const backups = all.filter(({ takenAtMs }) => takenAtMs <= nowMs() + clockSkewMsMax);
+    this.#newestMs = backups[0]?.takenAtMs ?? 0;
+    return backups;
+  }
+
   async #take(): Promise<void> {
-    const { folder, storageBytes, nowMs, log } = this.#options;
+    const { store, folder, temporaryPrefix, acceptsCompression, storageBytes, nowMs, log } = this.#options;
+    const { signal } = this.#stop;
     const missing = missingSpace(folder, storageBytes());
     if (missing !== null)
       throw new Error(`the disk of the folder has ${missing.freeBytes} bytes free, but a backup may need ${missing.neededBytes}`);
-    const temporary = join(folder, `${this.#temporaryPrefix}${randomBytes(6).toString('hex')}`);
+    const temporary = join(folder, `${temporaryPrefix}${randomBytes(6).toString('hex')}`);
     try {
       const takenAtMs = nowMs();
-      const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, signal: this.#stop.signal });
+      const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, acceptsCompression, signal });
+      // The copy can be newer than the state of the first check.
+      if (await this.#isBlocked()) throw new Error(this.#problem);
       const name = backupName(this.#clusterId, takenAtMs, revision);
-      await renameOver(temporary, join(folder, name));
-      await syncDirectoryIfSupported(folder);
+      await store.add(name, temporary, signal);
+      this.#isRetentionDue = true;
       this.#taken++;
       this.#lastTakenMs = takenAtMs;
       this.#lastBytes = bytes;
-      log.info({ file: join(folder, name), revision, bytes }, 'the scheduled backup is complete and verified');
-      await this.#removeExpired();
+      log.info({ file: store.locationOf(name), revision, bytes }, 'the scheduled backup is complete and verified');
     } finally {
       await rm(temporary, { force: true });
     }
   }
 
   async #removeExpired(): Promise<void> {
-    const { folder, nowMs, log } = this.#options;
-    const expired = expiredBackups(backupsIn(await readdir(folder), this.#clusterId), this.#options, nowMs());
-    for (const { name } of expired) await rm(join(folder, name), { force: true });
-    if (expired.length > 0) log.info({ folder, files: expired.map(({ name }) => name) }, 'old backups were deleted');
+    const { store, nowMs, log } = this.#options;
+    const expired = expiredBackups(await this.#list(), this.#options, nowMs());
+    for (const { name } of expired) await store.remove(name, this.#stop.signal);
+    this.#isRetentionDue = false;
+    if (expired.length > 0)
+      log.info({ folder: store.location, files: expired.map(({ name }) => name) }, 'old backups were deleted');
   }
 }

@@ -1,0 +1,2 @@
+/** Loads the SDK of the object store. */
+export const loadBlobContainer = async () => (await import('./blob-container.ts')).BlobContainer;

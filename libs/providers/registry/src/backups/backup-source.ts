@@ -1,0 +1,120 @@
+import { stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { backupsIn, type NamedBackup, nameStartOf } from './backup-name.ts';
+import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
+import { DirectoryStore } from './directory-store.ts';
+import { ObjectStore, type StoreSettings } from './object-store.ts';
+import { isUrl, parseStoreUrl, type StoreUrl, storeUrlForms } from './store-url.ts';
+import { temporaryFolder } from './temporary-folder.ts';
+
+/** Where a command reads backups. */
+export interface BackupSource {
+  /** A file, a directory, or the URL of an object or of a prefix. A URL that ends in `.backup` names an object. */
+  readonly location: string;
+  /** Selects among the backups of a directory or prefix. Empty: all clusters. */
+  readonly clusterId: string;
+  readonly settings: StoreSettings;
+  readonly signal: AbortSignal;
+}
+
+export interface StoredBackup extends NamedBackup, StoredFile {
+  /** The URL or the path. */
+  readonly url: string;
+}
+
+/** Returns the scheduled backups in a directory or below a prefix, newest first. Rejects with {@link BackupStoreError}. */
+export async function listStoredBackups(source: BackupSource): Promise<StoredBackup[]> {
+  const { location, settings } = source;
+  const store = isUrl(location) ? new ObjectStore(urlOf(location), settings) : new DirectoryStore(location);
+  try {
+    return await backupsOf(store, source);
+  } catch (error) {
+    throw diskError(error, `cannot list ${location}`, 'Name a directory that you can read, or a URL');
+  } finally {
+    store.close();
+  }
+}
+
+/**
+ * Calls `work` with a local file of the backup, or of the newest one of a directory or prefix. `origin` is its URL or path. A download is
+ * deleted afterwards. Rejects with {@link BackupStoreError} or with the error of `work`.
+ */
+export async function withStoredBackup<T>(source: BackupSource, work: (file: string, origin: string) => Promise<T>): Promise<T> {
+  const { location } = source;
+  if (!isUrl(location)) {
+    // The reader of the backup explains a missing file.
+    const isDirectory = (await stat(location).catch(() => null))?.isDirectory() === true;
+    const file = isDirectory ? newestOf(await listStoredBackups(source), source).url : location;
+    return work(file, file);
+  }
+  const folder = await temporaryFolder().catch(refuseDownload);
+  try {
+    const file = join(folder.path, 'download');
+    const origin = await download(source, file).catch(refuseDownload);
+    return await work(file, origin).catch((error: unknown) => {
+      // The user does not know the temporary file.
+      if (error instanceof Error && error.message.includes(file)) error.message = error.message.replaceAll(file, origin);
+      throw error;
+    });
+  } finally {
+    folder.remove();
+  }
+}
+
+async function download(source: BackupSource, file: string): Promise<string> {
+  const { location, settings, signal } = source;
+  const url = urlOf(location);
+  const name = url.path.at(-1) ?? '';
+  const isObject = name.endsWith('.backup');
+  const store = new ObjectStore(isObject ? { ...url, path: url.path.slice(0, -1) } : url, settings);
+  try {
+    const found = isObject ? await store.find(name, signal) : newestOf(await backupsOf(store, source), source);
+    if (found === undefined)
+      throw new BackupStoreError('not-found', `${location} does not exist. Find the backup with 'env-cli backup list'`);
+    await store.download(found, file, signal);
+    return store.locationOf(found.name);
+  } finally {
+    store.close();
+  }
+}
+
+/** Returns the scheduled backups in a store, newest first. */
+export async function backupsOf(
+  store: BackupStore,
+  { clusterId, signal }: Pick<BackupSource, 'clusterId' | 'signal'>,
+): Promise<StoredBackup[]> {
+  const sizes = new Map((await store.list(nameStartOf(clusterId), signal)).map(({ name, bytes }) => [name, bytes]));
+  return backupsIn([...sizes.keys()], clusterId).map((backup) =>
+    Object.assign(backup, { bytes: sizes.get(backup.name)!, url: store.locationOf(backup.name) }),
+  );
+}
+
+function newestOf(backups: readonly StoredBackup[], { location, clusterId }: BackupSource): StoredBackup {
+  const [newest] = backups;
+  if (newest === undefined) {
+    const problem = `${location} contains no scheduled backup${clusterId && ` of the cluster ${clusterId}`}`;
+    throw new BackupStoreError('not-found', `${problem}. Check the path, or name a file that ends in .backup`);
+  }
+  // After a loss, the newest backup can be that of a new, empty cluster.
+  const other = backups.find(({ cluster }) => cluster !== newest.cluster);
+  if (other === undefined) return newest;
+  const problem = `${location} contains backups of several clusters, such as ${newest.cluster} and ${other.cluster}`;
+  throw new BackupStoreError('refused', `${problem}. Name one backup from 'env-cli backup list'`);
+}
+
+function urlOf(location: string): StoreUrl {
+  const url = parseStoreUrl(location);
+  if (url === null) throw new BackupStoreError('invalid-url', `the URL of backups must be ${storeUrlForms}`);
+  return url;
+}
+
+function refuseDownload(error: unknown): never {
+  throw diskError(error, `cannot download the backup to ${tmpdir()}`, 'Free space there, or name another directory in TMPDIR');
+}
+
+function diskError(error: unknown, problem: string, next: string): unknown {
+  const { code, errno } = error as NodeJS.ErrnoException;
+  return errno === undefined ? error : new BackupStoreError('refused', `${problem} (${code}). ${next}`);
+}

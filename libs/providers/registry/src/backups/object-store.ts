@@ -1,0 +1,146 @@
+import { type FileHandle, open } from 'node:fs/promises';
+
+import { TargetError } from '@env-cli/outbox';
+import { loadS3Bucket } from '@env-cli/provider-aws';
+import { loadBlobContainer } from '@env-cli/provider-azure';
+import { type Bucket, objectPartBytes, type Upload } from '@env-cli/provider-common';
+import { loadStorageBucket } from '@env-cli/provider-google';
+
+import type { ProviderSettings } from '../target-adapters.ts';
+import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
+import { attempt, type CallLimits, callLimits, callStore } from './store-call.ts';
+import { formatStoreUrl, type StoreUrl } from './store-url.ts';
+
+/** The settings that object stores share with mirrors. */
+export interface StoreSettings {
+  readonly aws: Pick<ProviderSettings['aws'], 'region' | 'credentials'>;
+  readonly azure: Pick<ProviderSettings['azure'], 'tenantId' | 'credentials'>;
+  readonly google: Pick<ProviderSettings['google'], 'credentials'>;
+}
+
+const openers: Readonly<Record<StoreUrl['scheme'], (url: StoreUrl, settings: StoreSettings) => Promise<Bucket>>> = {
+  s3: async (url, { aws }) => new (await loadS3Bucket())(url, aws),
+  azblob: async (url, { azure }) => new (await loadBlobContainer())(url, azure),
+  gs: async (url, { google }) => new (await loadStorageBucket())(url, google),
+};
+
+/** A page has up to 1,000 objects, so this is twice the largest `backup.keep_count`. */
+const pagesMax = 200;
+/** The limit of S3. Backups above 78 GiB get larger parts. */
+const partsMax = 10_000;
+/** Time to discard the parts of a failed upload. A shutdown waits for it. */
+const cancelMsMax = 1_000;
+
+/** Backups below a prefix of a bucket. A transfer holds one part in memory. Failed calls reject with {@link BackupStoreError}. */
+export class ObjectStore implements BackupStore {
+  readonly location: string;
+  readonly #url: StoreUrl;
+  readonly #prefix: string;
+  readonly #settings: StoreSettings;
+  readonly #limits: CallLimits;
+  #bucket: Bucket | null = null;
+
+  constructor(url: StoreUrl, settings: StoreSettings, limits = callLimits) {
+    this.location = formatStoreUrl(url);
+    this.#url = url;
+    this.#prefix = [...url.path, ''].join('/');
+    this.#settings = settings;
+    this.#limits = limits;
+  }
+
+  locationOf(name: string): string {
+    return formatStoreUrl({ ...this.#url, path: [...this.#url.path, name] });
+  }
+
+  async list(start: string, signal: AbortSignal): Promise<StoredFile[]> {
+    const prefix = this.#prefix + start;
+    // A repeated entry must not count twice for the retention.
+    const sizes = new Map<string, number>();
+    let pageToken = '';
+    for (let pages = 0; pages < pagesMax; pages++) {
+      const page = await this.#call(signal, (limit, bucket) => bucket.list(prefix, pageToken, limit));
+      for (const { key, bytes } of page.objects) if (key.startsWith(prefix)) sizes.set(key.slice(this.#prefix.length), bytes);
+      pageToken = page.nextPageToken;
+      if (pageToken === '') return [...sizes].map(([name, bytes]) => ({ name, bytes }));
+    }
+    throw new BackupStoreError(
+      'refused',
+      `${this.location}: the list has more than ${pagesMax} pages. Delete old backups, or use another prefix`,
+    );
+  }
+
+  async find(name: string, signal: AbortSignal): Promise<StoredFile | undefined> {
+    return (await this.list(name, signal)).find((file) => file.name === name);
+  }
+
+  async add(name: string, path: string, signal: AbortSignal): Promise<void> {
+    const file = await open(path);
+    try {
+      const { size } = await file.stat();
+      const upload = await this.#call(signal, (limit, bucket) => bucket.startUpload(this.#prefix + name, size, limit));
+      await this.#send(file, size, upload, signal);
+      const stored = await this.find(name, signal);
+      if (stored?.bytes === size) return;
+      if (stored !== undefined) await this.remove(name, signal);
+      const problem = `the store confirmed ${size} bytes, but lists ${stored?.bytes ?? 'none'}. Check the store and the proxy`;
+      throw new BackupStoreError('unavailable', `${this.locationOf(name)}: ${problem}`);
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** Copies an object to a new file that only its owner can read. */
+  async download({ name, bytes }: StoredFile, path: string, signal: AbortSignal): Promise<void> {
+    const file = await open(path, 'wx', 0o600);
+    try {
+      for (let offset = 0; offset < bytes; offset += objectPartBytes) {
+        const length = Math.min(objectPartBytes, bytes - offset);
+        const part = await this.#call(signal, (limit, bucket) => bucket.read(this.#prefix + name, offset, length, limit));
+        if (part.length !== length)
+          throw new BackupStoreError(
+            'unavailable',
+            `${this.locationOf(name)}: the store sent ${part.length} bytes instead of ${length}. Try again`,
+          );
+        await file.appendFile(part);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  remove(name: string, signal: AbortSignal): Promise<void> {
+    return this.#call(signal, (limit, bucket) => bucket.remove(this.#prefix + name, limit));
+  }
+
+  close(): void {
+    this.#bucket?.close();
+    this.#bucket = null;
+  }
+
+  async #send(file: FileHandle, size: number, upload: Upload, signal: AbortSignal): Promise<void> {
+    const buffer = Buffer.alloc(Math.min(size, Math.ceil(size / partsMax / objectPartBytes) * objectPartBytes));
+    try {
+      for (let index = 0, offset = 0; offset < size; index++, offset += buffer.length) {
+        const content = buffer.subarray(0, size - offset);
+        const { bytesRead } = await file.read(content, 0, content.length, offset);
+        if (bytesRead !== content.length) throw new Error('the local copy of the backup is truncated');
+        await this.#call(signal, (limit) => upload.send({ index, offset, content }, limit));
+      }
+      await this.#call(signal, (limit) => upload.complete(limit));
+    } catch (error) {
+      // Remaining parts are not an object, and the first error names the cause.
+      await attempt((limit) => upload.cancel(limit), cancelMsMax).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async #call<T>(signal: AbortSignal, call: (limit: AbortSignal, bucket: Bucket) => Promise<T>): Promise<T> {
+    try {
+      const bucket = (this.#bucket ??= await openers[this.#url.scheme](this.#url, this.#settings));
+      return await callStore((limit) => call(limit, bucket), this.#limits, signal);
+    } catch (error) {
+      if (!(error instanceof TargetError)) throw error;
+      throw new BackupStoreError(error.class === 'refused' ? 'refused' : 'unavailable', `${this.location}: ${error.message}`);
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+
+/** A TCP proxy for a local port that fails after its clients have sent `bytesMax`. */
+export async function cuttingProxy(port: number, bytesMax: number, fault: 'reset once' | 'reset' | 'hang') {
+  const sockets: Socket[] = [];
+  const cut = Promise.withResolvers<void>();
+  let remainingBytes = bytesMax;
+  const server = createServer((client) => {
+    const store = connect(port, '127.0.0.1');
+    const close = (): void => {
+      client.destroy();
+      store.destroy();
+    };
+    sockets.push(client.on('error', close).on('close', close));
+    store.on('error', close).pipe(client);
+    client.on('data', (chunk) => {
+      remainingBytes -= chunk.length;
+      if (remainingBytes >= 0) return void store.write(chunk);
+      cut.resolve();
+      if (fault === 'reset once') remainingBytes = Infinity;
+      if (fault !== 'hang') close();
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    port: (server.address() as AddressInfo).port,
+    cut: cut.promise,
+    close(): void {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
