@@ -18,7 +18,9 @@ import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
 // The tests continue with the state of the previous ones.
 const names = ['eu', 'us', 'ap'];
 const regions = await TestRegions.separate(names);
-const clients = new Map(await Promise.all(names.map(async (name) => [name, await connect({ endpoints: [regions.get(name).server.address] })] as const)));
+const clients = new Map(
+  await Promise.all(names.map(async (name) => [name, await connect(regions.get(name).server.address)] as const)),
+);
 const home = mkdtempSync(join(tmpdir(), 'env-cli-regions-'));
 const messages = new Map<string, string>();
 

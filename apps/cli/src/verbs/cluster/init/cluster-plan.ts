@@ -56,7 +56,7 @@ export function planOf(flags: InitFlags): ClusterPlan {
   };
 }
 
-function isHost(text: string): boolean {
+export function isHost(text: string): boolean {
   if (isIP(text) !== 0) return !text.includes('%') && !['0.0.0.0', '::'].includes(usualFormOf(text));
   // Only digits and dots: a mistyped IP address.
   return text.length <= 253 && !/^[\d.]+$/.test(text) && text.split('.').every((label) => /^[a-z\d][a-z\d-]{0,62}$/i.test(label));
