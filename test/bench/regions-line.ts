@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import type { LocalFederation } from '../regions/federation.ts';
 
-export const regionLineNames = ['convergence', 'calls', 'move', 'backlog', 'fill', 'merge', 'capacity'] as const;
+export const regionLineNames = ['convergence', 'calls', 'move', 'backlog', 'fill', 'merge', 'capacity', 'site'] as const;
 
 export type RegionLineName = (typeof regionLineNames)[number];
 

@@ -1,12 +1,13 @@
 import { writeFileSync } from 'node:fs';
 
-import { LocalFederation } from '../regions/federation.ts';
+import { type FederationOptions, LocalFederation } from '../regions/federation.ts';
 import { machine } from './machine.ts';
 import type { BenchOptions } from './options.ts';
 import { measureCapacity } from './regions-capacity.ts';
 import { measureCalls, measureConvergence, measureMoves } from './regions-latency.ts';
 import type { RegionLineName, RegionRow, RegionSizes } from './regions-line.ts';
 import { measureMerge } from './regions-shared.ts';
+import { measureLostSites, stretchedHome } from './regions-site.ts';
 import { measureBacklog, measureFill } from './regions-volume.ts';
 import { textTable } from './text-table.ts';
 
@@ -21,14 +22,19 @@ type Measure = (federation: LocalFederation, sizes: RegionSizes) => Promise<Regi
 export async function measureRegions(data: string, { only, regions }: BenchOptions, resultsFile: string): Promise<void> {
   const sizes = regions!;
   const all: RegionRow[] = [];
-  const run = async (line: RegionLineName, names: readonly string[], measure: Measure): Promise<void> => {
+  const run = async (
+    line: RegionLineName,
+    names: readonly string[],
+    measure: Measure,
+    cluster?: FederationOptions['cluster'],
+  ): Promise<void> => {
     if (!only.has(line)) return;
     const federation = await LocalFederation.start({
       regions: names,
       memberCount: sizes.memberCount,
       delayMs: () => delayMs(sizes.hasLoss),
       parent: data,
-      cluster: () => ({ flags: [] }),
+      cluster: (name) => ({ flags: [], ...cluster?.(name) }),
     });
     try {
       const rows = await measure(federation, sizes);
@@ -45,6 +51,7 @@ export async function measureRegions(data: string, { only, regions }: BenchOptio
   await run('move', ['eu', 'us', 'ap'], measureMoves);
   await run('merge', ['eu', 'us', 'ap'], measureMerge);
   await run('capacity', ['eu', 'us', 'ap', 'sa'], measureCapacity);
+  await run('site', ['eu', 'us'], measureLostSites, stretchedHome);
   await run('backlog', ['eu', 'us'], measureBacklog);
   for (const count of sizes.fills) await run('fill', ['eu', 'us'], (federation) => measureFill(federation, count));
 }

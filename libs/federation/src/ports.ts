@@ -46,6 +46,8 @@ export interface Destination {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly stay: readonly string[];
+  /** The caller can safely send the request again, so the call fails as soon as the member is silent. */
+  readonly isRepeatable?: boolean;
 }
 
 /** A message of another region, with what its certificate proves. */

@@ -74,7 +74,11 @@ export class ForwardedWrites {
 
   async #send(attempt: Attempt): Promise<WriteResponse> {
     const { context, request, route } = attempt;
-    const call = { ...forwardedChange(pathOf(Environments.method.write), WriteRequestSchema, request), details: route.details };
+    const call = {
+      ...forwardedChange(pathOf(Environments.method.write), WriteRequestSchema, request),
+      details: route.details,
+      isRepeatable: request.session !== undefined,
+    };
     const [rights, names] = [this.#parts.access.rightsOf(context.identity), writtenNames(request)];
     const limits = { withheld: withheldBy(rights, names, ['read', 'reveal']), ...reachOf(rights, names, route.prefixes) };
     try {

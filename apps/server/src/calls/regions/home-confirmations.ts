@@ -7,6 +7,7 @@ import {
   exchange,
   type LocalRegion,
   type Received,
+  RegionError,
   requestOf,
 } from '@env-cli/federation';
 import { readProgress } from '@env-cli/keyspace';
@@ -98,12 +99,19 @@ export class HomeConfirmations {
     await setTimeout(gatherMs);
     this.#gathering.delete(home.number);
     const askedMs = performance.now();
-    const { revision, homes } = await exchange(this.#local, {
-      to: destinationOf(home),
-      method: 'confirm',
-      request: { ...envelopeOf(federation, home), ids: [...ids] },
-      response: responseShape,
-      timeoutMs: regionWaitMsMax,
+    const send = (): Promise<shape.Of<typeof responseShape>> =>
+      exchange(this.#local, {
+        to: { ...destinationOf(home), isRepeatable: true },
+        method: 'confirm',
+        request: { ...envelopeOf(federation, home), ids: [...ids] },
+        response: responseShape,
+        timeoutMs: askedMs + regionWaitMsMax - performance.now(),
+      });
+    const { revision, homes } = await send().catch((error: unknown) => {
+      // The second question goes to another member. Not every client repeats a read.
+      const isLost = error instanceof RegionError && error.code === 'unreached' && !error.isUnsent;
+      if (isLost && performance.now() < askedMs + regionWaitMsMax / 2) return send();
+      throw error;
     });
     return new Map(homes.map(({ id, epoch }) => [id, { askedMs, epoch, revision }]));
   }

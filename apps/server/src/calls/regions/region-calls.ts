@@ -23,6 +23,8 @@ const pendingBytesMax = 64 * 1024 * 1024;
 export interface RegionCall extends ForwardedCall {
   /** What the handler needs besides the request. JSON must be able to express it. */
   readonly details?: unknown;
+  /** Whether the client can safely send the call again. Defaults to true for a read. */
+  readonly isRepeatable?: boolean;
 }
 
 /** Where a forwarded call comes from. */
@@ -90,7 +92,7 @@ export class RegionCalls {
     // The calls of a stream would all listen to one event. Their deadline ends them.
     const stopListening = context.path === call.path ? context.onCancelled?.(() => cancel.abort()) : null;
     try {
-      const destination = { name: to.name, addresses: to.addresses, stay };
+      const destination = { name: to.name, addresses: to.addresses, stay, isRepeatable: call.isRepeatable ?? !call.isChange };
       const reply = await exchange(
         local,
         { to: destination, method: 'call', request, response: replyShape, timeoutMs, faultIn },

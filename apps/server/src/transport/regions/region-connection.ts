@@ -8,7 +8,7 @@ import { addressesOfHost } from '@env-cli/wire/host-lookup';
 import { address as addressKind } from '../../base/options/kinds.ts';
 import { endWithFrame, errorIn, messagesIn, pathPrefix, printable, type Reply } from './frames.ts';
 import { certificateProblemOf, type RegionTls, type VerifiedPeer } from './region-tls.ts';
-import { callsMax, sessionOptions, superviseSession } from './session.ts';
+import { callsMax, reportSilence, sessionOptions, superviseSession } from './session.ts';
 
 /** Shorter than the time for which a call waits, so that it can try a second address. */
 const connectMsMax = 3_000;
@@ -36,6 +36,7 @@ export class RegionConnection {
   readonly #socket: TLSSocket;
   readonly #session: ClientHttp2Session;
   readonly #shown: string;
+  readonly #repeatableCalls = new Set<AbortController>();
   #rejection: RegionError | null = null;
   readonly #keptUntilMs: number;
   #isRetired = false;
@@ -73,13 +74,11 @@ export class RegionConnection {
       );
     });
     const isUsed = (): boolean => this.#callCount > 0 || (!this.#isRetired && performance.now() - this.#usedMs < idleMsMax);
-    superviseSession(
-      this.#session,
-      socket,
-      checkMs,
-      () => peer.isCurrent() && isUsed(),
-      () => onSilent(this),
-    );
+    superviseSession(this.#session, socket, checkMs, () => peer.isCurrent() && isUsed());
+    reportSilence(this.#session, socket, checkMs, () => {
+      onSilent(this);
+      for (const call of this.#repeatableCalls) call.abort();
+    });
   }
 
   get takesCalls(): boolean {
@@ -98,13 +97,14 @@ export class RegionConnection {
   }
 
   /** Throws only `RegionError`. */
-  async *call(method: string, request: Buffer, signal: AbortSignal): AsyncGenerator<Received> {
+  async *call(method: string, request: Buffer, signal: AbortSignal, isRepeatable: boolean): AsyncGenerator<Received> {
     if (this.#callCount >= callsMax)
       throw new RegionError('unavailable', `${callsMax} calls wait for ${this.#shown}. Try again later`);
     const ended = new AbortController();
     const end = (): void => ended.abort();
     signal.addEventListener('abort', end);
     this.#callCount++;
+    if (isRepeatable) this.#repeatableCalls.add(ended);
     let cause = '';
     try {
       signal.throwIfAborted();
@@ -125,6 +125,7 @@ export class RegionConnection {
       if (error instanceof Error) cause = ` (${(error as NodeJS.ErrnoException).code ?? error.name})`;
     } finally {
       this.#callCount--;
+      this.#repeatableCalls.delete(ended);
       this.#usedMs = performance.now();
       signal.removeEventListener('abort', end);
       end();

@@ -19,6 +19,11 @@ export interface DialerParts extends Pick<Dial, 'tls' | 'checkMs'> {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
 }
 
+interface Route {
+  readonly connection: RegionConnection;
+  readonly turn: number;
+}
+
 /** Chooses an address and a connection for each call. It never sends a request twice. */
 export class RegionDialer implements RegionNetwork {
   readonly #parts: DialerParts;
@@ -38,7 +43,7 @@ export class RegionDialer implements RegionNetwork {
     const { connection, turn } = await unlessAborted(this.#connect(to, method === 'feed' || method === 'shared'), to, signal);
     let hasFailed = false;
     try {
-      yield* connection.call(method, frame, signal);
+      yield* connection.call(method, frame, signal, to.isRepeatable ?? false);
     } catch (error) {
       hasFailed = !signal.aborted && error instanceof RegionError && memberFailures.has(error.code);
       throw error;
@@ -55,27 +60,40 @@ export class RegionDialer implements RegionNetwork {
     this.#closed.abort();
   }
 
-  /** Tries each address once. It continues after the caller has given up, so that the next call finds a connection. */
-  async #connect(to: Destination, isFeed: boolean): Promise<{ readonly connection: RegionConnection; readonly turn: number }> {
+  /**
+   * Tries each address once, and takes the first connection. A silent address delays the next one by half a check. It continues after
+   * the caller has given up, so that the next call finds a connection.
+   */
+  async #connect(to: Destination, isFeed: boolean): Promise<Route> {
     const { name } = to;
     const addresses = this.#parts.addresses.get(name) ?? to.addresses;
     const first = this.#turns.get(name) ?? 0;
+    const found = Promise.withResolvers<Route>();
+    const attempts: Promise<void>[] = [];
     let failure = new RegionError('invalid', `the address of the region ${name} is unknown. Name it as HOST:PORT`);
-    for (let turn = first; turn < first + addresses.length; turn++) {
-      try {
-        const connection = await this.#connectionTo({ ...to, addresses }, addresses[turn % addresses.length]!, isFeed);
-        if (isInside(to, connection.peer)) return { connection, turn };
-        throw new RegionError(
-          'certificate',
-          `the certificate of the region ${name} does not have the jurisdiction ${to.stay.join(' or ')}`,
-        );
-      } catch (error) {
-        if (!(error instanceof RegionError)) throw error;
-        if (failure.code !== 'certificate') failure = error;
-        this.#failed(to, turn);
-      }
+    let route: Route | void = undefined;
+    const onFailure = (error: unknown): void => {
+      if (!(error instanceof RegionError)) found.reject(error);
+      else if (failure.code !== 'certificate') failure = error;
+    };
+    for (let turn = first; route === undefined && turn < first + addresses.length; turn++) {
+      const attempt = this.#routeAt({ ...to, addresses }, turn, isFeed).then(found.resolve, onFailure);
+      attempts.push(attempt);
+      route = await waitAtMost(Promise.race([found.promise, attempt]), this.#parts.checkMs / 2);
     }
-    throw new RegionError(failure.code, failure.message, { isUnsent: true });
+    route ??= await Promise.race([found.promise, Promise.all(attempts).then(() => undefined)]);
+    if (route === undefined) throw new RegionError(failure.code, failure.message, { isUnsent: true });
+    if (route.turn > first) this.#failed(to, route.turn - 1);
+    return route;
+  }
+
+  async #routeAt(to: Destination, turn: number, isFeed: boolean): Promise<Route> {
+    const connection = await this.#connectionTo(to, to.addresses[turn % to.addresses.length]!, isFeed);
+    if (isInside(to, connection.peer)) return { connection, turn };
+    throw new RegionError(
+      'certificate',
+      `the certificate of the region ${to.name} does not have the jurisdiction ${to.stay.join(' or ')}`,
+    );
   }
 
   #connectionTo(to: Destination, address: string, isFeed: boolean): Promise<RegionConnection> {
@@ -104,6 +122,13 @@ export class RegionDialer implements RegionNetwork {
     if (this.#turns.size > regionLimits.knownRegionsMax) this.#turns.clear();
     this.#turns.set(name, Math.max(turn + 1, this.#turns.get(name) ?? 0));
   }
+}
+
+function waitAtMost<T>(work: Promise<T>, ms: number): Promise<T | void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, ms);
+    void work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 function unlessAborted<T>(work: Promise<T>, { name }: Destination, signal: AbortSignal): Promise<T> {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createAuthority, type Credential, issue } from '@env-cli/certificates';
 import { type Destination, memberFailed, type Received, RegionError, type RegionHandler } from '@env-cli/federation';
 import { until } from '@env-cli/support/testing';
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { makeLog } from '../../base/observability/log.ts';
 import { readOptions } from '../../base/options/read.ts';
 import { Services } from '../../base/services.ts';
@@ -217,24 +217,53 @@ async function proxyTo(port: number) {
 }
 
 test.each([
-  ['a feed leaves a member after one unanswered ping', 'feed', 1],
-  ['another running call leaves a member only after four unanswered pings', 'endless', 4],
-])('%s', async (_rule, method, pingCount) => {
-  const member = { handlers: { feed: endless, endless }, checkMs: 60_000 };
-  const [eu, first, second] = [await start('eu', { checkMs: 300 }), await start('us', member), await start('us', member)];
+  ['a feed leaves a silent member after one check', 'feed', false, 5],
+  ['a call that can be repeated leaves a silent member after one check', 'endless', true, 5],
+  ['another running call leaves a silent member only after four checks', 'endless', false, 20],
+])('%s', async (_rule, method, isRepeatable, quarterCount) => {
+  jest.useFakeTimers({
+    doNotFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'clearImmediate', 'nextTick', 'queueMicrotask', 'Date'],
+  });
+  cleanups.push(() => jest.useRealTimers());
+  const quarterMs = 10_000;
+  const member = { handlers: { feed: endless, endless }, checkMs: 1_000 * quarterMs };
+  const [eu, first, second] = [
+    await start('eu', { checkMs: 4 * quarterMs }),
+    await start('us', member),
+    await start('us', member),
+  ];
   const proxy = await proxyTo(first.port);
-  const to = { ...first, addresses: [proxy.address, ...second.addresses] };
+  const to = { ...first, addresses: [proxy.address, ...second.addresses], isRepeatable };
   const call = eu.open(to, method);
   await call.next();
-  const [inward, outward] = proxy.sockets as [Socket, Socket];
-  // A new connection is exempt. The answer to a ping has the size of the ping.
-  let pingBytes = 0;
-  for (let count = 0; count < 4; count++) pingBytes = ((await once(outward, 'data')) as [Buffer])[0].length;
+  // A new connection is exempt for four checks.
+  for (let count = 0; count < 16; count++) {
+    jest.advanceTimersByTime(quarterMs);
+    await eu.ask(to, method);
+  }
   proxy.silence();
-  const { bytesRead } = inward.resume();
-  await expect(call.next()).rejects.toThrow('was lost');
+  const failures: unknown[] = [];
+  call.next().catch((error: unknown) => failures.push(error));
+  let quarters = 0;
+  for (; failures.length === 0; quarters++) {
+    jest.advanceTimersByTime(quarterMs);
+    // A failure needs fewer turns of the event loop than these round trips.
+    for (let count = 0; count < 3; count++) await first.ask(eu);
+  }
   await eu.open(to, method).next();
-  expect([(inward.bytesRead - bytesRead) / pingBytes, second.served]).toEqual([pingCount, [method]]);
+  expect([quarters, String(failures[0]), second.served]).toEqual([quarterCount, expect.stringContaining('was lost'), [method]]);
+});
+
+test('a call tries the next address while a silent one is still connecting, and later calls stay there', async () => {
+  const [eu, us] = [await start('eu', { checkMs: 400 }), await start('us')];
+  const sockets: Socket[] = [];
+  const silent = createServer((socket) => sockets.push(socket.on('error', () => undefined).resume()));
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  cleanups.push(() => silent.close());
+  const to = { ...us, addresses: [`127.0.0.1:${(silent.address() as AddressInfo).port}`, ...us.addresses] };
+  await eu.ask(to);
+  await eu.ask(to, 'feed');
+  expect(sockets.map(({ readable }) => readable)).toEqual([true]);
 });
 
 test('a call that ends with an unexpected error names its kind, but not its message', async () => {

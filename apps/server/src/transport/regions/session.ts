@@ -13,6 +13,8 @@ const sessionMegabytesMax = 256;
 const silentChecksMax = 4;
 /** Running calls get this many checks to finish on an outdated connection. */
 const closingChecksMax = 2;
+/** A caller notices the silence of a whole check at most one probe late. */
+const probesPerCheck = 4;
 
 export const sessionOptions: SessionOptions = {
   // Node.js counts a cancelled stream until it has destroyed it, and the next call can arrive before that.
@@ -21,32 +23,40 @@ export const sessionOptions: SessionOptions = {
   maxSessionMemory: sessionMegabytesMax,
 };
 
-/**
- * Pings the other side. Ends the session if that side is silent, or after `isWanted` has returned false.
- * `onSilent` reports each check without a byte. A new session is exempt, so that a slow member or network still makes progress.
- */
-export function superviseSession(
-  session: Http2Session,
-  socket: Socket,
-  checkMs: number,
-  isWanted: () => boolean,
-  onSilent?: () => void,
-): void {
+/** Pings the other side. Ends the session if that side is silent, or after `isWanted` has returned false. */
+export function superviseSession(session: Http2Session, socket: Socket, checkMs: number, isWanted: () => boolean): void {
   session.setLocalWindowSize(connectionWindowBytes);
   let lastBytesRead = 0;
-  let checks = 0;
   let silentChecks = 0;
   let closingChecks = 0;
   const stop = every(checkMs, () => {
     const { bytesRead } = socket;
     silentChecks = bytesRead === lastBytesRead ? silentChecks + 1 : 0;
     lastBytesRead = bytesRead;
-    if (++checks > silentChecksMax && silentChecks > 0) onSilent?.();
     // The session alone would wait for the other side to close the socket.
     if (silentChecks >= silentChecksMax || closingChecks >= closingChecksMax) return void socket.destroy();
     if (closingChecks === 0 && !session.destroyed && isWanted()) return void session.ping(() => undefined);
     closingChecks++;
     return session.close();
+  });
+  socket.once('close', stop);
+}
+
+/**
+ * Calls `onSilent` while the other side has left a ping unanswered for `checkMs`, and has sent nothing else. A new session is exempt,
+ * so that a slow member or network still makes progress.
+ */
+export function reportSilence(session: Http2Session, socket: Socket, checkMs: number, onSilent: () => void): void {
+  let lastBytesRead = 0;
+  let probes = 0;
+  let silentProbes = 0;
+  const stop = every(checkMs / probesPerCheck, () => {
+    if (session.closed || session.destroyed) return;
+    const { bytesRead } = socket;
+    silentProbes = bytesRead === lastBytesRead ? silentProbes + 1 : 0;
+    lastBytesRead = bytesRead;
+    if (silentProbes === 0) session.ping(() => undefined);
+    if (++probes > silentChecksMax * probesPerCheck && silentProbes >= probesPerCheck) onSilent();
   });
   socket.once('close', stop);
 }
