@@ -178,6 +178,7 @@ const mirrors = {
     requires: controlsMirrors,
     fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless' },
   },
+  test: { requires: controlsMirrors, fields: named },
   pause: { requires: controlsMirrors, fields: named },
   resume: { requires: controlsMirrors, fields: named },
   wait: { requires: readsMirrors, fields: { namespace: 'checked', names: 'checked', revision: 'harmless', timeout: 'harmless' } },
