@@ -65,7 +65,7 @@ describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', la
 
       await Promise.all(lab.machines.map((machine) => machine.powerOff()));
       await Promise.all(lab.machines.map((machine) => machine.powerOn()));
-      expect(await lab.sh('env-cli get shop PIN --reveal --timeout 2m --connect-timeout 2m')).toContain('4711');
+      expect(await lab.sh('env-cli get shop PIN --reveal --timeout 2m')).toContain('4711');
     },
     jobMsMax,
   );
