@@ -6,6 +6,7 @@ import { addAuditVerbs } from './verbs/audit/audit-commands.ts';
 import { addBackupVerbs } from './verbs/backup/backup-commands.ts';
 import { addCloudVerbs } from './verbs/clouds/cloud-commands.ts';
 import { addClusterVerbs } from './verbs/cluster/cluster-commands.ts';
+import { addDoctorVerb } from './verbs/doctor/doctor-command.ts';
 import { addMemberVerbs } from './verbs/members/member-commands.ts';
 import { addEnvironmentVerbs } from './verbs/environments/environment-commands.ts';
 import { failureOf } from './errors/failure.ts';
@@ -75,6 +76,7 @@ export function createProgram(state: ProgramState): Command {
   addCloudVerbs(program, state);
   addMemberVerbs(program, state);
   addClusterVerbs(program, state);
+  addDoctorVerb(program, state);
   addFederationVerbs(program, state);
   addBackupVerbs(program, state);
   addAccessVerbs(program, state);

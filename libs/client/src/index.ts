@@ -112,6 +112,7 @@ export type { KubernetesOptions } from './mirrors/mirror-kubernetes.ts';
 export type { RolloutOptions, WorkloadOptions } from './mirrors/mirror-workloads.ts';
 export type { ConsulKvOptions, NomadVariablesOptions } from './mirrors/mirror-hashicorp.ts';
 export type { DockerSwarmOptions } from './mirrors/mirror-docker.ts';
+export type { MirrorTestAnswer, MirrorTestStep } from './mirrors/mirror-test.ts';
 export type { FileFormat, MirrorTarget } from './mirrors/mirror-target.ts';
 export type { MirrorLayout, ObjectOptions } from './mirrors/mirror-objects.ts';
 export type {
@@ -165,9 +166,11 @@ export type {
   TokenTest,
 } from './access/identities.ts';
 export { type Alarm, type AlarmKind, alarmKinds } from './cluster/cluster.ts';
+export type { MemberHealth } from './cluster/health.ts';
 export type { Survival } from './cluster/survival.ts';
 export type {
   Cluster,
+  ClusterKeys,
   ClusterStatus,
   LevelAnswer,
   MemberInfo,

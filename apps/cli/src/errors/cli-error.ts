@@ -11,7 +11,8 @@ export const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> 
   conflict: 'Conflict: the name already exists, or another client has changed the environment. Nothing was changed.',
   unavailable:
     'Unavailable: no member or mirror was ready in time, or the outcome of a write is unknown. The message says which.',
-  noLeader: "No leader: 'env-cli cluster status' reached members, but none of them is the leader or knows the leader.",
+  noLeader:
+    "No leader: 'env-cli cluster status' or 'env-cli doctor' reached members, but none of them is the leader or knows the leader.",
 };
 
 /** An error with an exit code. The message says what was wrong, where it was wrong, and what to do next. */

@@ -14,7 +14,7 @@ const namesByTitle: Readonly<Record<string, readonly string[]>> = {
   Organise: ['link', 'schema', 'apply', 'seal', 'mirror', 'cloud'],
   Connect: ['join', 'login', 'logout', 'context', 'who-am-i', 'can-i', 'console'],
   'Control access': ['access', 'invite', 'token', 'issuer', 'audit'],
-  Operate: ['cluster', 'member', 'backup', 'certs', 'deploy'],
+  Operate: ['doctor', 'cluster', 'member', 'backup', 'certs', 'deploy'],
   'Span regions': ['region', 'placement', 'conflicts'],
   'Try and learn': ['start', 'trial', 'completion', 'version', 'help'],
 };

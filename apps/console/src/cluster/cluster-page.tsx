@@ -82,7 +82,15 @@ export function ClusterPage(): ReactNode {
 function Members({ status }: { readonly status: ClusterStatusResponse }): ReactNode {
   const { members, alarms, stateBytes, quotaBytes } = status;
   const commitIndex = Math.max(...members.map((each) => Number(each.status?.commitIndex ?? 0)));
-  const isHealthy = alarms.length === 0 && status.missingVoters === 0 && members.every((each) => each.status !== undefined);
+  const warnings = Map.groupBy(
+    members.flatMap((each) => each.status?.health?.warnings.map((warning) => ({ warning, id: each.member!.memberId })) ?? []),
+    ({ warning }) => warning.description,
+  );
+  const isHealthy =
+    alarms.length === 0 &&
+    warnings.size === 0 &&
+    status.missingVoters === 0 &&
+    members.every((each) => each.status !== undefined);
   const survived = status.survival.findLast(({ survives }) => survives);
   return (
     <>
@@ -124,6 +132,23 @@ function Members({ status }: { readonly status: ClusterStatusResponse }): ReactN
               <code>env-cli member add</code>.
             </Callout>
           )}
+        </Section>
+      )}
+      {warnings.size > 0 && (
+        <Section title="Warnings">
+          {[...warnings].map(([description, same]) => (
+            <Callout key={description} tone="warn">
+              <p>
+                <strong>
+                  {same.length === 1 ? 'Member' : 'Members'} {same.map(({ id }) => id).join(', ')}:
+                </strong>{' '}
+                {description}
+              </p>
+              <p>
+                Run <code>{same[0]!.warning.command}</code>.
+              </p>
+            </Callout>
+          ))}
         </Section>
       )}
       {[...Map.groupBy(members, ({ member }) => member!.region)].map(([region, reports]) => (

@@ -32,6 +32,7 @@ import {
 } from '@env-cli/wire';
 
 import { type Backup, beginBackup } from './backup.ts';
+import { healthOf, type MemberHealth } from './health.ts';
 import { type Survival, survivalOf } from './survival.ts';
 import type { Calls } from '../calls/calls.ts';
 import { headerOf, type Header } from '../calls/header.ts';
@@ -98,6 +99,8 @@ export interface ClusterStatus {
   readonly missingVoters: number;
   /** Set if `restore --drill` created the cluster. */
   readonly drill?: true;
+  /** Absent from members before version 0.5.0. */
+  readonly health?: MemberHealth;
   /** The present and the recommended number of readers. Null unless the member is a leader with `autoscaling.enabled`. */
   readonly readers: { readonly count: number; readonly recommended: number } | null;
 }
@@ -600,6 +603,7 @@ function statusOf(response: ClusterStatusResponse): ClusterStatus {
     survival: survivalOf(response.survival),
     missingVoters: response.missingVoters,
     ...(response.drill && { drill: true }),
+    ...(response.health && { health: healthOf(response.health) }),
     readers: response.readers === undefined ? null : { count: response.readers.count, recommended: response.readers.recommended },
   };
 }

@@ -7,6 +7,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatSize, oneLine } from '../../output/text.ts';
 import { formatAlarm } from './alarms.ts';
+import { warningsOf } from './member-warnings.ts';
 import { formatQuota } from './quota.ts';
 import { formatSurvival } from './survival.ts';
 import { formatSizeAdvice } from './size-advice.ts';
@@ -37,19 +38,22 @@ interface MemberStatus {
 
 /** `env-cli cluster status`. Each member reports its own status. Returns the exit code. */
 export async function status(invocation: Invocation): Promise<number> {
-  const { all, hidden } = await withClient(invocation, async (client) => {
+  const { all, hidden, relayed } = await withClient(invocation, async (client) => {
     const membership = await client.cluster.members();
     const { settings } = invocation;
     const timeoutMs = settings.origins.timeout.from === 'default' ? memberTimeoutMs : settings.timeoutMs;
     const asked = await Promise.all(membership.members.map((member) => statusOf(client, member, timeoutMs)));
-    if (asked.some((each) => each.status !== null)) return { all: asked, hidden: [] };
+    // Only the leader knows the backups, and this machine may not reach it.
+    const isPartial = asked.some((each) => each.status === null && each.member.connected);
+    const reports = isPartial ? await client.cluster.statusOfAll({ timeoutMs }).catch(() => null) : null;
+    if (asked.some((each) => each.status !== null)) return { all: asked, hidden: [], relayed: reports };
     // Behind a forwarded port or a load balancer, only the given endpoint can be reached.
     const own = await client.cluster.status({ timeoutMs }).catch(() => null);
     const seen = asked.map((each) =>
       each.member.memberId === own?.memberId ? { member: each.member, status: own, error: null } : each,
     );
     // The member at the endpoint is connected to these members.
-    return { all: seen, hidden: seen.filter((each) => each.status === null && each.member.connected) };
+    return { all: seen, hidden: seen.filter((each) => each.status === null && each.member.connected), relayed: reports };
   });
   const statuses = all.flatMap((each) => (each.status === null ? [] : [each.status]));
   // This machine may not reach the leader, but another member can know it.
@@ -94,6 +98,8 @@ export async function status(invocation: Invocation): Promise<number> {
   }
   const activeAlarms = statuses.find(({ alarms: some }) => some.length > 0)?.alarms ?? [];
   for (const one of activeAlarms) await printMessage(invocation.io, `${invocation.style.red('Alarm')}: ${formatAlarm(one)}.`);
+  for (const { message, command } of warningsOf([...all, ...(relayed?.members ?? [])]))
+    await printMessage(invocation.io, `${invocation.style.yellow('Warning')}: ${oneLine(`${message} Run '${command}'.`)}`);
   if (!hasLeader)
     await printMessage(
       invocation.io,

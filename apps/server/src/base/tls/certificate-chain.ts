@@ -50,6 +50,15 @@ export function trustedUntilMs(chain: readonly X509Certificate[], authorities: r
   return 0;
 }
 
+/** The earliest end in milliseconds since 1970. A renewed certificate with the same subject and key replaces the earlier one. */
+export function firstEndMsOf(certificates: readonly X509Certificate[]): number {
+  const renewals = Map.groupBy(
+    certificates,
+    ({ subject, publicKey }) => `${subject} ${publicKey.export({ type: 'spki', format: 'der' }).toString('base64')}`,
+  );
+  return Math.min(...[...renewals.values()].map((same) => Math.max(...same.map(({ validTo }) => Date.parse(validTo)))));
+}
+
 function isSameOrIssuer(authority: X509Certificate, certificate: X509Certificate): boolean {
   return authority.fingerprint256 === certificate.fingerprint256 || isSignedBy(certificate, authority);
 }

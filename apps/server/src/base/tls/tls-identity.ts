@@ -128,6 +128,11 @@ export class TlsIdentity implements PeerSecurity {
     return this.#files.own;
   }
 
+  /** The CAs that sign only certificates of clients. SPIFFE replaces those of its domains by itself, so they are omitted. */
+  get clientCa(): Buffer | undefined {
+    return this.#files.clients.clients?.pem;
+  }
+
   /** Calls `listener` after a change of the certificate. */
   onReloaded(listener: (material: TlsMaterial) => void): void {
     this.#reloadListeners.add(listener);

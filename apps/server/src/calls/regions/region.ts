@@ -23,6 +23,8 @@ export type RegionRouter = (method: string) => RegionHandler;
 export interface RegionTransport extends RegionNetwork {
   /** What the present certificate of this member proves. */
   readonly identity: RegionIdentity;
+  /** The PEM files in use. Absent if the transport has no TLS. */
+  readonly certificates?: { readonly ca: Buffer; readonly cert: Buffer };
   /** Begins to serve other regions. Returns a function that ends their calls and stops listening. */
   listen(router: RegionRouter): Promise<() => Promise<void>>;
 }

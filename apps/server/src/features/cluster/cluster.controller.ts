@@ -51,6 +51,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { mirrorAlarms } from '../mirrors/mirror-alarms.ts';
 import { Backups } from './backup/backups.ts';
 import { confirmedRead } from './confirmed-read.ts';
+import { MemberHealth } from './health/member-health.ts';
 import { alarmSentences } from './integrity/alarm-messages.ts';
 import { KeyRotation, keysResponse } from './key-rotation.ts';
 import { type LossScope, survivalOf } from './locations/survival.ts';
@@ -78,6 +79,7 @@ export class ClusterController {
     @Inject(KeyRotation) private readonly rotation: KeyRotation,
     @Inject(ReaderAdvice) private readonly advice: ReaderAdvice,
     @Inject(LeaderCalls) private readonly calls: LeaderCalls,
+    @Inject(MemberHealth) private readonly health: MemberHealth,
   ) {}
 
   @GrpcMethod(service, 'Status')
@@ -117,6 +119,7 @@ export class ClusterController {
       quotaBytes: BigInt(quotaBytes),
       featureLevelMax,
       drill: member.isDrill,
+      health: this.health.report(),
       missingVoters: missingVoters(member, this.options),
       ...(readers && { readers }),
       survival: survivalOf(view.members).map(({ scope, survives, needed }) => ({

@@ -11,6 +11,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { Backups } from './backup/backups.ts';
 import { BackupSchedules } from './backup/backup-schedules.ts';
 import { ClusterController } from './cluster.controller.ts';
+import { MemberHealth } from './health/member-health.ts';
 import { IntegrityWatch } from './integrity/integrity-watch.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { LevelWatch } from './levels/level-watch.ts';
@@ -30,6 +31,7 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
   providers: [
     Membership,
     KeyRotation,
+    MemberHealth,
     service(STORAGE_BYTES, [OPTIONS], (options) => ({
       start: () => () => stateBytes(options['server.data_dir']),
       figures: (storageBytes) => ({ storage_usage_bytes: storageBytes(), storage_map_bytes: options['storage.map_size'] }),

@@ -29,7 +29,7 @@ import { RUNNING_REGION, RunningRegion } from './running-region.ts';
     ),
     factory(REGION, [RUNNING_REGION], (region) => region),
   ],
-  exports: [REGION],
+  exports: [REGION, REGION_TRANSPORT],
 })
 export class RegionsModule implements OnApplicationBootstrap {
   constructor(

@@ -25,6 +25,10 @@ export function regionTransportService(
     get identity() {
       return tls.certificate.identity;
     },
+    get certificates() {
+      const { ca, cert } = tls.certificate;
+      return { ca, cert };
+    },
     call: (...call) => dialer.call(...call),
     listen: async (router) => {
       const address = options['distributed.region_listen'];

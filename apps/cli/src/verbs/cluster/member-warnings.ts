@@ -1,0 +1,22 @@
+import type { MemberReport } from '@env-cli/client';
+
+/** `Member 1`, `Members 1, 2`. */
+export function formatMembers(members: readonly { readonly memberId: number }[]): string {
+  const ids = [...new Set(members.map(({ memberId }) => memberId))].toSorted((a, b) => a - b);
+  return `Member${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`;
+}
+
+/** The warnings of all members. Those with the same cause are joined. */
+export function warningsOf(
+  reports: readonly MemberReport[],
+): { readonly kind: string; readonly message: string; readonly command: string }[] {
+  const all = reports.flatMap(
+    ({ status }) => status?.health?.warnings.map((warning) => ({ warning, memberId: status.memberId })) ?? [],
+  );
+  const causes = new Map(all.map(({ warning }) => [warning.description, warning]));
+  return [...causes.values()].map(({ kind, description, command }) => ({
+    kind,
+    message: `${formatMembers(all.filter(({ warning }) => warning.description === description))}: ${description}`,
+    command,
+  }));
+}

@@ -1,0 +1,47 @@
+import type { ServiceToken } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import type { Facts } from '../facts.ts';
+import { type Check, dayMs, formatDay, namespaceFlag, unseen, warning } from '../finding.ts';
+
+/** A token is reported for this time before and after its end. By default, it lives for 30 days. */
+export const tokenNoticeDays = 7;
+
+export function* access({ identity: { value, gap } }: Facts): Check {
+  if (gap) return yield unseen(gap);
+  if (value.mode === 'off') {
+    const next = value.principal === null ? 'env-cli cluster init --help' : 'env-cli access dry-run';
+    yield warning('access-off', 'Access control is off: each client can do everything.', next);
+  }
+  if (value.mode === 'dry-run')
+    yield warning('access-dry-run', 'Access control is in a dry run, and denies nothing.', 'env-cli access denials');
+  return 'Access control is on.';
+}
+
+export function* tokens(facts: Facts): Check {
+  const { items, gap } = facts.tokens;
+  if (gap) yield unseen(gap);
+  const daysLeft = ({ expireTime }: ServiceToken): number => (expireTime.getTime() - facts.now.getTime()) / dayMs;
+  const successorUsesMs = new Map<string, number>();
+  for (const token of items.filter((each) => daysLeft(each) > tokenNoticeDays))
+    successorUsesMs.set(ownerOf(token), Math.max(lastUseMsOf(token), successorUsesMs.get(ownerOf(token)) ?? 0));
+  for (const token of items.toSorted((a, b) => daysLeft(a) - daysLeft(b))) {
+    const isReplaced = (successorUsesMs.get(ownerOf(token)) ?? -1) >= lastUseMsOf(token);
+    if (isReplaced || Math.abs(daysLeft(token)) > tokenNoticeDays) continue;
+    const verb = daysLeft(token) < 0 ? 'ended' : 'ends';
+    yield warning(
+      `token-${verb}`,
+      `The token ${token.id} of ${token.service} ${verb} on ${formatDay(token.expireTime)}.`,
+      `env-cli token create ${shellWord(token.service)}${namespaceFlag(facts, token.namespace)}`,
+    );
+  }
+  return `None ends within ${tokenNoticeDays} days without a successor.`;
+}
+
+function ownerOf({ namespace, service }: ServiceToken): string {
+  return `${namespace}/${service}`;
+}
+
+function lastUseMsOf({ lastUseDay }: ServiceToken): number {
+  return lastUseDay?.getTime() ?? 0;
+}

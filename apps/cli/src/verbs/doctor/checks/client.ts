@@ -1,0 +1,73 @@
+import { isIP } from 'node:net';
+
+import type { Facts, Gap } from '../facts.ts';
+import { type Check, dayMs, formatDay, notChecked, problem, unseen, warning } from '../finding.ts';
+import { tokenNoticeDays } from './access.ts';
+
+const certificateNoticeDays = 30;
+const showContext = 'env-cli context show';
+const noConnection = notChecked('no-connection', 'There is no connection.', showContext);
+
+/** The SDK has one reason for all failed connections, so only its message names the step. */
+function stepOf({ reason, message, cause }: Gap): 'dns' | 'tls' | 'connection' | 'context' {
+  if (/cannot be resolved|\bDNS\b| lookup /.test(message)) return 'dns';
+  if (reason === 'CERTIFICATE_REFUSED' || / (?:TLS|certificate)\b/.test(message)) return 'tls';
+  return cause === 'refused' ? 'context' : 'connection';
+}
+
+function failuresAt({ addresses }: Facts, step: ReturnType<typeof stepOf>): string[] {
+  return addresses.value?.flatMap(({ gap }) => (gap !== undefined && stepOf(gap) === step ? [gap.message] : [])) ?? [];
+}
+
+export function isConnected({ addresses }: Facts): boolean {
+  return addresses.value?.some(({ gap }) => gap === undefined) ?? false;
+}
+
+export function* context(facts: Facts): Check {
+  const { gap, value } = facts.addresses;
+  if (gap) return yield problem('context-unusable', gap.message, showContext);
+  for (const message of new Set(failuresAt(facts, 'context'))) yield problem('context-unusable', message, showContext);
+  for (const message of failuresAt(facts, 'connection'))
+    yield (isConnected(facts) ? warning : problem)('address-unreachable', message, showContext);
+  return `${facts.context ?? 'No context'}: ${value.map(({ address }) => address).join(', ')}`;
+}
+
+export function* dns(facts: Facts): Check {
+  const { value } = facts.addresses;
+  if (value === undefined || failuresAt(facts, 'context').length > 0) return yield noConnection;
+  for (const message of failuresAt(facts, 'dns')) yield problem('dns-failed', message, showContext);
+  const hasNames = value.some(({ address }) => !address.startsWith('[') && isIP(address.split(':')[0]!) === 0);
+  return hasNames ? 'All host names of the endpoint resolve.' : 'The endpoint has no host names.';
+}
+
+export function* tls(facts: Facts): Check {
+  const failures = failuresAt(facts, 'tls');
+  for (const message of failures) yield problem('tls-failed', message, showContext);
+  if (failures.length > 0) return;
+  if (!isConnected(facts)) return yield noConnection;
+  if (!facts.hasTls && !facts.hasToken)
+    yield warning('tls-off', 'The connection is not encrypted. That suits only a trial.', 'env-cli cluster init --help');
+  return 'The connection is encrypted and verified.';
+}
+
+export function* identity({ identity: { value, gap }, hasToken, now }: Facts): Check {
+  if (gap?.cause === 'refused') return yield problem('identity-refused', gap.message, 'env-cli login');
+  if (gap) return yield unseen(gap);
+  const { principal, expireTime, grants, mode } = value;
+  if (principal === null) return 'The cluster does not identify its clients.';
+  // A login renews its short tokens by itself.
+  const end = hasToken && !principal.startsWith('service:') ? null : expireTime;
+  if (end !== null && end.getTime() - now.getTime() <= (hasToken ? tokenNoticeDays : certificateNoticeDays) * dayMs)
+    yield warning(
+      'identity-ends',
+      `Your ${hasToken ? 'token' : 'certificate'} ends on ${formatDay(end)}.`,
+      hasToken ? 'env-cli token create SERVICE' : 'env-cli certs user NAME --renew',
+    );
+  if (grants.length === 0 && (mode === 'on' || hasToken))
+    yield warning(
+      'identity-without-rights',
+      `${principal} has no rights. Ask an administrator.`,
+      'env-cli access grant SUBJECT viewer SCOPE',
+    );
+  return end === null ? principal : `${principal}, until ${formatDay(end)}`;
+}

@@ -1,0 +1,73 @@
+import { shellWord } from '@env-cli/support';
+
+import { formatCount } from '../../../output/text.ts';
+import type { Facts, Scan } from '../facts.ts';
+import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from '../finding.ts';
+
+/** The cluster silently omits what the caller cannot read. */
+function gapsOf({ readsAll }: Facts, scan: Scan<unknown>): Finding[] {
+  const gap = scan.gap ?? readsAll.gap;
+  if (gap && gap.cause !== 'denied') return [unseen(gap)];
+  return readsAll.value && !gap
+    ? []
+    : [notChecked('no-right', 'Only those that you can read were examined.', 'env-cli who-am-i')];
+}
+
+export function* mirrors(facts: Facts): Check {
+  yield* gapsOf(facts, facts.mirrors);
+  for (const mirror of facts.mirrors.items) {
+    const { name, namespace, failedCount, missingRight, abandonedCount } = mirror;
+    const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
+    const status = `env-cli mirror status ${words}`;
+    if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
+    if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
+    if (failedCount > 0)
+      yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
+    if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
+    if (abandonedCount)
+      yield problem('mirror-abandoned', `${name} no longer updates ${formatCount(abandonedCount, 'environment')}.`, status);
+    if (mirror.paused) yield warning('mirror-paused', `${name} is paused.`, `env-cli mirror resume ${words}`);
+    if (mirror.behind) yield warning('mirror-behind', `The target of ${name} can lack changes of a source or a region.`, status);
+  }
+  const pending = facts.mirrors.items.reduce((sum, { pendingCount }) => sum + pendingCount, 0);
+  return `${formatCount(facts.mirrors.items.length, 'mirror')}, ${formatCount(pending, 'environment')} pending`;
+}
+
+/** Null: the state passes by itself, or is no fault. */
+const environmentRules = {
+  frozen: [problem, 'environment-frozen'],
+  'frozen-dependent': [problem, 'dependent-frozen'],
+  violation: [warning, 'schema-violated'],
+  expired: [problem, 'value-expired'],
+  expiring: [warning, 'value-expires'],
+  old: [warning, 'value-old'],
+  pending: null,
+  'age-unknown': null,
+} as const;
+
+export function* environments(facts: Facts): Check {
+  yield* gapsOf(facts, facts.environments);
+  for (const { kind, namespace, environment, variable, problem: text } of facts.environments.items) {
+    const rule = environmentRules[kind];
+    const next = `env-cli check ${shellWord(environment)}${namespaceFlag(facts, namespace)}`;
+    if (rule) yield rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next);
+  }
+  return `None ${facts.federation.value === null ? '' : 'with its home here '}is frozen, invalid or expired.`;
+}
+
+export function* regions({ federation: { value, gap } }: Facts): Check {
+  if (gap) return yield unseen(gap);
+  if (value === null) return 'The cluster is in no federation.';
+  // It explains each alarm. Their own commands can lose writes, or belong to another region.
+  const status = 'env-cli region status';
+  for (const { kind, problem: text } of value.alarms) yield problem(`region-${kind.replace(/^region-/, '')}`, `${text}.`, status);
+  for (const { name, reached } of value.regions)
+    if (!reached && !value.alarms.some(({ kind, region }) => kind === 'region-silent' && region === name))
+      yield problem('region-silent', `${name} did not respond.`, status);
+  for (const { placement, failover } of value.placements) {
+    if (failover?.state !== 'interrupted' && failover?.state !== 'unknown') continue;
+    const message = `The automatic failover of ${placement.prefix} is ${failover.state}: ${failover.problem}.`;
+    yield (failover.state === 'unknown' ? notChecked : warning)(`failover-${failover.state}`, message, 'env-cli placement list');
+  }
+  return `${formatCount(value.regions.length, 'region')} responded. The other lines are about ${value.region}.`;
+}

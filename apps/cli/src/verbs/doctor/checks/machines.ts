@@ -1,0 +1,113 @@
+import { formatDuration } from '../../../output/progress.ts';
+import { formatAge, formatSize } from '../../../output/text.ts';
+import { formatMembers, warningsOf } from '../../cluster/member-warnings.ts';
+import type { Facts } from '../facts.ts';
+import { type Check, type Finding, formatDay, notChecked, problem, unseen, warning } from '../finding.ts';
+import { seenHealth, statusesOf } from './seen-members.ts';
+
+/** Far more than clocks with NTP differ. */
+const clockOffsetMsMax = 2_000;
+/** A member needs space for a second copy of its state, in a snapshot or a backup, and this much for its log. */
+const diskMarginBytes = 256 * 2 ** 20;
+/** A disk is low if it is below both limits. */
+const diskLow = { share: 0.1, bytes: 5 * 2 ** 30 } as const;
+const apply = 'env-cli cluster apply FOLDER';
+
+export function* clocks(facts: Facts): Check {
+  const members = yield* seenHealth(facts);
+  if (members.length === 0) return;
+  const { sentMs, receivedMs } = facts.members.value!;
+  // A slow response must not look like a wrong clock.
+  const toleranceMs = clockOffsetMsMax + receivedMs - sentMs;
+  const timesMs = [...members.map(({ time }) => time.getTime()), ...(members.length % 2 === 0 ? [sentMs] : [])];
+  const medianMs = timesMs.toSorted((a, b) => a - b)[(timesMs.length - 1) / 2]!;
+  const offsetOf = (ms: number): string =>
+    `${formatDuration(Math.abs(ms - medianMs) / 1000)} ${ms > medianMs ? 'ahead of' : 'behind'} the cluster. Turn on NTP`;
+  for (const { memberId, time } of members)
+    if (Math.abs(time.getTime() - medianMs) > toleranceMs)
+      yield problem(
+        'clock-differs',
+        `Member ${memberId} is ${offsetOf(time.getTime())} there, before any restart.`,
+        'env-cli doctor',
+      );
+  if (Math.abs(sentMs - medianMs) > toleranceMs)
+    yield warning('client-clock-differs', `This machine is ${offsetOf(sentMs)}.`, 'env-cli doctor');
+  return `No clock is off by more than about ${formatDuration(toleranceMs / 1000)}.`;
+}
+
+export function* disks(facts: Facts): Check {
+  const members = yield* seenHealth(facts);
+  for (const { memberId, storeBytes, health } of statusesOf(facts)) {
+    if (health?.disk === null)
+      yield notChecked('disk-unknown', `Member ${memberId} cannot measure its disk.`, 'env-cli cluster status');
+    if (!health?.disk) continue;
+    const { freeBytes, totalBytes } = health.disk;
+    const message = `Member ${memberId} has ${formatSize(freeBytes)} of ${formatSize(totalBytes)} free. Free space, or move it to a larger disk.`;
+    const next = `env-cli cluster replace FOLDER ${memberId} HOST --dry-run`;
+    if (freeBytes < storeBytes + diskMarginBytes) yield problem('disk-full', message, next);
+    else if (freeBytes < Math.min(diskLow.share * totalBytes, diskLow.bytes)) yield warning('disk-low', message, next);
+  }
+  if (members.length > 0)
+    return `Each member has at least ${formatSize(Math.min(...members.map(({ disk }) => disk?.freeBytes ?? 0)))} free.`;
+}
+
+/** The members judge these themselves, so that `cluster status` and the console agree. */
+function reportedBy({ members }: Facts, prefix: string): Finding[] {
+  return warningsOf(members.value?.reports ?? [])
+    .filter(({ kind }) => kind.startsWith(prefix))
+    .map(({ kind, message, command }) => (kind === 'certificate-ends' ? warning : problem)(kind, message, command));
+}
+
+export function* certificates(facts: Facts): Check {
+  const endsMs = (yield* seenHealth(facts)).flatMap((member) => member.certificates.map(({ endTime }) => endTime.getTime()));
+  yield* reportedBy(facts, 'certificate-');
+  return endsMs.length === 0 ? 'The members use none.' : `The first one ends on ${formatDay(new Date(Math.min(...endsMs)))}.`;
+}
+
+export function* keys(facts: Facts): Check {
+  const { value, gap } = facts.keys;
+  if (gap?.reason === 'NOTHING_SEALED')
+    return yield warning('secrets-plain', 'Secrets are stored without encryption.', 'env-cli cluster init --help');
+  for (const { memberId, masterKeyProblem } of yield* seenHealth(facts))
+    if (masterKeyProblem !== '')
+      yield problem('master-key-missing', `Member ${memberId} cannot start again: ${masterKeyProblem}.`, apply);
+  if (gap) return facts.members.gap ? undefined : yield unseen(gap);
+  const { masterKey, masterKeysHere, keyHolders } = value;
+  if (keyHolders.length > 0) return 'Each member names a key service that holds the master key.';
+  if (masterKeysHere.slice(0, -1).includes(masterKey) && masterKeysHere.at(-1) !== masterKey)
+    yield warning('master-key-unused', 'A newer master key is installed, but not in use.', 'env-cli cluster keys list');
+  return masterKey === '' ? 'Each member has a command for the master key.' : `Each member has the master key ${masterKey}.`;
+}
+
+export function* backups(facts: Facts): Check {
+  const voters = (yield* seenHealth(facts)).filter(({ role }) => role !== 'learner');
+  const reported = reportedBy(facts, 'backup-');
+  yield* reported;
+  // Each voter can become the leader, and then uses its own options.
+  const without = voters.filter((voter) => voter.backups.length === 0);
+  const local = voters.filter(
+    (voter) => !without.includes(voter) && !voter.backups.some(({ destination }) => destination.includes('://')),
+  );
+  if (without.length > 0)
+    yield warning('backups-off', `${formatMembers(without)}: No backups are scheduled. Set backup.url.`, apply);
+  if (local.length > 0)
+    yield warning('backups-local', `${formatMembers(local)}: Backups stay on the machine. Set backup.url.`, apply);
+  if (without.length === voters.length || reported.length > 0) return;
+  const leader = voters.find(({ role }) => role === 'leader');
+  if (leader === undefined)
+    return yield notChecked('backup-age-unknown', 'No leader reported the age of the backups.', 'env-cli cluster status');
+  const ages: string[] = [];
+  for (const { destination, newestTime, intervalMs } of leader.backups) {
+    const ageMs = leader.time.getTime() - (newestTime?.getTime() ?? 0);
+    if (newestTime === null || ageMs > 2 * intervalMs)
+      yield notChecked('backup-age-unknown', `The leader has not finished its first backup to ${destination}.`, 'env-cli doctor');
+    else if (ageMs < -intervalMs)
+      yield problem(
+        'backup-in-future',
+        `A backup in ${destination} has the date ${formatDay(newestTime)}. Move it away.`,
+        'env-cli backup FILE',
+      );
+    else ages.push(`${formatAge(newestTime, leader.time)} to ${destination}`);
+  }
+  return ages.join('; ');
+}

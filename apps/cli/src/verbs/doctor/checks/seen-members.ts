@@ -1,0 +1,34 @@
+import type { ClusterStatus, MemberHealth } from '@env-cli/client';
+
+import { formatMembers } from '../../cluster/member-warnings.ts';
+import type { Facts } from '../facts.ts';
+import { type Finding, notChecked, unseen } from '../finding.ts';
+
+/** The members that responded. The leader is first, or else the member with the newest state. */
+export function statusesOf({ members }: Facts): ClusterStatus[] {
+  return (members.value?.reports.flatMap(({ status }) => status ?? []) ?? []).toSorted(
+    (a, b) => Number(b.role === 'leader') - Number(a.role === 'leader') || b.term - a.term || b.appliedIndex - a.appliedIndex,
+  );
+}
+
+/** Returns the members that responded, and yields the others as not checked. */
+export function* seenStatuses(facts: Facts): Generator<Finding, ClusterStatus[], void> {
+  const { value, gap } = facts.members;
+  if (gap) yield unseen(gap);
+  const silent = value?.reports.filter(({ status }) => status === null).map(({ member }) => member) ?? [];
+  if (silent.length > 0) yield notChecked('member-unseen', `${formatMembers(silent)} did not respond.`, 'env-cli cluster status');
+  return statusesOf(facts);
+}
+
+/** Like {@link seenStatuses}, for facts that earlier versions do not report. */
+export function* seenHealth(facts: Facts): Generator<Finding, (MemberHealth & Pick<ClusterStatus, 'memberId' | 'role'>)[], void> {
+  const statuses = yield* seenStatuses(facts);
+  const earlier = statuses.filter(({ health }) => health === undefined);
+  if (earlier.length > 0)
+    yield notChecked(
+      'member-too-old',
+      `${formatMembers(earlier)}: Versions before 0.5.0 do not report this.`,
+      'env-cli cluster upgrade FOLDER',
+    );
+  return statuses.flatMap(({ health, memberId, role }) => (health === undefined ? [] : [{ ...health, memberId, role }]));
+}

@@ -1,0 +1,170 @@
+import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { exitCodes } from '../../errors/cli-error.ts';
+import { failureOf } from '../../errors/failure.ts';
+import { type Invocation, lazyClient } from '../../invocation.ts';
+import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
+import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
+import { requireContextFiles, type Settings } from '../../settings/settings.ts';
+import type { ClusterFacts, Facts, Gap, Scan, Seen } from './facts.ts';
+
+/** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
+const callsMsDefault = 5_000;
+const scanItemsMax = 10_000;
+
+const unasked = { items: [], gap: { cause: 'unasked', reason: '', message: 'There is no connection.' } } as const;
+const withoutConnection: ClusterFacts = {
+  identity: unasked,
+  readsAll: unasked,
+  members: unasked,
+  keys: unasked,
+  tokens: unasked,
+  mirrors: unasked,
+  environments: unasked,
+  federation: unasked,
+};
+
+/** Connects to each address, then makes all calls at the same time and with one deadline. */
+export async function collectFacts(invocation: Invocation): Promise<Facts> {
+  const { io, settings } = invocation;
+  const { context, namespace, tls } = settings;
+  const clients: Client[] = [];
+  let credentials: Credentials | null = null;
+  const open = async (endpoint: string): Promise<Client> => {
+    // Behind a load balancer, the address of the leader cannot be reached.
+    const client = await lazyClient({ ...settings, endpoint, consistency: 'strong' }, credentials, { followLeader: false });
+    clients.push(client);
+    return client;
+  };
+  try {
+    const addresses = await see(async () => {
+      requireContextFiles(settings);
+      await noteIgnoredToken(io, settings);
+      credentials = await readyCredentialsOf(io, settings);
+      const names = addressesOf(settings);
+      for (const address of names) await open(address);
+      return await Promise.all(names.map(async (address, at) => ({ address, gap: (await see(() => clients[at]!.ready())).gap })));
+    });
+    const reached = addresses.value?.filter(({ gap }) => gap === undefined).map(({ address }) => address) ?? [];
+    const hasToken = credentials !== null;
+    const cluster =
+      reached.length === 0 ? withoutConnection : await askCluster(await open(reached.join(',')), invocation, hasToken);
+    return {
+      ...cluster,
+      now: io.now(),
+      context,
+      namespace,
+      hasTls: tls !== null,
+      hasToken,
+      addresses,
+      connectionFlags: connectionFlagsOf(settings),
+    };
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+function connectionFlagsOf({ origins }: Settings): string {
+  return (['context', 'endpoint', ...fileOptionNames] as const)
+    .filter((option) => origins[option].from.startsWith('flag '))
+    .map((option) => ` ${longFlagOf(option)} ${shellWord(origins[option].value)}`)
+    .join('');
+}
+
+function addressesOf({ endpoint }: Settings): string[] {
+  return [...new Set(endpoint.split(',').map((address) => address.trim()))].filter((address) => address !== '');
+}
+
+async function askCluster(client: Client, { io, settings }: Invocation, hasToken: boolean): Promise<ClusterFacts> {
+  const timeoutMs = settings.origins.timeout.from === 'default' ? callsMsDefault : settings.timeoutMs;
+  // `timeoutMs` alone would begin again with each page.
+  const call = { timeoutMs, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) };
+  const namespaces = scan(client.environments.namespaces(call));
+  const inNamespaces = async <T>(itemsOf: (namespace: string) => AsyncIterable<T>): Promise<Scan<T>> => {
+    const listed = await namespaces;
+    const items: T[] = [];
+    let { gap } = listed;
+    for (const namespace of new Set([settings.namespace, ...listed.items])) {
+      const part = await scan(itemsOf(namespace), items);
+      gap = part.gap ?? gap;
+      if (part.gap !== undefined && part.gap.cause !== 'denied') break;
+    }
+    // The cluster has responded, so it has more data than the time allows.
+    const isCut = listed.gap === undefined && gap?.reason === 'DEADLINE_EXCEEDED';
+    return { items, gap: isCut ? { cause: 'limit', reason: '', message: 'The time was too short to see all.' } : gap };
+  };
+  const pending = [
+    see(() => client.access.whoAmI(call)),
+    see(async () => {
+      const { allowed, mode } = await client.access.canI('read', { ...call, namespace: '*' });
+      return allowed || (mode !== 'on' && !hasToken);
+    }),
+    see(async () => {
+      const sentMs = io.now().getTime();
+      return { reports: (await client.cluster.statusOfAll(call)).members, sentMs, receivedMs: io.now().getTime() };
+    }),
+    see(() => client.cluster.keys(call)),
+    scan(client.identities.tokens('', { ...call, namespace: '*' })).then(async (all) =>
+      all.gap?.cause === 'denied' ? { ...(await scan(client.identities.tokens('', call))), gap: all.gap } : all,
+    ),
+    inNamespaces(async function* mirrorsOf(namespace) {
+      for (const mirror of (await client.mirrors.list({ ...call, namespace })).mirrors)
+        yield { ...mirror, retryError: await retryErrorOf(client, mirror, call) };
+    }),
+    inNamespaces(async function* findingsOf(namespace) {
+      for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
+    }),
+    see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
+  ] as const;
+  const [identity, readsAll, members, keys, tokens, mirrors, environments, federation] = await Promise.all(pending);
+  return { identity, readsAll, members, keys, tokens, mirrors, environments, federation };
+}
+
+/** Deliveries to a target that is down stay pending, and do not count as failed. */
+async function retryErrorOf(
+  client: Client,
+  { name, namespace, pendingCount, paused }: Mirror,
+  call: CallOptions,
+): Promise<string> {
+  if (pendingCount === 0 || paused) return '';
+  const states = ['source-error', 'target-error', 'internal-error', 'unsynced', 'blocked-by-policy'] as const;
+  for await (const { error, attempts, nextAttemptTime } of client.mirrors.status(name, { ...call, namespace, states }))
+    if (error !== '' && (attempts > 0 || nextAttemptTime !== null)) return error;
+  return '';
+}
+
+async function see<T>(work: () => Promise<T>): Promise<Seen<T>> {
+  try {
+    return { value: await work() };
+  } catch (error) {
+    return { gap: gapOf(error) };
+  }
+}
+
+/** Appends to `items`, which stay valid after a failure. */
+async function scan<T>(source: AsyncIterable<T>, items: T[] = []): Promise<Scan<T>> {
+  try {
+    for await (const item of source) {
+      if (items.length === scanItemsMax)
+        return { items, gap: { cause: 'limit', reason: '', message: `Only the first ${scanItemsMax} results were read.` } };
+      items.push(item);
+    }
+    return { items };
+  } catch (error) {
+    return { items, gap: gapOf(error) };
+  }
+}
+
+/** Throws the error again if it is a bug. */
+function gapOf(error: unknown): Gap {
+  const { message, exitCode } = failureOf(error, {}, new Date());
+  if (!(error instanceof EnvCliError)) return { cause: 'refused', reason: '', message };
+  const { reason, details } = error;
+  if (reason === 'ACCESS_DENIED')
+    return { cause: 'denied', reason, message: `This needs the right "${details.metadata['verb']}" for the whole cluster.` };
+  if (reason === 'CANCELLED' || reason === 'DEADLINE_EXCEEDED')
+    return { cause: 'unavailable', reason: 'DEADLINE_EXCEEDED', message: 'The cluster did not respond in time.' };
+  const cause = exitCode === exitCodes.unavailable ? 'unavailable' : 'refused';
+  return { cause, reason, message: error.message.replace(/^cannot connect to any member: /, '') };
+}

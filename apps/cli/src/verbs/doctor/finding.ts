@@ -1,0 +1,51 @@
+import { shellWord } from '@env-cli/support';
+
+import type { Facts, Gap } from './facts.ts';
+
+export interface Finding {
+  /** Scripts and `--ignore` depend on it. docs/doctor.md lists all. */
+  readonly id: string;
+  readonly state: 'problem' | 'warning' | 'not-checked' | 'ignored';
+  readonly message: string;
+  /** One command. Words in capitals are placeholders. */
+  readonly next: string;
+}
+
+/** Yields the findings of one subject. The returned summary is shown only if there are none. */
+export type Check = Generator<Finding, string | void, void>;
+
+export const dayMs = 86_400_000;
+
+export function problem(id: string, message: string, next: string): Finding {
+  return { id, state: 'problem', message, next };
+}
+
+export function warning(id: string, message: string, next: string): Finding {
+  return { id, state: 'warning', message, next };
+}
+
+export function notChecked(id: string, message: string, next: string): Finding {
+  return { id, state: 'not-checked', message, next };
+}
+
+const gapSteps = {
+  denied: ['no-right', 'env-cli who-am-i'],
+  limit: ['scan-incomplete', 'env-cli doctor --timeout 2m'],
+  unasked: ['no-connection', 'env-cli context show'],
+  unavailable: ['no-response', 'env-cli doctor --timeout 30s'],
+  refused: ['call-refused', 'env-cli cluster status'],
+} as const;
+
+export function unseen({ cause, message }: Gap): Finding {
+  const [id, next] = gapSteps[cause];
+  return notChecked(id, message, next);
+}
+
+/** The end of a command for an object in `namespace`. */
+export function namespaceFlag(facts: Facts, namespace: string): string {
+  return namespace === 'default' && facts.namespace === 'default' ? '' : ` --namespace ${shellWord(namespace)}`;
+}
+
+export function formatDay(time: Date): string {
+  return time.toISOString().slice(0, 10);
+}

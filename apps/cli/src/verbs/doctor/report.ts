@@ -1,0 +1,85 @@
+import { exitCodes } from '../../errors/cli-error.ts';
+import { access, tokens } from './checks/access.ts';
+import { context, dns, identity, isConnected, tls } from './checks/client.ts';
+import { alarms, members, quorum, quota, versions } from './checks/cluster.ts';
+import { environments, mirrors, regions } from './checks/data.ts';
+import { backups, certificates, clocks, disks, keys } from './checks/machines.ts';
+import type { Facts } from './facts.ts';
+import type { Check, Finding } from './finding.ts';
+
+/** By their ids, in the order of the output. To add a subject, add its facts and one function. */
+const checks: Readonly<Record<string, (facts: Facts) => Check>> = {
+  context,
+  dns,
+  tls,
+  identity,
+  quorum,
+  members,
+  versions,
+  clocks,
+  disks,
+  quota,
+  alarms,
+  certificates,
+  keys,
+  backups,
+  access,
+  tokens,
+  mirrors,
+  environments,
+  regions,
+};
+
+const worstFirst = ['problem', 'warning', 'not-checked', 'ignored'] as const;
+
+export interface DoctorFlags {
+  readonly ignore?: readonly string[];
+  readonly strict?: boolean;
+}
+
+export type State = Finding['state'] | 'ok';
+
+interface CheckResult {
+  readonly id: string;
+  readonly state: State;
+  /** Null unless the state is `ok`. */
+  readonly summary: string | null;
+  /** The worst is first. */
+  readonly findings: readonly Finding[];
+}
+
+/** The output of `-o json`. */
+export interface Report {
+  readonly state: State;
+  readonly exitCode: number;
+  readonly checks: readonly CheckResult[];
+}
+
+export function reportOf(facts: Facts, { ignore = [], strict = false }: DoctorFlags): Report {
+  const results = Object.entries(checks).map(([id, check]): CheckResult => {
+    const findings: Finding[] = [];
+    const steps = check(facts);
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) {
+      const { id: findingId, state, next } = step.value;
+      // These commands need no connection, or take it from their folder.
+      const flags = / (?:FOLDER|--help|certs)\b/.test(next) ? '' : facts.connectionFlags;
+      findings.push({ ...step.value, state: ignore.includes(findingId) ? 'ignored' : state, next: next + flags });
+    }
+    findings.sort((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state));
+    return { id, state: findings[0]?.state ?? 'ok', summary: findings.length === 0 ? (step.value ?? '') : null, findings };
+  });
+  const counted = results.flatMap(({ findings }) => findings).filter(({ state }) => state !== 'ignored');
+  return {
+    state: worstFirst.find((state) => counted.some((finding) => finding.state === state)) ?? 'ok',
+    exitCode: isConnected(facts) ? exitCodeOf(counted, strict) : exitCodes.unavailable,
+    checks: results,
+  };
+}
+
+function exitCodeOf(findings: readonly Finding[], strict: boolean): number {
+  if (findings.some(({ id }) => id === 'no-leader')) return exitCodes.noLeader;
+  if (findings.some(({ id, state }) => state !== 'not-checked' || id === 'call-refused')) return exitCodes.refused;
+  if (findings.some(({ id }) => id === 'no-response')) return exitCodes.unavailable;
+  return strict && findings.length > 0 ? exitCodes.refused : exitCodes.ok;
+}

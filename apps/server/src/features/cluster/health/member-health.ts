@@ -1,0 +1,83 @@
+import { statfsSync } from 'node:fs';
+
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
+import type { MemberHealthSchema } from '@env-cli/wire';
+import { Inject, Injectable } from '@nestjs/common';
+
+import { OPTIONS, type OptionValues } from '../../../base/options/table.ts';
+import { certificatesIn, firstEndMsOf } from '../../../base/tls/certificate-chain.ts';
+import { TLS, type TlsIdentity } from '../../../base/tls/tls-identity.ts';
+import { REGION_TRANSPORT, type RegionTransport } from '../../../calls/regions/region.ts';
+import type { Keyring } from '../../../calls/secrets/keyring.ts';
+import { KEYRING } from '../../../calls/secrets/open-secrets.ts';
+import { BackupSchedules } from '../backup/backup-schedules.ts';
+import { backupWarnings, type CertificateEnd, certificateWarnings } from './warnings.ts';
+
+/** Collects the part of the status that is not in the replicated state. */
+@Injectable()
+export class MemberHealth {
+  /** A file can contain hundreds of CAs, so each is parsed once. */
+  readonly #endsMs = new WeakMap<Buffer, number>();
+
+  constructor(
+    @Inject(OPTIONS) private readonly options: OptionValues,
+    @Inject(TLS) private readonly tls: TlsIdentity | null,
+    @Inject(REGION_TRANSPORT) private readonly region: RegionTransport | null,
+    @Inject(KEYRING) private readonly keyring: Keyring | null,
+    @Inject(BackupSchedules) private readonly schedules: BackupSchedules,
+  ) {}
+
+  report(): MessageInitShape<typeof MemberHealthSchema> {
+    const nowMs = Date.now();
+    const schedules = this.schedules.states();
+    const certificates = [
+      ...this.#endOf('member', this.tls?.material.cert),
+      ...this.#endOf('ca', this.tls?.material.ca),
+      ...this.#endOf('client-ca', this.tls?.clientCa),
+      ...this.#endOf('region', this.region?.certificates?.cert),
+      ...this.#endOf('region-ca', this.region?.certificates?.ca),
+    ];
+    return {
+      time: timestampFromMs(nowMs),
+      ...diskOf(this.options['server.data_dir']),
+      certificates: certificates.map(({ use, endMs }) => ({ use, endTime: timestampFromMs(endMs) })),
+      backups: schedules.map(({ destination, intervalMs, newestMs, problem, leadingSinceMs }) => ({
+        destination,
+        interval: durationFromMs(intervalMs),
+        ...(leadingSinceMs !== null && { problem, ...(newestMs ? { newestTime: timestampFromMs(newestMs) } : {}) }),
+      })),
+      masterKeyProblem: this.keyring === null ? '' : masterKeyProblemOf(this.keyring),
+      warnings: [
+        ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs)),
+        ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),
+      ],
+    };
+  }
+
+  #endOf(use: CertificateEnd['use'], pem: Buffer | undefined): CertificateEnd[] {
+    if (pem === undefined) return [];
+    const endMs = this.#endsMs.get(pem) ?? firstEndMsOf(certificatesIn(pem));
+    this.#endsMs.set(pem, endMs);
+    return Number.isFinite(endMs) ? [{ use, endMs }] : [];
+  }
+}
+
+function diskOf(folder: string): { readonly diskFreeBytes: bigint; readonly diskBytes: bigint } {
+  try {
+    const { bavail, blocks, bsize } = statfsSync(folder);
+    // Some network file systems report 8 EiB, which exceeds int64.
+    const bytesOf = (count: number): bigint => BigInt(Math.min(count * bsize, Number.MAX_SAFE_INTEGER));
+    return { diskFreeBytes: bytesOf(bavail), diskBytes: bytesOf(blocks) };
+  } catch {
+    // The status must also work with a failing disk.
+    return { diskFreeBytes: 0n, diskBytes: 0n };
+  }
+}
+
+function masterKeyProblemOf(keyring: Keyring): string {
+  const { masterKey, masterKeysHere, masterKeyProblem, holders, servicesHere } = keyring.status();
+  if (masterKeysHere.includes(masterKey) || holders.some((holder) => servicesHere.includes(holder))) return '';
+  if (holders.length > 0) return 'its options name no key service that holds the master key';
+  return masterKeyProblem || `its key file lacks the master key ${masterKey}`;
+}

@@ -1,0 +1,40 @@
+import { expect, test } from '@jest/globals';
+
+import { backupWarnings, certificateWarnings } from './warnings.ts';
+
+const dayMs = 86_400_000;
+const nowMs = Date.parse('2027-03-10T00:00:00Z');
+const ago = (days: number): number => nowMs - days * dayMs;
+
+test.each([
+  [30.1, []],
+  [30, ['The region certificate ends on 2027-04-09.']],
+  [-1, ['The region certificate ended on 2027-03-09.']],
+])('a certificate that ends in %d days gives the warnings %j', (days, expected) => {
+  expect(certificateWarnings({ use: 'region', endMs: ago(-days) }, nowMs).map(({ description }) => description)).toEqual(
+    expected,
+  );
+});
+
+test.each([
+  ['a recent backup', { newestMs: ago(1.9) }, []],
+  ['an old backup', {}, ['backup-overdue']],
+  ['no backup', { newestMs: 0 }, ['backup-overdue']],
+  ['a listing that never ends', { newestMs: null }, ['backup-overdue']],
+  ['a listing that fails', { newestMs: null, problem: 'denied' }, ['backup-failed']],
+  ['a failure after a recent backup', { newestMs: ago(1), problem: 'denied' }, ['backup-failed']],
+  ['the stale facts of a follower', { leadingSinceMs: null, problem: 'denied' }, []],
+  ['an old backup in the directory of a new leader', { leadingSinceMs: nowMs }, []],
+  ['an old backup in the bucket of a new leader', { leadingSinceMs: nowMs, destination: 's3://b' }, ['backup-overdue']],
+  ['the empty bucket of a new cluster', { leadingSinceMs: nowMs, destination: 's3://b', newestMs: 0 }, []],
+])('the warnings of a daily schedule fit %s', (_title, facts, expected) => {
+  const schedule = {
+    destination: '/backups',
+    intervalMs: dayMs,
+    newestMs: ago(2.1),
+    problem: '',
+    leadingSinceMs: ago(0.1),
+    ...facts,
+  };
+  expect(backupWarnings(schedule, nowMs).map(({ kind }) => kind)).toEqual(expected);
+});

@@ -1,0 +1,65 @@
+import { shellWord } from '@env-cli/support';
+
+import type { BackupSchedules } from '../backup/backup-schedules.ts';
+
+/** Never an alarm: an alarm stops the rolling restart that installs the repair. */
+interface Warning {
+  readonly kind: 'certificate-ends' | 'certificate-ended' | 'backup-overdue' | 'backup-failed';
+  readonly description: string;
+  readonly command: string;
+}
+
+export interface CertificateEnd {
+  readonly use: keyof typeof certificateUses;
+  readonly endMs: number;
+}
+
+type Schedule = ReturnType<BackupSchedules['states']>[number];
+
+const certificateNoticeMs = 30 * 86_400_000;
+/** As in the alert EnvCliBackupOld. */
+const overdueIntervals = 2;
+/** The time that a new leader gets for its first backup. */
+const firstBackupMsMax = 3_600_000;
+
+const certificateUses = {
+  member: ['The member certificate', 'env-cli cluster renew FOLDER'],
+  ca: ['A trusted CA', 'env-cli cluster renew FOLDER --new-ca'],
+  'client-ca': ['A CA of clients', 'env-cli cluster apply FOLDER'],
+  region: ['The region certificate', 'env-cli cluster renew FOLDER'],
+  'region-ca': ['A CA of the regions', 'env-cli certs region --help'],
+} as const;
+
+export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: number): Warning[] {
+  if (endMs - nowMs > certificateNoticeMs) return [];
+  const [name, command] = certificateUses[use];
+  const verb = endMs < nowMs ? 'ended' : 'ends';
+  const step = use === 'client-ca' ? ' Replace its file.' : '';
+  return [{ kind: `certificate-${verb}`, description: `${name} ${verb} on ${timeOf(endMs).slice(0, 10)}.${step}`, command }];
+}
+
+export function backupWarnings(schedule: Schedule, nowMs: number): Warning[] {
+  const { destination, intervalMs, newestMs, problem, leadingSinceMs } = schedule;
+  if (leadingSinceMs === null) return [];
+  const isShared = destination.includes('://');
+  const overdueMs = overdueIntervals * intervalMs;
+  // The directory of a new leader lacks the backups of the earlier leader.
+  const isAgeKnown = (isShared && Boolean(newestMs)) || nowMs - leadingSinceMs > Math.min(overdueMs, firstBackupMsMax);
+  const isOverdue = isAgeKnown && newestMs !== null && nowMs - newestMs > overdueMs;
+  // A listing that fails says nothing about the age. One that never ends is a schedule that hangs.
+  const isStuck = isAgeKnown && newestMs === null && problem === '';
+  const command = isShared ? `env-cli backup list ${shellWord(destination)}` : 'env-cli backup FILE';
+  const cause = `${problem.replace(/\.$/, '')}.`;
+  if (isOverdue || isStuck) {
+    const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
+    const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${cause}`}`;
+    return [{ kind: 'backup-overdue', description, command }];
+  }
+  return problem === ''
+    ? []
+    : [{ kind: 'backup-failed', description: `The last backup to ${destination} failed: ${cause}`, command }];
+}
+
+function timeOf(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')}Z`;
+}

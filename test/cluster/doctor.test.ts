@@ -1,0 +1,88 @@
+import { randomBytes } from 'node:crypto';
+import { globSync, readFileSync } from 'node:fs';
+
+import { correctionsLevel } from '@env-cli/environments';
+import { Regions } from '@env-cli/wire';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { MemberHealth } from '../../apps/server/src/features/cluster/health/member-health.ts';
+import { FakeMember } from '../../apps/server/src/testing/fake-member.ts';
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { locatedVoters } from '../../apps/server/src/testing/located-voters.ts';
+import { TestRegions } from '../../apps/server/src/testing/test-regions.ts';
+import { examine, parseProposal } from './examine.ts';
+
+jest.setTimeout(60_000);
+
+let sites = 'a b c';
+let regions: TestRegions;
+let env: Record<string, string>;
+
+beforeAll(async () => {
+  const member = FakeMember.alone({}, correctionsLevel, new Uint8Array(randomBytes(16)));
+  const view = member.view.bind(member);
+  member.view = () => ({ ...view(), members: locatedVoters(sites) });
+  regions = await TestRegions.federated(['eu', 'us'], (name) => (name === 'eu' ? { member } : {}));
+  env = { ENV_CLI_ENDPOINT: regions.get('us').server.address, ENV_CLI_TIMEOUT: '30s' };
+});
+afterAll(() => regions.close());
+
+test('each command that doctor can propose parses, and the manual lists each finding', () => {
+  const files = globSync([
+    'apps/cli/src/verbs/doctor/{finding,checks/*}.ts',
+    'apps/server/src/features/cluster/health/warnings.ts',
+  ]);
+  const source = files.map((file) => readFileSync(file, 'utf8')).join('');
+  const commands = new Set(source.match(/(?<=['`])env-cli [^'`]+/g));
+  const ids = source.match(/(?<=(?:problem|warning|notChecked)(?:\)?\(|, )\s*')[a-z-]+/g)!;
+  expect(Math.min(commands.size, ids.length)).toBeGreaterThan(25);
+  for (const command of commands)
+    parseProposal(command.replace('${shellWord(destination)}', 's3://bucket').replaceAll(/\$\{[^}]+\}/g, '1'));
+  const manual = readFileSync('docs/doctor.md', 'utf8');
+  expect(ids.filter((id) => !manual.includes(`\`${id}\``))).toEqual([]);
+});
+
+test('doctor warns about the settings of a trial, and passes once they are accepted', async () => {
+  const { exitCode, found, findings } = await examine(env);
+  expect([exitCode, found]).toMatchObject([1, { tls: 'tls-off', backups: 'backups-off', access: 'access-off' }]);
+  expect(await examine(env, '--ignore', findings.map(({ id }) => id).join(','))).toMatchObject({ exitCode: 0, found });
+});
+
+test('doctor calls nothing ok that needs a connection that it lacks', async () => {
+  const at = (endpoint: string, ...flags: string[]) => examine({}, '--endpoint', endpoint, '--timeout', '500ms', ...flags);
+  const closed = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const refused = await at(closed);
+  expect(refused).toMatchObject({ exitCode: 5, ok: ['dns'], found: { context: 'address-unreachable' } });
+  expect(refused.findings[0]!.next).toBe(`env-cli context show --endpoint ${closed}`);
+  // The label is too long for a query, so none leaves this machine.
+  expect(await at(`${'a'.repeat(64)}.invalid:1`)).toMatchObject({ exitCode: 5, ok: ['context'], found: { dns: 'dns-failed' } });
+  expect(await at(closed, '--ca', 'missing.pem')).toMatchObject({ exitCode: 5, ok: [], found: { context: 'context-unusable' } });
+});
+
+test.each([
+  [100n, 100_000n, 'disk-full'],
+  [4_000n, 100_000n, 'disk-low'],
+  [4_000n, 8_000n, undefined],
+  [50_000n, 1_000_000n, undefined],
+  [0n, 0n, 'disk-unknown'],
+])('a disk with %i of %i MiB free gives the finding %s', async (free, total, id) => {
+  const health = regions.get('us').server.modules.get(MemberHealth);
+  const report = { ...health.report(), diskFreeBytes: free << 20n, diskBytes: total << 20n };
+  jest.spyOn(health, 'report').mockReturnValueOnce(report);
+  expect((await examine(env)).found['disks']).toBe(id);
+});
+
+test('doctor blames this machine if only its clock differs', async () => {
+  const { stdout } = await run(['doctor'], { env, now: () => new Date(Date.now() + 600_000) });
+  expect(stdout).toMatch(/^warning +clocks +This machine is 10 min ahead of the cluster/m);
+});
+
+test('doctor reports an automatic failover that is interrupted or has ended', async () => {
+  await regions.get('eu').client.call(Regions, 'setPlacement', { prefix: 'shop/', home: 'eu', failover: 'automatic' });
+  expect((await examine(env)).ok).toContain('regions');
+  sites = 'a b -c';
+  expect((await examine(env)).found['regions']).toBe('failover-interrupted');
+  sites = 'a a b';
+  expect((await examine(env)).found['regions']).toBe('region-failover-ended');
+});
