@@ -29,7 +29,7 @@ const client: Omit<ClientMetadata, 'client_id'> = {
 };
 
 /**
- * The package `oidc-provider` on loopback, with one person who agrees to everything.
+ * The package `oidc-provider` on this machine, with one person who agrees to everything.
  *
  * By its defaults, it requires PKCE, ignores `offline_access` without a prompt for consent, replaces the refresh token of a public client
  * at each use, and ends the login if a spent one returns. As at Dex, ID tokens last a day and contain the claims of their scopes.
@@ -50,9 +50,13 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
   #grantId = '';
 
   /** The clients are `env-cli`, and `desktop` with the secret `public`. A console has `console`, and `web` with a secret. */
-  static async start({ caFile, certFile, keyFile }: ServerFiles, consoleOrigin = 'https://127.0.0.1'): Promise<OidcIssuer> {
+  static async start(
+    { caFile, certFile, keyFile }: ServerFiles,
+    consoleOrigin = 'https://127.0.0.1',
+    host = '127.0.0.1',
+  ): Promise<OidcIssuer> {
     const server = createServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
+    await once(server.listen(0, host), 'listening');
     return new OidcIssuer(server, readFileSync(caFile), consoleOrigin);
   }
 
@@ -60,7 +64,8 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
     super();
     this.#server = server;
     this.#ca = ca;
-    this.url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { address, port } = server.address() as AddressInfo;
+    this.url = `https://${address}:${port}`;
     const web = { ...client, application_type: 'web' as const, redirect_uris: [`${consoleOrigin}/ui/callback`] };
     this.#provider = new Provider(this.url, {
       clients: [
@@ -122,7 +127,8 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
   }
 
   async #open(url: URL, cookies: Map<string, string>, form?: URLSearchParams, redirects = 0): Promise<string> {
-    if (url.hostname !== '127.0.0.1' || redirects > redirectsMax) throw new Error(`the browser does not open ${url.origin}`);
+    if (!['127.0.0.1', new URL(this.url).hostname].includes(url.hostname) || redirects > redirectsMax)
+      throw new Error(`the browser does not open ${url.origin}`);
     this.lastPage = url;
     const headers = { cookie: [...cookies.values()].join('; '), 'content-type': 'application/x-www-form-urlencoded' };
     const options = { method: form === undefined ? 'GET' : 'POST', headers, ca: this.#ca, agent: false };

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 
 import { usualFormOf } from '@env-cli/certificates';
+import { parseStoreUrl, storeUrlForms } from '@env-cli/provider-registry';
 
 import { usageError } from '../../../errors/cli-error.ts';
 import { oneLine } from '../../../output/text.ts';
@@ -32,8 +33,6 @@ export interface ClusterPlan extends Required<LocationFlags> {
 
 const ports = { region: 7361, api: 7371, peer: 7381, http: 7391 } as const;
 const machineCounts = [1, 3, 5, 7];
-/** Where systemd puts the credentials of the unit. */
-const credentials = '/run/credentials/env-cli-server.service';
 
 /** Throws a usage error for invalid flags. */
 export function planOf(flags: InitFlags): ClusterPlan {
@@ -44,6 +43,8 @@ export function planOf(flags: InitFlags): ClusterPlan {
   if (!machineCounts.includes(hosts.length))
     throw usageError(`--machines names ${hosts.length} machines. Name 3, 5 or 7, or 1 for a cluster that survives no failure`);
   if (!isUserName(admin)) throw usageError(`invalid --admin '${oneLine(admin)}'. ${userNameRule}`);
+  if (backupUrl !== undefined && parseStoreUrl(backupUrl) === null)
+    throw usageError(`invalid --backup-url. Write ${storeUrlForms}`);
   return {
     clusterId: randomBytes(16).toString('hex'),
     hosts,
@@ -139,10 +140,17 @@ function regionTable({ name, principals }: RegionPlan, boundHost: string): strin
 [distributed]
 region = "${name}"
 region_listen = "${addressOf(boundHost, 'region')}"
-region_ca_file = "${credentials}/federation-ca.pem"
-region_cert_file = "${credentials}/region.pem"
-region_key_file = "${credentials}/region-key.pem"
 # The callers whose calls another region can forward to this one, as REGION=NAME.
 region_principals = ${listOf(principals)}
 `;
+}
+
+/** Adds the files of a region to the systemd unit. An upgrade keeps these lines, like other edits. */
+export function unitOf({ region }: ClusterPlan, unit: string): string {
+  if (region === null) return unit;
+  const lines = Object.entries({ CA: 'federation-ca.pem', CERT: 'region.pem', KEY: 'region-key.pem' }).flatMap(([kind, file]) => [
+    `LoadCredential=${file}:/etc/env-cli/${file}`,
+    `Environment=ENV_CLI_DISTRIBUTED_REGION_${kind}_FILE=%d/${file}`,
+  ]);
+  return unit.replace(/^Restart=/m, `${lines.join('\n')}\n$&`);
 }

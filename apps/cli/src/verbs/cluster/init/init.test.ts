@@ -52,6 +52,7 @@ test('each member gets its own location, and the region and the backup URL of th
     `eu --machines a,fd00::2,c ${locations} --region eu --region-principals us=a"*,ap=* --backup-url s3://backups/eu`,
   );
   expect(stderr).toContain('the cluster stops if it loses fra.');
+  expect(read('prod/member-2/env-cli-server.service')).toContain('REGION_KEY_FILE=%d/region-key.pem\n');
   expect(Object.fromEntries(parseConfiguration(read('prod/member-2/member.toml'), '').options)).toMatchObject({
     'location.region': 'ams',
     'location.zone': 'b',
@@ -112,6 +113,7 @@ test.each([
     `prod --machines a --region eu --region-principals ${entry}`,
     'invalid entry',
   ]),
+  ['prod --machines a --backup-url s3://key:secret@backups', 'invalid --backup-url. Write'],
   ['../prod --machines a', 'not a valid context name'],
 ])('cluster init %s writes nothing', async (line, message) => {
   expect(await init(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });

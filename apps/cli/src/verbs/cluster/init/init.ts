@@ -11,7 +11,15 @@ import { printMessage } from '../../../output/io.ts';
 import { addContext, overridingVariables, requireFreeContextName } from '../../../settings/new-context.ts';
 import { CertificateFolder } from '../../program/certificate-folder.ts';
 import type { FolderEdits } from '../machines/cluster-folder.ts';
-import { addressOf, certifiedHostsOf, type ClusterPlan, configurationOf, type InitFlags, planOf } from './cluster-plan.ts';
+import {
+  addressOf,
+  certifiedHostsOf,
+  type ClusterPlan,
+  configurationOf,
+  type InitFlags,
+  planOf,
+  unitOf,
+} from './cluster-plan.ts';
 import { neededSite } from './locations.ts';
 import { memberEdits } from './member-folder.ts';
 import { OwnPackage } from './own-package.ts';
@@ -131,16 +139,12 @@ function regionFiles(folder: string, { name, federation, authority, credential }
   };
 }
 
-function sharedFiles(
-  { clusterId }: ClusterPlan,
-  { authority, masterKey, region }: ClusterKeys,
-  own: OwnPackage,
-): Record<string, string> {
+function sharedFiles(plan: ClusterPlan, { authority, masterKey, region }: ClusterKeys, own: OwnPackage): Record<string, string> {
   return {
     'ca.pem': authority.certificate,
     'master.key': masterKey,
-    'new-cluster': `${clusterId}\n`,
-    'env-cli-server.service': own.read('deploy/env-cli-server.service'),
+    'new-cluster': `${plan.clusterId}\n`,
+    'env-cli-server.service': unitOf(plan, own.read('deploy/env-cli-server.service')),
     install: own.read('deploy/machine/install'),
     ...(region && {
       'federation-ca.pem': region.authority.certificate,

@@ -83,10 +83,10 @@ async function join(job: JoiningJob, other: Client, otherName: string): Promise<
     const command = ['env-cli region add', ...[name, ...addresses].map(shellWord)].join(' ');
     await printMessage(io, `The region ${name} was removed, and does not join again. To add it, run in ${otherName}: ${command}`);
   } else {
-    await job.step(`Adding the region ${name} to the federation of ${otherName}`);
+    await job.step(`Adding the region ${name} to the federation of ${otherName}.`);
     for (const line of pendingHomeLines(name, await other.regions.add(name, addresses))) await printMessage(io, line);
   }
-  await job.step(`Deleting ${folder.pathOf(joinFile)}`);
+  await job.step(`Deleting ${folder.pathOf(joinFile)}.`);
   folder.write({ [joinFile]: null });
 }
 
