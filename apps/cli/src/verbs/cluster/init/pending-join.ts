@@ -1,4 +1,5 @@
 import { relative, resolve, sep } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 
 import type { Client } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
@@ -29,6 +30,9 @@ interface PendingJoin {
 
 /** Names the folder of the other region, until this one has joined. The path is relative, so that both folders can move together. */
 const joinFile = 'join-federation';
+/** A region that was removed during a cut learns of this at its next connection. The time covers several attempts. */
+const removalMsMax = 20_000;
+const pollMs = 200;
 
 /** The edit after which `cluster apply` adds the region in `path` to the federation of `other`. */
 export function joinEdit(path: string, other: ClusterFolder): FolderEdits {
@@ -79,7 +83,7 @@ async function join(job: JoiningJob, other: Client, otherName: string): Promise<
   const name = regionIn(folder);
   const addresses = regionAddressesOf(folder);
   // The file outlives a join if the command is killed, and in older copies of the folder.
-  if (await wasRemoved(await job.client())) {
+  if (await wasRemoved(await job.client(), other)) {
     const command = ['env-cli region add', ...[name, ...addresses].map(shellWord)].join(' ');
     await printMessage(io, `The region ${name} was removed, and does not join again. To add it, run in ${otherName}: ${command}`);
   } else {
@@ -90,10 +94,14 @@ async function join(job: JoiningJob, other: Client, otherName: string): Promise<
   folder.write({ [joinFile]: null });
 }
 
-async function wasRemoved({ regions }: Client): Promise<boolean> {
-  if ((await regions.list()).region === '') return false;
-  // The status asks the other regions, so it also shows a removal during a cut.
-  return (await regions.status()).alarms.some(({ kind }) => kind === 'removed');
+async function wasRemoved(own: Client, other: Client): Promise<boolean> {
+  const { region } = await own.regions.list();
+  if (region === '' || (await other.regions.list()).regions.some(({ name }) => name === region)) return false;
+  // Only this side knows of the join: the region was removed, or the join was interrupted between the two sides.
+  for (const endMs = performance.now() + removalMsMax; performance.now() < endMs; await setTimeout(pollMs)) {
+    if ((await own.regions.status()).alarms.some(({ kind }) => kind === 'removed')) return true;
+  }
+  return false;
 }
 
 /** The addresses that the members advertise to other regions. */
