@@ -19,6 +19,8 @@ const patterns = {
     'test/agent/{agent,edge-page}',
     'test/backup/disk-space',
     'test/client/{guide,history-retention,live,package,real-cluster}',
+    'test/cluster/doctor-members',
+    'test/console/warnings',
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
     'test/regions/hashing',
@@ -33,6 +35,7 @@ const patterns = {
     'libs/providers/kubernetes/src/rollouts',
     'test/agent/{export-readers,lambda-emulator,sidecar}',
     'test/audit/{cloud-logs,collector}',
+    'test/backup/store-programs',
     'test/clients/{go,grpcurl,python,unary-ways}',
     'test/deploy/{cloud-member,container,git-url,mesh-proxies,release}',
     'test/gitops/{apply,controllers,sealed}',
@@ -54,6 +57,7 @@ const patterns = {
     'libs/identity/src/kubernetes-tokens',
     'libs/providers/{aws,azure,docker,google,hashicorp,kubernetes}/**',
     'test/{clients,deploy,gitops,kubernetes,metrics,mirrors,observability,platforms,support,windows}/**',
+    'test/backup/object-stores',
     'test/http/oldest-node',
     'test/readme/package',
     'test/sdks/*',
@@ -85,11 +89,17 @@ const patterns = {
     'libs/providers/file/src/disk',
     'test/{access,agent,audit,backup,bench,client,compat,connections,console,crash,faults,http,import,regions,secrets,tls}/**',
   ],
-  quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository}/*'],
+  quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository,year}/*'],
 } as const;
 
 /** CI runs a part of these suites. The tier `long` runs them again, with all their tests. */
-const alsoLong = ['test/compat/mirrored-files', 'test/compat/upgrade', 'test/regions/failures', 'test/terraform/opentofu'];
+const alsoLong = [
+  'test/backup/object-stores',
+  'test/compat/mirrored-files',
+  'test/compat/upgrade',
+  'test/regions/failures',
+  'test/terraform/opentofu',
+];
 
 export type Tier = keyof typeof patterns;
 
