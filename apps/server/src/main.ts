@@ -159,6 +159,16 @@ async function restore(args: readonly string[]): Promise<void> {
   });
 }
 
+/** Only `env-cli backup drill` runs this subcommand, and reads its output. */
+async function drill([from = '', ...flags]: readonly string[]): Promise<void> {
+  await isAccepted(async () => {
+    const given = optionsOf(flags);
+    if (given === null) return;
+    const { runDrill } = await import('./subcommands/restore/drill-program.ts');
+    process.stdout.write(JSON.stringify(await runDrill(from, given.values)));
+  });
+}
+
 async function recover(args: readonly string[]): Promise<void> {
   await isAccepted(async () => {
     const { dataDir, to, rest } = readRecoverArgs(args);
@@ -222,6 +232,7 @@ async function runAction(options: Options | null): Promise<void> {
 for (const warning of repeatedListWarnings(process.argv)) process.stderr.write(`env-cli-server: ${warning}\n`);
 const [subcommand, ...subcommandArgs] = process.argv.slice(2);
 if (subcommand === restoreCommand) await restore(subcommandArgs);
+else if (subcommand === 'internal-drill') await drill(subcommandArgs);
 else if (subcommand === recoverCommand) await recover(subcommandArgs);
 else if (subcommand === repairCommand) await repair(subcommandArgs);
 else if (subcommand === accessCommand) await emergencyAccess(subcommandArgs);

@@ -13,6 +13,7 @@ export { LineError } from './line-error.ts';
 export { type ResolvedVariable, withContainers } from './references.ts';
 export { isShellName } from './shell-assignment.ts';
 export type { StructureOptions } from './structured/found-variables.ts';
+export { parseSystemd } from './systemd.ts';
 export { decodeText, detectUtf16 } from './text-file.ts';
 export {
   Assignments,

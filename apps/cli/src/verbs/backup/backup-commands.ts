@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { BackupFlags } from './backup.ts';
+import { addDrillVerb } from './drill-command.ts';
 import type { VerifyFlags } from './verify.ts';
 
 /** Registers `env-cli backup` and its verbs. */
@@ -31,6 +32,7 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   setAction<VerifyFlags>(verify, state, async (invocation, { one }, flags) => {
     await (await import('./verify.ts')).verify(invocation, one(0), flags);
   });
+  addDrillVerb(backup, state);
 }
 
 /** Registers `env-cli cluster snapshot`, a released name of `env-cli backup`. */

@@ -16,6 +16,7 @@ import { addSnapshotVerb } from '../backup/backup-commands.ts';
 import type { InitFlags } from './init/cluster-plan.ts';
 import { addKeyVerbs } from './key-commands.ts';
 import { addApplyVerb, addUpgradeVerb } from './machines/apply-commands.ts';
+import { addReplaceVerb, addRestoreVerb } from './machines/rebuild/rebuild-commands.ts';
 
 /** Registers `env-cli cluster …`. */
 export function addClusterVerbs(program: Command, state: ProgramState): void {
@@ -23,6 +24,8 @@ export function addClusterVerbs(program: Command, state: ProgramState): void {
   addInitVerb(cluster, state);
   addApplyVerb(cluster, state);
   addUpgradeVerb(cluster, state);
+  addReplaceVerb(cluster, state);
+  addRestoreVerb(cluster, state);
   addStatusVerb(cluster, state);
   addSnapshotVerb(cluster, state);
   addTransferLeaderVerb(cluster, state);

@@ -34,12 +34,13 @@ const flagNames = {
 
 interface TrialClusterModule {
   readonly runTrialCluster: (args: readonly string[]) => Promise<number>;
+  readonly memberNode: (report: (message: string) => void) => string;
   readonly controlTrial: (region: string | null, dataDir?: string) => Promise<string | null>;
 }
 
 /** Resolved at run time, because the command line must not depend on the server at build time. */
-async function trialModule(): Promise<TrialClusterModule> {
-  requireFullPackage('a trial cluster');
+export async function trialModule(purpose = 'a trial cluster'): Promise<TrialClusterModule> {
+  requireFullPackage(purpose);
   return (await import(import.meta.resolve('@env-cli/server/trial-cluster'))) as TrialClusterModule;
 }
 

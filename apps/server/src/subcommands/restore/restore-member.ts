@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 
 import { featureLevelMax, RestoredState } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
 import { type MirrorRow, readMirrors } from '@env-cli/mirroring';
 import type { RegionIdentity } from '@env-cli/regions';
 import { type BackupFacts, BackupReader, BackupRefused } from '@env-cli/snapshot-file';
@@ -35,6 +36,8 @@ export interface RestoreMemberOptions {
   readonly isDrill?: boolean;
   /** Called if the backup has encryption keys. If it rejects, the restore is undone. */
   readonly checkKeys?: (keyring: HeldKeyring, clusterId: Uint8Array) => Promise<void>;
+  /** Called last, with the restored state. If it throws, the restore is undone. */
+  readonly checkState?: (tables: ReadTables) => void;
   readonly mapBytes?: number;
   readonly progress?: (readBytes: number, sizeBytes: number) => void;
 }
@@ -60,7 +63,7 @@ export interface RestoreResult {
  * `StoreFailed`.
  */
 export async function restoreMember(options: RestoreMemberOptions): Promise<RestoreResult> {
-  const { from, dataDir, memberId, members, mapBytes, progress, isDrill = false } = options;
+  const { from, dataDir, memberId, members, mapBytes, progress, checkState, isDrill = false } = options;
   assert(
     members.some((member) => member.memberId === memberId),
     'the member list contains the restored member',
@@ -101,6 +104,7 @@ export async function restoreMember(options: RestoreMemberOptions): Promise<Rest
           keyring = reader.decodeRows(() => readHeldKeyring(tables));
         });
         if (keyring !== null) await options.checkKeys?.(keyring, reader.clusterId);
+        if (checkState !== undefined) transact((tables) => reader.decodeRows(() => checkState(tables)));
       },
       claim: () => {
         const { backup } = restored!;

@@ -24,6 +24,8 @@ import {
 import { type End, restartMs, restartsMax, TrialMember } from './trial-member.ts';
 import { NoDataDirectory, type TrialPlan } from './trial-plan.ts';
 
+export { memberNode };
+
 export { controlTrial } from './trial-control.ts';
 
 /**

@@ -1,0 +1,54 @@
+import { createReadStream } from 'node:fs';
+
+import { refusedError } from '../../../../errors/cli-error.ts';
+import type { FolderMember } from '../cluster-folder.ts';
+import { installedDirectories } from '../folder-backups.ts';
+import type { Job } from '../job.ts';
+
+const staged = { files: '/etc/env-cli.next', program: '/opt/env-cli.next' } as const;
+const work = '/var/lib/env-cli-restore';
+
+/** Unlike `shellWord`, it does not depend on the system of the command line. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** Creates the data directory of a staged member, unless an earlier run of this job has completed it. */
+export async function restoreMachine(
+  job: Job,
+  member: FolderMember,
+  file: string,
+  accessAdmin: string | undefined,
+): Promise<void> {
+  const machine = await job.machine(member.host);
+  const { dataDir } = job.folder.configurationOf(member);
+  const data = quoted(dataDir === '/var/lib/env-cli' ? '/var/lib/private/env-cli' : dataDir);
+  if ((await machine.run(`[ -e ${data}/identity ] && [ ! -e ${data}/restoring ]`)).code === 0) return;
+  const run = async (script: string): Promise<void> => {
+    const { code, stderr } = await machine.run(script);
+    if (code !== 0)
+      throw refusedError(`the restore failed on ${member.host}: ${stderr.trim()}\nCorrect the cause, and run the command again`);
+  };
+  await job.step(`Sending the backup to ${member.host}`);
+  await run(`install -d -m 700 ${work} /var/lib/private`);
+  await machine.upload(`${work}/backup`, createReadStream(file));
+  await job.step(`Restoring member ${member.id} on ${member.host}`);
+  await run(restoreScript(data, accessAdmin === undefined ? '--access keep' : `--access-admin ${quoted(accessAdmin)}`));
+}
+
+function restoreScript(data: string, accessFlag: string): string {
+  const toStaged = installedDirectories.map((directory) => `s#${directory}#${staged.files}/#g`).join(';');
+  return `set -e
+umask 077
+trap 'rm -rf ${work}' EXIT
+cd ${staged.files}
+for file in member.toml member.env; do
+  if [ -e $file ]; then sed '${toStaged}' $file; fi >${work}/$file
+done
+if grep -q '^Environment=ENV_CLI_SECURITY_MASTER_KEY_FILE=%d/master.key' env-cli-server.service; then
+  export ENV_CLI_SECURITY_MASTER_KEY_FILE=${staged.files}/master.key
+fi
+${staged.program}/node_modules/.bin/node --env-file=${work}/member.env ${staged.program}/apps/server/bin/env-cli-server.js \\
+  restore --from ${work}/backup --config ${work}/member.toml --data-dir ${data} ${accessFlag}
+chown -R --reference=${data} ${data}/`;
+}

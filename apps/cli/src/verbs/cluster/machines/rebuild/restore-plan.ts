@@ -1,0 +1,36 @@
+import { usageError } from '../../../../errors/cli-error.ts';
+import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
+import { type FolderKey, keptKeysFolder, masterKeysIn } from '../master-keys.ts';
+import { checkedHost, machinesEdit, type Move, movedMemberEdits, peerAddressOf, regionAddressChanges } from './moved-member.ts';
+
+/** The members keep their ids, and take the machines in their order. Without `machines`, they keep their addresses. */
+export function movesOf({ members }: ClusterFolder, machines: readonly string[] | undefined): readonly Move[] {
+  const hosts = machines?.map(checkedHost) ?? members.map(({ host }) => host);
+  if (hosts.length !== members.length || new Set(hosts).size !== hosts.length)
+    throw usageError(`--machines must name one machine of its own for each of ${members.map(({ name }) => name).join(', ')}`);
+  return members.map((from, at) => ({ from, to: { ...from, host: hosts[at]! } }));
+}
+
+export async function restoredMemberEdits(folder: ClusterFolder, moves: readonly Move[]): Promise<FolderEdits> {
+  const edits = { ...machinesEdit(moves.map(({ to }) => to)) };
+  const common = {
+    'server.join': null,
+    'server.bootstrap': true,
+    'server.members': moves.map((move) => `${move.to.id}=${peerAddressOf(folder, move)}`),
+  };
+  for (const move of moves) {
+    Object.assign(edits, await movedMemberEdits(folder, move, { ...common, ...regionAddressChanges(folder, move.from, moves) }));
+    edits[`${move.to.name}/new-cluster`] = null;
+  }
+  return edits;
+}
+
+/** Gives the members the key of the backup, and keeps all others for newer backups. Empty if the members have only that key. */
+export function masterKeyEdits(folder: ClusterFolder, key: FolderKey | null): FolderEdits {
+  const files = folder.members.map(({ name }) => `${name}/master.key`);
+  if (key === null || files.every((file) => folder.has(file) && folder.read(file).trim() === key.line)) return {};
+  return Object.fromEntries([
+    ...[...masterKeysIn(folder.path)].map(([id, { line }]) => [`${keptKeysFolder}/${id}.key`, `${line}\n`] as const),
+    ...files.map((file) => [file, `${key.line}\n`] as const),
+  ]);
+}

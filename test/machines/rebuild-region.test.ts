@@ -1,0 +1,47 @@
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { Lab, labMissing } from '../deploy/machines/lab.ts';
+import { describeWhere } from '../support/capability.ts';
+
+jest.setTimeout(600_000);
+const waitMsMax = 60_000;
+
+describeWhere('new machines for a region of one member', labMissing(), () => {
+  let lab: Lab;
+  const untilUsShows = (command: string, text: string) =>
+    until(async () => (await lab.run(`env-cli --context us ${command}`)).stdout.includes(lab.local(text)), waitMsMax);
+
+  beforeAll(async () => {
+    lab = await Lab.start(4);
+    await lab.sh(`set -e
+      env-cli cluster init eu --machines 10.0.0.1 --admin alice --region eu
+      env-cli cluster init us --machines 10.0.0.2 --admin alice --region us --federation eu
+      env-cli cluster apply eu --settle 1ms
+      env-cli cluster apply us --settle 1ms
+      export ENV_CLI_CONTEXT=eu
+      env-cli create shop/app
+      env-cli placement set shop/
+      env-cli backup eu.backup
+      env-cli set shop/app KEY=newer`);
+    await untilUsShows('get shop/app --reveal', 'newer');
+  });
+  afterAll(() => lab.close());
+
+  test('a drill takes the certificate of the region from the folder', async () => {
+    expect(await lab.sh('env-cli backup drill eu --from eu.backup')).toContain('region eu');
+  });
+
+  test('another region learns the address of a replacement', async () => {
+    await lab.sh('env-cli cluster replace eu 1 10.0.0.3 --settle 1ms');
+    await untilUsShows('region list', '10.0.0.3:7361');
+  });
+
+  test('a region that is restored at a new address rejoins with the newer writes of its copy', async () => {
+    await lab.machine(3).destroy();
+    await lab.sh('env-cli cluster restore eu --from eu.backup --machines 10.0.0.4 --settle 1ms');
+    expect(await lab.sh('env-cli --context eu get shop/app --reveal')).toContain('newer');
+    await lab.sh('env-cli --context eu set shop/app KEY=rejoined');
+    await untilUsShows('get shop/app --reveal', 'rejoined');
+  });
+});
