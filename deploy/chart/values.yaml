@@ -57,6 +57,8 @@ store:
     enabled: true
     interval: 6h
     keepCount: 28
+    # Also uploads backups to an object store, with the credentials of mirrors (docs/backup.md).
+    # url: s3://acme-backups/prod
 
 # The HTTP API and the web console. 'env-cli console' works without these values.
 console:

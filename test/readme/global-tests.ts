@@ -75,15 +75,16 @@ function describeSlimFiles(slim: () => GlobalPrefix): void {
     expect(slim().sh('node load.mjs')).toBe('');
   });
 
-  test.each(['env-cli start', 'env-cli trial cut eu', 'env-cli trial heal', clusterInit])(
-    'the slim package refuses %s, and names the full package',
-    (line) => {
-      expect(() => slim().sh(line)).toThrow(
-        new RegExp(`exit code 1\\): env-cli: .* needs the full package.* Install ${fullFile}`),
-      );
-      expect(['.data', 'prod'].filter((name) => existsSync(join(slim().home, name)))).toEqual([]);
-    },
-  );
+  test.each([
+    'env-cli start',
+    'env-cli trial cut eu',
+    'env-cli trial heal',
+    'env-cli backup list s3://bucket?endpoint=http://127.0.0.1:1',
+    clusterInit,
+  ])('the slim package refuses %s, and names the full package', (line) => {
+    expect(() => slim().sh(line)).toThrow(new RegExp(`exit code 1\\): env-cli: .* needs the full package.* Install ${fullFile}`));
+    expect(['.data', 'prod'].filter((name) => existsSync(join(slim().home, name)))).toEqual([]);
+  });
 }
 
 function describeSlimCalls(prefixes: () => Record<'slim' | 'full', GlobalPrefix>): void {

@@ -143,12 +143,17 @@ spec:
                 podLabels: { type: object, additionalProperties: { type: string } }
                 backup:
                   type: object
-                  description: Scheduled backups. Each one is restored once as a test.
+                  description: Scheduled backups. Each one on the volume is restored once as a test.
                   default: {}
                   properties:
                     enabled: { type: boolean, default: true }
                     interval: { type: string, enum: [5m, 10m, 15m, 30m, 1h, 2h, 3h, 4h, 6h, 8h, 12h, 24h, 1d], default: 6h }
                     keepCount: { type: integer, minimum: 1, maximum: 10000, default: 28 }
+                    url:
+                      type: string
+                      maxLength: 900
+                      pattern: '^(s3|azblob|gs)://[^@?#& ]+([?&](endpoint|region)=[^@?#& ]+)*$'
+                      description: An object store to which the leader uploads backups, also if enabled is false.
                     persistentVolumeClaim: { type: string, description: 'An existing claim. By default, the operator creates one.' }
                     size: { type: string, pattern: '^[1-9][0-9]{0,6}[MGT]i?$', default: 20Gi }
                     storageClassName: { type: string }
@@ -156,10 +161,15 @@ spec:
                   type: object
                   description: The data of a new cluster. Used once, when the Store has no StatefulSets.
                   x-kubernetes-validations:
-                    - rule: has(self.file) != has(self.memberClaim)
-                      message: set either file or memberClaim
+                    - rule: 'has(self.url) ? !has(self.file) && !has(self.memberClaim) : has(self.file) != has(self.memberClaim)'
+                      message: set either file or memberClaim or url
                   properties:
                     file: { type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]*$', description: 'A backup, or latest.' }
+                    url:
+                      type: string
+                      maxLength: 900
+                      pattern: '^(s3|azblob|gs)://[^@?#& ]+([?&](endpoint|region)=[^@?#& ]+)*$'
+                      description: A backup in an object store, or a prefix for its newest backup.
                     persistentVolumeClaim: { type: string, description: The claim with the file. Defaults to that of backups. }
                     memberClaim: { type: string, minLength: 1, description: The claim of a former member. }
                 upgrade:

@@ -9,8 +9,8 @@
   {{- if and .Values.autoscaling.enabled $store.readers }}
     {{- fail "autoscaling sets the number of readers: remove store.readers, or set autoscaling.enabled to false" }}
   {{- end }}
-  {{- if and $store.restoreFrom (eq (empty ($store.restoreFrom).file) (empty ($store.restoreFrom).memberClaim)) }}
-    {{- fail "store.restoreFrom needs either file or memberClaim" }}
+  {{- if and $store.restoreFrom (ne 1 (len (compact (list ($store.restoreFrom).file ($store.restoreFrom).memberClaim ($store.restoreFrom).url)))) }}
+    {{- fail "store.restoreFrom needs either file or memberClaim or url" }}
   {{- end }}
 
   {{- $observability := .Values.observability }}

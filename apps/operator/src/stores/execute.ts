@@ -105,7 +105,7 @@ async function retire(
 
 async function startRestore({ kube, store, objects }: Turn, id: number): Promise<void> {
   const name = restoreSourceClaim(store);
-  if (!(await kube.get(claims, { namespace: store.metadata.namespace, name }))) {
+  if (!store.spec.restoreFrom?.url && !(await kube.get(claims, { namespace: store.metadata.namespace, name }))) {
     throw new Blocked('RestoreFailed', `The claim ${name} does not exist. Create it, or correct restoreFrom.`);
   }
   const claim = objects.claims.get(id) ?? (await kube.create(claims, memberClaim(store, id, 'voter')));

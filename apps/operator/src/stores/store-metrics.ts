@@ -27,7 +27,8 @@ export class StoreMetrics {
     if (store === null || store.spec.external) return;
     const { spec, status } = store;
     this.#members.set(series, spec.members);
-    if (!spec.backup.enabled) return;
+    // Members report their uploads under the same names. A successful Job must not hide a failed upload.
+    if (!spec.backup.enabled || spec.backup.url) return;
     this.#backupTime.set(series, status?.lastRestoreProved ? Date.parse(status.lastRestoreProved) / 1_000 : 0);
     this.#backupInterval.set(series, durationMs(spec.backup.interval) / 1_000);
   }

@@ -8,6 +8,7 @@ export interface VolumeSpec {
 
 export interface RestoreSource {
   readonly file?: string;
+  readonly url?: string;
   readonly persistentVolumeClaim?: string;
   readonly memberClaim?: string;
 }
@@ -54,6 +55,7 @@ export interface StoreSpec {
     readonly enabled: boolean;
     readonly interval: string;
     readonly keepCount: number;
+    readonly url?: string;
     readonly persistentVolumeClaim?: string;
   };
   readonly restoreFrom?: RestoreSource;

@@ -70,6 +70,6 @@ function aboutSecrets({ keys, openedValues }: Checked): string {
   if (openedValues !== null)
     return `The key file opens all data keys and ${formatCount(openedValues, 'encrypted value')}. Not checked: values in the history and in conflicts.`;
   const isInFile = keys.holders.length === 0 && keys.keyring.masterKey.length > 0;
-  const next = isInFile ? 'Add --master-key-file FILE' : "Test it with 'env-cli-server restore --drill'";
+  const next = isInFile ? 'Add --master-key-file FILE' : "Test it with 'env-cli backup drill'";
   return `Not checked: whether you have this master key. Without it, no secret can be restored. ${next}.`;
 }

@@ -1,6 +1,7 @@
 import { labels } from '../names.ts';
 import type { Store } from '../store-access.ts';
 import type { Strings } from '../store-spec.ts';
+import { cloudEnv } from './member-options.ts';
 import { containerFields, envOf, podFields } from './pod.ts';
 
 interface JobWork {
@@ -9,30 +10,38 @@ interface JobWork {
   readonly variables: Strings;
   readonly volumes: readonly object[];
   readonly volumeMounts: readonly object[];
+  /** Gives the pod the variables, volumes and service account token of the members. */
+  readonly usesCloud?: boolean;
 }
 
 const scratchMount = '/scratch';
 
-export function jobPod({ metadata, spec }: Store, { script, variables, volumes, volumeMounts }: JobWork): object {
+export function jobPod({ metadata, spec }: Store, work: JobWork): object {
+  const { script, variables, volumes, volumeMounts, usesCloud } = work;
+  const cloud = usesCloud ? spec : null;
   const mapSize = spec.options?.['storage.map_size'];
   const container = {
     ...containerFields(spec, script),
-    env: envOf({
-      ...variables,
-      STORE: metadata.name,
-      SCRATCH: scratchMount,
-      ...(mapSize && { ENV_CLI_STORAGE_MAP_SIZE: mapSize }),
-    }),
-    volumeMounts: [...volumeMounts, { name: 'scratch', mountPath: scratchMount }],
+    env: [
+      ...(cloud ? cloudEnv(cloud) : []),
+      ...envOf({
+        ...variables,
+        STORE: metadata.name,
+        SCRATCH: scratchMount,
+        ...(mapSize && { ENV_CLI_STORAGE_MAP_SIZE: mapSize }),
+      }),
+    ],
+    ...(cloud && { envFrom: cloud.envFrom }),
+    volumeMounts: [...(cloud?.volumeMounts ?? []), ...volumeMounts, { name: 'scratch', mountPath: scratchMount }],
   };
   return {
     metadata: { labels: { ...spec.podLabels, [labels.job]: metadata.name }, annotations: spec.podAnnotations },
     spec: {
       ...podFields(spec),
-      automountServiceAccountToken: false,
+      automountServiceAccountToken: cloud?.serviceAccountName ? undefined : false,
       restartPolicy: 'Never',
       containers: [container],
-      volumes: [...volumes, { name: 'scratch', emptyDir: {} }],
+      volumes: [...(cloud?.volumes ?? []), ...volumes, { name: 'scratch', emptyDir: {} }],
     },
   };
 }

@@ -1,7 +1,7 @@
 import { Blocked } from '../blocked.ts';
 import { memberAddress, partName, ports, regionPort } from '../names.ts';
 import type { Store } from '../store-access.ts';
-import type { RegionSpec, Strings } from '../store-spec.ts';
+import type { RegionSpec, StoreSpec, Strings } from '../store-spec.ts';
 import { durationMs } from '../units.ts';
 import { clientVariables, dataFolder, dataMount, envOf } from './pod.ts';
 
@@ -71,10 +71,22 @@ function fixedOptions(store: Store, id: number): Strings {
     'security.tls_key_file': `${tlsMount}/tls.key`,
     ...(masterKeyOf(store) && { 'security.master_key_file': `${masterKeyMount}/${masterKeyFile}` }),
     ...(store.spec.region && regionOptions(store.spec.region)),
+    ...backupOptions(store.spec),
     'observability.enabled': 'true',
     'observability.metrics_host': '0.0.0.0',
     'observability.metrics_port': String(ports.metrics),
   };
+}
+
+/** Undefined without an object store, because earlier versions do not know `backup.url`. */
+export function backupOptions({ backup: { url, interval, keepCount } }: StoreSpec): Strings | undefined {
+  return url ? { 'backup.url': url, 'backup.interval': interval, 'backup.keep_count': String(keepCount) } : undefined;
+}
+
+/** The variables from which members get their credentials for clouds. */
+export function cloudEnv({ options = {}, env = [] }: StoreSpec): object[] {
+  const cloud = Object.entries(options).filter(([option]) => option.startsWith('cloud.providers.'));
+  return [...cloud.map(([option, value]) => ({ name: variableOf(option), value })), ...env];
 }
 
 function regionOptions({ name, advertise, principals }: RegionSpec): Strings {

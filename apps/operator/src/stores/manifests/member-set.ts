@@ -9,7 +9,7 @@ import type { Store } from '../store-access.ts';
 import type { StoreSpec } from '../store-spec.ts';
 import { memberClaim } from './claim.ts';
 import { locationMount, locationScript, locationVolume } from './member-location.ts';
-import { masterKeyFile, masterKeyMount, masterKeyOf, memberEnv, regionMount, tlsMount } from './member-options.ts';
+import { backupOptions, masterKeyFile, masterKeyMount, masterKeyOf, memberEnv, regionMount, tlsMount } from './member-options.ts';
 import { clientMount, containerFields, dataMount, podFields, secretVolume } from './pod.ts';
 
 const restartingFields = [
@@ -39,7 +39,10 @@ const script = ['mkdir -p "$ENV_CLI_SERVER_DATA_DIR"', 'chmod 700 "$ENV_CLI_SERV
 /** A hash of the settings and not of the template, so that a new version of the operator restarts nothing. */
 export function revisionOf(spec: StoreSpec): string {
   const region = spec.region && { ...spec.region, service: undefined };
-  return hashOf([{ ...Object.fromEntries(restartingFields.map((field) => [field, spec[field]])), region }, spec.upgrade.soak]);
+  return hashOf([
+    { ...Object.fromEntries(restartingFields.map((field) => [field, spec[field]])), region, ...backupOptions(spec) },
+    spec.upgrade.soak,
+  ]);
 }
 
 /** A cluster survives the loss of a region only with voters in this many regions. */

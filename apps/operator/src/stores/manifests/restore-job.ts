@@ -22,6 +22,7 @@ const fromFile = [
   'fi',
   'echo "Restoring $FILE"',
 ];
+const fromUrl = ['export TMPDIR="$SCRATCH"'];
 const fromMember = [
   'FILE="$SCRATCH/recovered.backup"',
   `chmod 700 "$SOURCE/${dataFolder}"`,
@@ -40,18 +41,20 @@ export function restoreSourceClaim(store: Store): string {
 
 export function restoreJob(store: Store, id: number, claim: KubeObject): Manifest {
   const { metadata, spec } = store;
-  const file = spec.restoreFrom?.file;
+  const { url, file = url } = spec.restoreFrom ?? {};
+  const fromClaim = file === undefined ? fromMember : fromFile;
   const masterKey = masterKeyOf(store);
   const template = jobPod(store, {
     // The directory gets its name last, so that a repeated Job never touches the data of a member.
     script: [
       'if [ -d "$DATA" ]; then exit 0; fi',
-      ...(file === undefined ? fromMember : fromFile),
+      ...(url ? fromUrl : fromClaim),
       'rm -rf "$DATA.new"',
       'env-cli-server restore --from "$FILE" --data-dir "$DATA.new" --access keep',
       'mv -T "$DATA.new" "$DATA"',
       'sync "$DATA/.."',
     ],
+    usesCloud: url !== undefined,
     variables: {
       ...(file && { FILE: file }),
       ...(masterKey && { ENV_CLI_SECURITY_MASTER_KEY_FILE: `${masterKeyMount}/${masterKeyFile}` }),
@@ -62,12 +65,12 @@ export function restoreJob(store: Store, id: number, claim: KubeObject): Manifes
     },
     volumes: [
       claimVolume('data', claim.metadata.name),
-      claimVolume('source', restoreSourceClaim(store)),
+      ...(url ? [] : [claimVolume('source', restoreSourceClaim(store))]),
       ...(masterKey ? [secretVolume('master-key', masterKey.name, [{ key: masterKey.key, path: masterKeyFile }])] : []),
     ],
     volumeMounts: [
       { name: 'data', mountPath: dataMount },
-      { name: 'source', mountPath: sourceMount },
+      ...(url ? [] : [{ name: 'source', mountPath: sourceMount }]),
       ...(masterKey ? [{ name: 'master-key', mountPath: masterKeyMount, readOnly: true }] : []),
     ],
   });

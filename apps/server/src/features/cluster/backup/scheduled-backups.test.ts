@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { backupName, backupsIn, expiredBackups } from '@env-cli/provider-registry';
+import { backupName, backupsIn, DirectoryStore, expiredBackups } from '@env-cli/provider-registry';
 import { checkBackup } from '@env-cli/snapshot-file';
 
 import { FakeMember } from '../../../testing/fake-member.ts';
@@ -45,7 +45,11 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
     keepCount: 0,
     keepMs: 0,
     storageBytes: () => 0,
-    log: { error: (facts: { problem: string }) => errors.push(facts.problem), info: () => undefined } as never,
+    log: {
+      error: (facts: { problem: string }) => errors.push(facts.problem),
+      warn: () => errors.push('warning'),
+      info: () => undefined,
+    } as never,
     nowMs: () => nowMs,
     after: (milliseconds, run) => {
       waiting = { milliseconds, run };
@@ -154,6 +158,55 @@ describe('scheduled backups', () => {
     await first.waits();
     expect([existsSync(own), existsSync(foreign)]).toEqual([false, true]);
     expect(names()).toEqual(expect.arrayContaining(others));
+  });
+});
+
+describe('the store of scheduled backups', () => {
+  const old = backupName(cluster, begin - 2 * hour, 0);
+  const fresh = backupName(cluster, begin, 0);
+  beforeEach(() => {
+    mkdirSync(folder);
+    writeFileSync(join(folder, old), '');
+  });
+
+  test.each([
+    ['add', [old]],
+    ['remove', [old, fresh]],
+  ])('a store that fails to %s keeps older backups, and is reported until it works again', async (method, kept) => {
+    const store = Object.assign(new DirectoryStore(folder), { [method]: () => Promise.reject(new Error('denied')) });
+    const { made, pass, waits } = scheduled({ store, keepCount: 1 });
+    member.reportLeadership({ term: 1 });
+    await pass();
+    await waits();
+    expect([names(), made.state().problem]).toEqual([kept, 'denied']);
+    Reflect.deleteProperty(store, method);
+    await pass();
+    await waits();
+    expect([names().length, names().includes(old), made.state().problem]).toEqual([1, false, '']);
+  });
+
+  test('foreign files and backups from the future neither delay a backup nor count for the retention', async () => {
+    const others = [
+      backupName('c1c1c1c2', 0, 0),
+      backupName(cluster, begin + 99 * hour, 0),
+      `${old}.copy`,
+      old.replace('1126', '9999'),
+    ];
+    for (const name of others) writeFileSync(join(folder, name), '');
+    const { made, waits } = scheduled({ keepCount: 1 });
+    member.reportLeadership({ term: 1 });
+    await waits();
+    expect([names(), made.state().newestMs]).toEqual([[...others, fresh].toSorted(), begin]);
+  });
+
+  test('an obstacle is logged once, and also stops a backup if it appears during the copy', async () => {
+    const obstacles = ['no key', 'no key', null, 'must stay'];
+    const { pass, waits } = scheduled({ obstacle: async () => obstacles.shift() ?? null });
+    member.reportLeadership({ term: 1 });
+    await pass();
+    await pass();
+    await waits();
+    expect([names(), errors]).toEqual([[old], ['warning', 'warning', 'must stay']]);
   });
 });
 
