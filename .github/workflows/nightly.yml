@@ -13,6 +13,6 @@ jobs:
     container: { image: 'golang:1.26-bookworm', options: --privileged --init }
     steps:
       - uses: actions/checkout@v6
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/test-tools
       - run: npm run test:long

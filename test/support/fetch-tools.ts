@@ -9,6 +9,7 @@ import { dockerOrSkip } from './docker-engine.ts';
 import { goFindings } from './go-checks.ts';
 import { hashicorpOrSkip } from './hashicorp-servers.ts';
 import { kubernetesOrSkip } from './kubernetes-server.ts';
+import { Seaweed } from './object-stores.ts';
 
 await buildPorcupine();
 emulator('ministack');
@@ -16,6 +17,7 @@ emulator('moto');
 kubernetesOrSkip();
 dockerOrSkip();
 for (const name of ['consul', 'nomad', 'vault'] as const) hashicorpOrSkip(name);
+Seaweed.missing();
 pythonTools();
 // This compiles the standard library once for all suites.
 await goFindings('sdk/go');
