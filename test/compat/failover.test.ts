@@ -1,0 +1,85 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import type * as Sdk from '@env-cli/client';
+import { eventually } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { LocalFederation } from '../regions/federation.ts';
+import type { ClusterOptions } from '../support/cluster.ts';
+import { unpackBuild } from './packed-build.ts';
+
+const waitMs = 180_000;
+const pollMs = 500;
+
+let folder: string;
+let released: string;
+let federation: LocalFederation;
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+  released = unpackBuild('level-4-f1b3e8d', folder);
+  const clusters: Record<string, ClusterOptions> = {
+    eu: { memberCount: 3, memberEnv: (id) => ({ ENV_CLI_LOCATION_REGION: `site-${id}` }) },
+    us: {},
+    old: { program: () => released },
+  };
+  federation = await LocalFederation.start({ regions: Object.keys(clusters), cluster: (name) => clusters[name]! });
+}, 600_000);
+afterAll(async () => {
+  await federation?.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Runs a command in `us`, and returns all its output. */
+async function cli(line: string): Promise<string> {
+  const { stdout, stderr } = await run([...line.split(' '), '--timeout=60s', '-e', federation.cluster('us').addresses]);
+  return stdout + stderr;
+}
+
+function listed(state: string): Promise<unknown> {
+  return eventually(
+    `the failover is ${state}`,
+    async () => (await cli('placement list')).includes(`automatic (${state})`),
+    waitMs,
+    pollMs,
+  );
+}
+
+test('a released region is a copy but not the home of automatic failover, and its client keeps the setting', async () => {
+  expect(await cli('placement set p/ --home old --failover automatic')).toMatch(/upgrade/i);
+  expect(await cli('placement set p/ --home eu --failover automatic')).toContain('Its failover is set to automatic.');
+  expect(await cli('placement move p/ --to old')).toContain('it has feature level 4');
+  const sdk = (await import(join(dirname(released), 'sdk.js'))) as typeof Sdk;
+  const client = await sdk.connect(federation.cluster('old').addresses, { timeoutMs: waitMs });
+  try {
+    await client.regions.setPlacement('p/', { outside: 'forward' });
+    await client.environments.create('p/a');
+  } finally {
+    await client.close();
+  }
+  await listed('ready');
+}, 600_000);
+
+test('a silent site raises the alarm only after the time of a restart, and its return ends it', async () => {
+  const site = federation.cluster('eu').members[2]!.process!;
+  site.kill('SIGSTOP');
+  try {
+    await listed('interrupted');
+    expect(await cli('region status')).not.toContain('failover-ended');
+    await listed('ended');
+    expect(await cli('region status')).toContain('failover-ended');
+  } finally {
+    site.kill('SIGCONT');
+  }
+  await listed('ready');
+  expect(await cli('region status')).not.toContain('failover-ended');
+}, 600_000);
+
+test('a forced move to a region with one site succeeds with a warning', async () => {
+  await federation.kill('eu');
+  expect(await cli('placement move p/ --to us --force --reason lost')).toContain('The automatic failover of p/ has ended');
+  expect(federation.faults()).toEqual([]);
+}, 600_000);
