@@ -125,7 +125,8 @@ function addCertsVerb(program: Command, state: ProgramState): void {
     ],
     `Copy new certificates to the machines. The systemd unit gives a member copies of its files
 at each start, so restart such members with 'env-cli deploy roll'. A member that reads
-the files directly loads them by itself. See docs/security.md.`,
+the files directly loads them by itself. For a folder of 'cluster init', use 'env-cli cluster renew'.
+See docs/security.md.`,
   );
   setAction<CertsFlags>(create, state, async (invocation, { one }, flags) =>
     (await import('./certs.ts')).create(invocation, one(0), flags),
