@@ -23,7 +23,12 @@ const next = `${etc}.next`;
 const ready = `${etc}.ready`;
 const packageMark = '.with-next-package';
 
-/** Other files in /etc/env-cli stay. `digest` names the state of the folder, or is null. */
+/**
+ * Other files in /etc/env-cli stay. `digest` names the state of the folder, or is null.
+ * @param {Record<string, Buffer>} files
+ * @param {string[]} removed
+ * @param {string | null} digest
+ */
 export async function stageFiles(files, removed, digest) {
   if (existsSync(etc)) {
     remove(next);
@@ -43,16 +48,28 @@ export async function stageFiles(files, removed, digest) {
   await writeRecord(next, { hashes, digest });
 }
 
+/**
+ * @param {string} directory
+ * @param {object} record
+ */
 export function writeRecord(directory, record) {
   return replaceFile(`${directory}/${recordName}`, JSON.stringify(record), 0o600);
 }
 
+/**
+ * @param {string} configuration
+ * @param {string} permit
+ */
 export async function stagePermit(configuration, permit) {
   const data = dataDirOf(configuration);
   mkdirSync(data, { recursive: true, mode: 0o700 });
   await replaceFile(`${data}/new-cluster`, permit, 0o600);
 }
 
+/**
+ * @param {string[]} names
+ * @param {string} directory
+ */
 export function keepCopies(names, directory) {
   for (const name of names.filter((each) => existsSync(installedPath(each)))) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -60,7 +77,10 @@ export function keepCopies(names, directory) {
   }
 }
 
-/** Stops the member, and puts the staged files in place. */
+/**
+ * Stops the member, and puts the staged files in place.
+ * @param {boolean} withNextPackage
+ */
 export async function activate(withNextPackage) {
   if (withNextPackage) {
     writeFileSync(`${next}/${packageMark}`, '');
@@ -91,6 +111,11 @@ export async function completeActivation() {
   remove(`${etc}.replaced`);
 }
 
+/**
+ * @param {string} path
+ * @param {Buffer | string} bytes
+ * @param {number} mode
+ */
 async function replaceFile(path, bytes, mode) {
   writeFileSync(`${path}.new`, bytes, { mode });
   await mustRun('sync', `${path}.new`);

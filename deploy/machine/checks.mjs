@@ -21,6 +21,7 @@ const systemdVersionMin = 252;
 /** In memory, because it holds keys. */
 const trial = '/run/env-cli-check';
 
+/** @param {string} configuration */
 export async function checkEmptyMachine(configuration) {
   const { stdout } = await run(['systemctl', '--version']);
   if (Number(/\d+/.exec(stdout)) < systemdVersionMin)
@@ -37,7 +38,12 @@ export async function checkEmptyMachine(configuration) {
   }
 }
 
-/** Lets the server in `root` check a copy of the files, with the variables and credentials of the unit. */
+/**
+ * Lets the server in `root` check a copy of the files, with the variables and credentials of the unit.
+ * @param {string} root
+ * @param {Record<string, Buffer>} files
+ * @param {string[]} removed
+ */
 export async function checkConfiguration(root, files, removed) {
   remove(trial);
   mkdirSync(`${trial}/credentials`, { recursive: true, mode: 0o700 });
@@ -61,29 +67,38 @@ export async function checkConfiguration(root, files, removed) {
   }
 }
 
+/** @param {string} text */
 function inTrial(text) {
   return text.replaceAll(`${etc}/`, `${trial}/etc/`).replaceAll(`/run/credentials/${unitName}/`, `${trial}/credentials/`);
 }
 
+/** @param {string} text */
 function withoutTrial(text) {
   return text.replaceAll(`${trial}/etc/`, '').replaceAll(`${trial}/credentials/`, '');
 }
 
-/** An empty value resets the list. */
+/**
+ * An empty value resets the list.
+ * @param {string} unit
+ * @param {string} name
+ */
 function settingsOf(unit, name) {
   const lines = unit.replaceAll('\\\n', ' ').matchAll(new RegExp(`^\\s*${name} *=(.*)$`, 'gm'));
   const values = [...lines].map(([, value]) => value.trim().replaceAll('%d', `${trial}/credentials`));
   return values.slice(values.lastIndexOf('') + 1);
 }
 
+/** @param {string} text */
 function unquoted(text) {
   return text.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
 }
 
+/** @param {string} line */
 function wordsOf(line) {
   return (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map(unquoted);
 }
 
+/** @param {string} unit */
 function copyCredentials(unit) {
   for (const [name, path] of settingsOf(unit, 'LoadCredential').map((value) => value.split(':'))) {
     if (!path?.startsWith('/')) continue;
@@ -92,6 +107,7 @@ function copyCredentials(unit) {
   }
 }
 
+/** @param {string} unit */
 function variablesOf(unit) {
   const files = settingsOf(unit, 'EnvironmentFile').map((path) => path.replace(/^-/, ''));
   if (existsSync(`${trial}/etc/member.env`) && !files.includes(`${trial}/etc/member.env`))

@@ -3,7 +3,19 @@ import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 
 import { nextPackage, packageIn } from './packages.mjs';
 import { isRunning, startedMs } from './service.mjs';
-import { dataDirOf, etc, filesIn, hashOf, installedPath, opt, recordName, textOf, unitName, unitPath } from './system.mjs';
+import {
+  dataDirOf,
+  etc,
+  filesIn,
+  hashOf,
+  installedPath,
+  jsonOf,
+  opt,
+  recordName,
+  textOf,
+  unitName,
+  unitPath,
+} from './system.mjs';
 
 /** Version 0.4.0 wrote all files of a member within this time. */
 const installationMsMax = 10_000;
@@ -24,7 +36,7 @@ export async function inspect() {
     certificate: certificatesIn('member.pem'),
     authorities: certificatesIn('ca.pem'),
     hashes,
-    record: JSON.parse(textOf(`${etc}/${recordName}`)) ?? adoptedRecord(hashes),
+    record: jsonOf(`${etc}/${recordName}`) ?? adoptedRecord(hashes),
     changedSinceStart: Object.keys(hashes).filter((name) => statSync(installedPath(name)).mtimeMs > sinceMs),
     package: packageIn(opt),
     nextPackage: packageIn(nextPackage),
@@ -34,16 +46,23 @@ export async function inspect() {
   };
 }
 
-/** Leaves out a key in the same file. */
+/**
+ * Leaves out a key in the same file.
+ * @param {string} name
+ */
 function certificatesIn(name) {
   return (textOf(`${etc}/${name}`)?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).join('\n');
 }
 
+/** @param {string} path */
 function writtenMs(path) {
   return lstatSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
 }
 
-/** Version 0.4.0 left no record. It wrote the launcher, then the files, and then enabled the unit. Files of that time are unedited. */
+/**
+ * Version 0.4.0 left no record. It wrote the launcher, then the files, and then enabled the unit. Files of that time are unedited.
+ * @param {Record<string, string>} hashes
+ */
 function adoptedRecord(hashes) {
   const fromMs = writtenMs('/usr/local/bin/env-cli-server');
   const toMs = Math.min(fromMs + installationMsMax, writtenMs(`/etc/systemd/system/multi-user.target.wants/${unitName}`));

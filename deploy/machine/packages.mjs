@@ -3,17 +3,22 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 
-import { hashOf, mustRun, opt, remove, run, textOf } from './system.mjs';
+import { hashOf, jsonOf, mustRun, opt, remove, run, textOf } from './system.mjs';
 
 export const nextPackage = `${opt}.next`;
 export const previousPackage = `${opt}.previous`;
 const unfinished = `${opt}.new`;
 
-/** The version, and the hashes of the program files by path. Null without a package. */
+/**
+ * The version, and the hashes of the program files by path. Null without a package.
+ * @param {string} root
+ */
 export function packageIn(root) {
   const manifest = textOf(`${root}/package.json`);
   if (manifest === null) return null;
+  /** @type {Record<string, string>} */
   const hashes = {};
+  /** @param {string} directory */
   const visit = (directory) => {
     for (const entry of readdirSync(`${root}/${directory}`, { withFileTypes: true })) {
       const path = `${directory}/${entry.name}`;
@@ -25,7 +30,10 @@ export function packageIn(root) {
   return { version: JSON.parse(manifest).version, hashes };
 }
 
-/** `fill` writes the files of the package into a directory. */
+/**
+ * `fill` writes the files of the package into a directory.
+ * @param {(root: string) => unknown} fill
+ */
 export async function stagePackage(fill) {
   remove(unfinished);
   try {
@@ -40,6 +48,10 @@ export async function stagePackage(fill) {
   }
 }
 
+/**
+ * @param {string} root
+ * @param {Record<string, Buffer>} files
+ */
 export function writeTree(root, files) {
   for (const [path, bytes] of Object.entries(files)) {
     mkdirSync(dirname(`${root}/${path}`), { recursive: true });
@@ -47,7 +59,10 @@ export function writeTree(root, files) {
   }
 }
 
-/** A half-deleted package must not look complete. */
+/**
+ * A half-deleted package must not look complete.
+ * @param {string} root
+ */
 export function discard(root) {
   remove(`${root}/package.json`);
   remove(root);
@@ -56,16 +71,16 @@ export function discard(root) {
 /** The member gets its own Node.js, because that of a distribution is often too old. */
 async function addDependencies() {
   const runtime = `node-linux-${process.arch}`;
-  const version = JSON.parse(textOf(`${unfinished}/dist/package.json`)).optionalDependencies[runtime];
+  const version = jsonOf(`${unfinished}/dist/package.json`).optionalDependencies[runtime];
   if (version === undefined) throw new Error(`there is no package ${runtime}. Use a machine with x64 or arm64`);
-  const manifest = JSON.parse(textOf(`${unfinished}/package.json`));
+  const manifest = jsonOf(`${unfinished}/package.json`);
   const dependencies = { ...manifest.dependencies, [runtime]: version };
   writeFileSync(`${unfinished}/package.json`, `${JSON.stringify({ ...manifest, dependencies }, null, 2)}\n`);
   // A rollback must not depend on the registry.
   const equal = [opt, previousPackage].find(
     (root) =>
       existsSync(`${root}/node_modules/.bin/node`) &&
-      isDeepStrictEqual(JSON.parse(textOf(`${root}/package.json`))?.dependencies, dependencies),
+      isDeepStrictEqual(jsonOf(`${root}/package.json`)?.dependencies, dependencies),
   );
   if (equal !== undefined) return mustRun('cp', '-al', `${equal}/node_modules`, unfinished);
   const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];

@@ -7,13 +7,19 @@ import { etc, mustRun, optionsIn, run, service, textOf } from './system.mjs';
 const pollMs = 100;
 const journalLinesMax = 12;
 
-/** `action` is `listen` or `connect`. */
+/**
+ * @param {'listen' | 'connect'} action
+ * @param {string} address
+ */
 export function probe(action, address) {
   const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socket = action === 'listen' ? new Server() : new Socket();
   return new Promise((resolve) => {
-    socket.on('error', () => resolve(false)).on('close', () => resolve(true));
-    socket[action](Number(port), host, () => (action === 'listen' ? socket.close() : socket.destroy()));
+    /** @type {import('node:events').EventEmitter} */
+    const events = socket;
+    events.on('error', () => resolve(false)).on('close', () => resolve(true));
+    if (socket instanceof Server) socket.listen(Number(port), host, () => socket.close());
+    else socket.connect(Number(port), host, () => socket.destroy());
   });
 }
 
@@ -33,14 +39,17 @@ export async function journal() {
   return (await run(['journalctl', '--quiet', '--output=cat', `--lines=${journalLinesMax}`, `--unit=${service}`])).stdout.trim();
 }
 
-/** Returns when the member listens for its peers. */
+/**
+ * Returns when the member listens for its peers.
+ * @param {number} limitMs
+ */
 export async function start(limitMs) {
   const deadlineMs = performance.now() + limitMs;
   await mustRun('systemctl', 'daemon-reload');
   // StartLimitBurst also counts successful starts.
   await run(['systemctl', 'reset-failed', service]);
   const { stderr, code } = await run(['systemctl', 'enable', '--now', service]);
-  const [address = '127.0.0.1:7381'] = optionsIn(textOf(`${etc}/member.toml`), 'peer_listen');
+  const [address = '127.0.0.1:7381'] = optionsIn(textOf(`${etc}/member.toml`) ?? '', 'peer_listen');
   while (performance.now() < deadlineMs && (await isRunning())) {
     if (await probe('connect', address)) return;
     await pause(pollMs);

@@ -16,8 +16,18 @@ const jobLock = 8;
 /** The command line sends empty lines. Without them, its machine or the network has failed. */
 const silenceMsMax = 120_000;
 
+/** @param {Record<string, string>} files */
 const decoded = (files) => Object.fromEntries(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')]));
 
+/**
+ * The fields of all requests. Each operation gets those that it names.
+ * @typedef {Record<'configuration' | 'permit' | 'archive' | 'digest' | 'keptIn' | 'script' | 'path' | 'bytes', string>
+ *   & Record<'files' | 'expected', Record<string, string>>
+ *   & Record<'removed' | 'kept', string[]>
+ *   & { withNextPackage: boolean, limitMs: number }} Input
+ */
+
+/** @type {Record<string, (input: Input) => unknown>} */
 const operations = {
   inspect: () => completeActivation().then(inspect),
   isRunning,
@@ -43,10 +53,12 @@ const operations = {
   append: ({ path, bytes }) => appendFileSync(path, Buffer.from(bytes, 'base64'), { mode: 0o600 }),
 };
 
+/** @param {object} response */
 function respond(response) {
   process.stdout.write(`\nenv-cli ${JSON.stringify(response)}\n`);
 }
 
+/** @param {string} line */
 async function serve(line) {
   try {
     const { operation, input } = JSON.parse(line);
@@ -54,7 +66,10 @@ async function serve(line) {
   } catch (error) {
     // The message of a syntax error quotes the input.
     respond({
-      problem: error instanceof SyntaxError ? `a request, a package.json or the record in ${etc} is damaged` : error.message,
+      problem:
+        error instanceof SyntaxError
+          ? `a request, a package.json or the record in ${etc} is damaged`
+          : /** @type {Error} */ (error).message,
     });
   }
 }

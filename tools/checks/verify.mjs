@@ -8,6 +8,7 @@ const steps = {
   types: [
     [node, tsc, '--build'],
     [node, tsc, '--project', 'tsconfig.test.json'],
+    [node, tsc, '--project', 'deploy'],
     ['oxlint', '--quiet'],
   ],
   // The plugin only parses faster. The format is the same without it.

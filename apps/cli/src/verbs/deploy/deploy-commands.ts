@@ -25,7 +25,8 @@ export function addDeployVerbs(program: Command, state: ProgramState): void {
       'env-cli deploy roll --members 2,3 -- ./update-member {member}',
     ],
     `{member} is replaced by the id of the member. The command starts when all other members are healthy.
-The next member follows when this one has stopped, returned and caught up. The first failure ends the update.`,
+The next member follows when this one has stopped, returned and caught up. The first failure ends the update.
+For the machines of 'cluster init', use 'env-cli cluster apply' and 'env-cli cluster upgrade'.`,
   );
   setAction<RollFlags>(roll, state, async (invocation, { many }, flags) => {
     await (await import('./roll.ts')).roll(invocation, many(0), flags);

@@ -8,6 +8,7 @@ import { noMember, orderOf, rollLimitsOf } from '../../deploy/rolling-update.ts'
 import { checkCertificates, hasExpired } from './certificate-checks.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 import type { JobConnections } from './job-connections.ts';
+import { printable } from './machine.ts';
 import { idOfKey } from './master-keys.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 
@@ -54,7 +55,12 @@ export async function checkCluster(job: JobConnections, members: readonly Member
   }
   if (obstacleOf() !== null) {
     const why = seen.length === 0 ? await missingLeaderReason(job, folder) : obstacleOf();
-    throw new CliError(exitCodes.unavailable, `the cluster cannot spare a member: ${why}. See 'env-cli cluster status'`);
+    const silent = serving.find((each) => seen.find(({ memberId }) => memberId === idOf(each))?.appliedIndex === null);
+    const journal = silent === undefined ? '' : `. ${await journalOf(job, silent)}`;
+    throw new CliError(
+      exitCodes.unavailable,
+      `the cluster cannot spare a member: ${why}. See 'env-cli cluster status'${journal}`,
+    );
   }
   if (seen.length > 0) {
     requireMembership(old, seen);
@@ -83,6 +89,11 @@ export async function missingLeaderReason(job: JobConnections, folder: ClusterFo
     () => 'no leader responds to this machine',
     (error: Error) => `no leader responds to the administrator of the folder (${error.message})`,
   );
+}
+
+export async function journalOf(job: JobConnections, { wanted: { member } }: MemberPlan): Promise<string> {
+  const machine = await job.machine(member.host);
+  return `The journal on ${member.host} ends with:\n  ${printable(await machine.call<string>('journal'))}`;
 }
 
 function requireMembership(members: readonly MemberPlan[], seen: readonly RollMember[]): void {

@@ -98,7 +98,10 @@ export class ClusterFolder {
 
   /** Without a byte order mark, and with LF as the line end. */
   read(file: string): string {
-    return plainText(this.bytes(file).toString());
+    const bytes = this.bytes(file);
+    // Windows PowerShell writes UTF-16 by default.
+    const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
+    return plainText(bytes.toString(isUtf16 ? 'utf16le' : 'utf8'));
   }
 
   /** The sorted names of the plain files in a directory. */

@@ -14,9 +14,17 @@ import { ClusterFolder, type FolderMember } from './cluster-folder.ts';
 import { JobConnections } from './job-connections.ts';
 import type { JobFlags } from './job-options.ts';
 import type { Machine } from './machine.ts';
-import { type MemberPlan, type Plan, planLines, planMembers } from './plan.ts';
+import { type MachineState, type MemberPlan, type Plan, planLines, planMembers } from './plan.ts';
 import { filesInputOf, Restarts } from './restarts.ts';
-import { encoded, isSamePackage, type Package, packagePathOf, readPackage, wantedStateOf } from './wanted-state.ts';
+import {
+  encoded,
+  isSamePackage,
+  type Package,
+  packagePathOf,
+  readPackage,
+  type WantedState,
+  wantedStateOf,
+} from './wanted-state.ts';
 
 export interface JobScope {
   /** The machines of other members get no connection. */
@@ -76,6 +84,8 @@ export async function runJob<T>(
 export class Job extends JobConnections {
   /** The digests that a server has accepted in this job. */
   readonly #accepted = new Set<string>();
+  /** By host: the records that `#inspect` has extended. The machines need them before the verb edits the folder. */
+  readonly #extendedRecords = new Map<string, MachineState['record']>();
 
   /** Makes all refusals, and changes nothing. A server that is not on its machine yet checks its files in `sendPackages`. */
   async check(options: CheckOptions = {}): Promise<Plan> {
@@ -85,7 +95,7 @@ export class Job extends JobConnections {
       .map((member) => wantedStateOf(folder, member, options.package ?? readPackage(packagePathOf(folder, member))));
     const comparisons = await inParallel(states, async (wanted) => ({
       wanted,
-      found: await (await this.machine(wanted.member.host)).inspect(),
+      found: await this.#inspect(wanted),
     }));
     const members = planMembers(comparisons, {
       folderPath: folder.path,
@@ -106,6 +116,12 @@ export class Job extends JobConnections {
 
   /** Shows the plan, and asks on a terminal. Returns false for a dry run. */
   async confirm(plan: Plan | null, extraLines: readonly string[] = []): Promise<boolean> {
+    if (!(await this.#ask(plan, extraLines))) return false;
+    await inParallel([...this.#extendedRecords], async ([host, record]) => (await this.machine(host)).call('record', record));
+    return true;
+  }
+
+  async #ask(plan: Plan | null, extraLines: readonly string[]): Promise<boolean> {
     const { io } = this.invocation;
     const interrupts = plan?.interruptsService === true;
     const warnings = interrupts ? ['With fewer than three voters, the cluster is unavailable while a voter restarts.'] : [];
@@ -152,6 +168,19 @@ export class Job extends JobConnections {
     await this.#record(plan);
     for (const { wanted } of empty) await beforeStart?.(wanted.member, await this.machine(wanted.member.host));
     await new Restarts(this, (line) => this.step(line)).run(plan, awaitsHealth);
+  }
+
+  /** A file that was copied by hand to both the machine and the folder is no edit, even if the verb is going to replace it. */
+  async #inspect({ member, package: wantedPackage }: WantedState): Promise<MachineState> {
+    const found = await (await this.machine(member.host)).inspect();
+    this.#extendedRecords.delete(member.host);
+    if (found.configuration === null || !this.folder.has(`${member.name}/member.toml`)) return found;
+    const copied = Object.entries(wantedStateOf(this.folder, member, wantedPackage).hashes).filter(
+      ([name, hash]) => found.hashes[name] === hash && found.record.hashes[name] !== hash,
+    );
+    const record = { ...found.record, hashes: { ...found.record.hashes, ...Object.fromEntries(copied) } };
+    if (copied.length > 0) this.#extendedRecords.set(member.host, record);
+    return { ...found, record };
   }
 
   #requireRunning(members: readonly MemberPlan[]): void {

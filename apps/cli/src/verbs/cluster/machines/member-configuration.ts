@@ -46,6 +46,14 @@ export function parseConfiguration(text: string, where: string): MemberConfigura
   };
 }
 
+/** Refuses a line of `member.env` that systemd would ignore. A quoted value can have several lines. */
+export function checkVariables(text: string, where: string): void {
+  const lines = /[ \t]*(?:[#;].*|[A-Za-z_]\w*[ \t]*=[ \t]*(?:'[^']*'|"(?:\\[^]|[^"\\])*"|(?![ \t'"]))(?:\\\n|.)*)?(?:\n|$)/gy;
+  const valid = text.match(lines)?.join('') ?? '';
+  if (valid !== text)
+    throw refusedError(`${where}, line ${valid.split('\n').length}: write NAME=value, without 'export' and with closed quotes`);
+}
+
 export function changedOptions({ options: before }: MemberConfiguration, { options: after }: MemberConfiguration): string[] {
   return [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !isDeepStrictEqual(before.get(name), after.get(name)),

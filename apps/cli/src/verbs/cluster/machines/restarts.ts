@@ -6,9 +6,8 @@ import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts'
 import { printMessage } from '../../../output/io.ts';
 import type { ClusterObserver } from '../../deploy/cluster-observer.ts';
 import { noMember, type RollLimits, rollLimitsOf, rollMembers, type RollPorts } from '../../deploy/rolling-update.ts';
-import { healthPollMs, idOf, isServing, missingLeaderReason } from './cluster-checks.ts';
+import { healthPollMs, idOf, isServing, journalOf, missingLeaderReason } from './cluster-checks.ts';
 import type { JobConnections } from './job-connections.ts';
-import { printable } from './machine.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 import { encoded } from './wanted-state.ts';
 
@@ -41,13 +40,15 @@ export class Restarts {
         await this.#restart(each, this.#limits.waitMs);
       }
       if (rolled.length > 0) {
-        if (this.#started.length > 0) await this.#awaitHealth(this.#started, this.#limits.settleMs);
+        // An interrupted job may not have observed its last member.
+        const done = members.filter((each) => !rolled.includes(each));
+        if (done.length > 0) await this.#awaitHealth(done, this.#limits.settleMs);
         await rollMembers(rolled.map(idOf), this.#portsFor(rolled), this.#limits, () => '');
       } else if (awaitsHealth) await this.#awaitHealth(members, 0);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       const last = error.exitCode === exitCodes.unavailable ? this.#started.at(-1) : undefined;
-      const journal = last === undefined ? '' : `. ${await this.#journalOf(last).catch(() => '')}`;
+      const journal = last === undefined ? '' : `. ${await journalOf(this.#job, last).catch(() => '')}`;
       const next =
         'No further member was changed. Correct the cause, or revert your edit of the folder, and run the command again';
       throw new CliError(error.exitCode, `${error.message}${journal}\n${next}`);
@@ -90,7 +91,7 @@ export class Restarts {
       if (seen.some(({ memberId, appliedIndex }) => memberId === idOf(plan) && appliedIndex !== null)) continue;
       const machine = await this.#job.machine(plan.wanted.member.host);
       if (!(await machine.call<boolean>('isRunning')))
-        throw refusedError(`member ${idOf(plan)} has ended after its start. ${await this.#journalOf(plan)}`);
+        throw refusedError(`member ${idOf(plan)} has ended after its start. ${await journalOf(this.#job, plan)}`);
     }
     return seen;
   }
@@ -112,11 +113,6 @@ export class Restarts {
       await this.#report(`Waiting: ${why}.`);
       reported = obstacle;
     }
-  }
-
-  async #journalOf({ wanted: { member } }: MemberPlan): Promise<string> {
-    const machine = await this.#job.machine(member.host);
-    return `The journal on ${member.host} ends with:\n  ${printable(await machine.call<string>('journal'))}`;
   }
 
   #report(line: string): Promise<void> {

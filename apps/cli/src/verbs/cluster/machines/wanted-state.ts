@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { refusedError } from '../../../errors/cli-error.ts';
 import type { ClusterFolder, FolderMember } from './cluster-folder.ts';
-import type { MemberConfiguration } from './member-configuration.ts';
+import { checkVariables, type MemberConfiguration } from './member-configuration.ts';
 
 /** SHA-256 by file name. */
 export type Hashes = Readonly<Record<string, string>>;
@@ -89,6 +89,7 @@ export function wantedStateOf(folder: ClusterFolder, member: FolderMember, wante
     const bytes = /\.(toml|service|env)$/.test(name) ? Buffer.from(folder.read(path)) : folder.bytes(path);
     if (bytes.length > fileBytesMax)
       throw refusedError(`${folder.pathOf(path)} is larger than 1 MiB. Move it out of the folder of the member`);
+    if (name === 'member.env') checkVariables(String(bytes), folder.pathOf(path));
     return [name, bytes] as const;
   });
   const hashes = hashesOf(entries);

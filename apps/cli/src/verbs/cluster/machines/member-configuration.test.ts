@@ -1,0 +1,13 @@
+import { expect, test } from '@jest/globals';
+
+import { checkVariables } from './member-configuration.ts';
+
+const valid = '# comment\n\nA=\nB = "one\ntwo"\nC=it\'s\n';
+
+test.each(['export D=planted', '$env:D = "planted"', 'D: planted', 'D= "planted'])(
+  'member.env with %s is refused by its line',
+  (line) => {
+    expect(() => checkVariables(valid, 'file')).not.toThrow();
+    expect(() => checkVariables(valid + line, 'file')).toThrow(/^file, line 7(?!.*planted)/s);
+  },
+);
