@@ -20,6 +20,8 @@ export interface Failure {
   readonly message: string;
   /** The delay that the target requested (`Retry-After`), in milliseconds; null if it requested none. */
   readonly retryAfterMs: number | null;
+  /** The permission that the target denied, in the words of its vendor. */
+  readonly permission?: string;
 }
 
 const retried = {

@@ -35,9 +35,13 @@ export {
   type RenderedKey,
   type StoredObject,
   type TargetLimits,
+  TargetDenial,
   TargetError,
   type WriteCalls,
 } from './provider.ts';
 export { NotDelivering, OutboxWorker, type UserContext, userOwner } from './outbox-worker.ts';
+export type { ProbeRequest } from './probe/probe.ts';
+export { isProbeEnvironment } from './probe/probe-object.ts';
+export type { ProbeReport, ProbeStep } from './probe/probe-report.ts';
 export { StopSignal } from './stop-signal.ts';
 export { DeliveryAborted } from './target-calls.ts';

@@ -1,14 +1,20 @@
-import type { MirrorDefinition } from '@env-cli/mirroring';
+import type { MirrorDefinition, StampOwner } from '@env-cli/mirroring';
 
 import type { LiveStatus } from './mirror-worker.ts';
 import type { CloudProvider, ProviderContext, WriteCalls } from './provider.ts';
 import { RateLimiters } from './rate-limiters.ts';
-import type { StopSignal } from './stop-signal.ts';
+import { StopSignal } from './stop-signal.ts';
 import { type CallUsage, TargetCalls } from './target-calls.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 import { type PlannedEnvironment, plannedEnvironmentOf } from './planned-environment.ts';
 import type { DueRow } from './ports.ts';
 import { MirrorLeadership } from './mirror-leadership.ts';
+import { Probe, type ProbeRequest } from './probe/probe.ts';
+import { probeOwnerOf } from './probe/probe-object.ts';
+import type { ProbeReport } from './probe/probe-report.ts';
+
+/** Time limit of the test of a target. Key Vault needs many seconds to delete or recover a secret. */
+const probeMsMax = 120_000;
 
 /** The owner in the stamps of objects that a user wrote. The owners of mirrors contain a `/`. */
 export const userOwner = 'manual';
@@ -45,6 +51,8 @@ export class OutboxWorker {
   readonly #rateLimiters: RateLimiters;
   /** Functions that stop the running requests of users. */
   readonly #requests = new Set<() => void>();
+  /** The running tests by mirror. A second one would remove the probe of the first. */
+  readonly #probes = new Map<string, Promise<ProbeReport>>();
   #leadership: MirrorLeadership | null = null;
   #isStopping = false;
 
@@ -137,13 +145,43 @@ export class OutboxWorker {
    * Opens a target for one request of a user, and closes it afterwards. It works on every member, and shares the rate limits of
    * the mirrors. `stopSignal` ends the calls; `work` then rejects with {@link DeliveryAborted}.
    */
-  async withTarget<T>(
+  withTarget<T>(
+    definition: MirrorDefinition,
+    stopSignal: StopSignal,
+    work: (provider: CloudProvider, calls: WriteCalls, context: UserContext) => Promise<T>,
+  ): Promise<T> {
+    return this.#withTargetAs({ clusterId: this.#options.cluster.clusterId, mirror: userOwner }, definition, stopSignal, work);
+  }
+
+  /**
+   * Tests the target of a mirror with a probe, or joins its running test. A caller cannot cancel it, because the probe would
+   * remain. Rejects with a `TargetError` if the target cannot be opened.
+   */
+  probe(request: ProbeRequest): Promise<ProbeReport> {
+    const { cluster, hash, host } = this.#options;
+    const mirror = `${request.namespace}/${request.definition.name}`;
+    const running = this.#probes.get(mirror);
+    if (running !== undefined) return running;
+    const stopSignal = new StopSignal();
+    const cancel = host.after(probeMsMax, () => stopSignal.stop());
+    const owner = probeOwnerOf({ clusterId: cluster.clusterId, mirror }, hash);
+    const report = this.#withTargetAs(owner, request.definition, stopSignal, (provider, calls, context) =>
+      new Probe(provider, calls, context, host).run(request),
+    ).finally(() => {
+      cancel();
+      this.#probes.delete(mirror);
+    });
+    this.#probes.set(mirror, report);
+    return report;
+  }
+
+  async #withTargetAs<T>(
+    owner: StampOwner,
     definition: MirrorDefinition,
     stopSignal: StopSignal,
     work: (provider: CloudProvider, calls: WriteCalls, context: UserContext) => Promise<T>,
   ): Promise<T> {
     const { cluster, hash, host, open } = this.#options;
-    const owner = { clusterId: cluster.clusterId, mirror: userOwner };
     const provider = open(definition, { owner, hash });
     const stop = () => stopSignal.stop();
     this.#requests.add(stop);

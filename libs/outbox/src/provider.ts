@@ -258,3 +258,18 @@ export class TargetError extends Error {
     return { class: this.class, message: this.message, retryAfterMs: this.retryAfterMs };
   }
 }
+
+/** The target denied a call to the credentials of the mirror. */
+export class TargetDenial extends TargetError {
+  /** The permission that the call needs, in the words of the vendor, such as `ssm:PutParameter`. */
+  readonly permission: string;
+
+  constructor(error: TargetError, permission: string) {
+    super(error.class, error.message, error.retryAfterMs);
+    this.permission = permission;
+  }
+
+  override get failure(): Failure {
+    return { ...super.failure, permission: this.permission };
+  }
+}

@@ -108,7 +108,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['', Mirrors.method.create, mirror],
   ['', Mirrors.method.update, mirror],
   ['', Mirrors.method.preview, mirror],
-  ...(['delete', 'list', 'status', 'plan', 'retry', 'pause', 'resume'] as const).map(
+  ...(['delete', 'list', 'status', 'plan', 'test', 'retry', 'pause', 'resume'] as const).map(
     (name) => ['', Mirrors.method[name], named] as const,
   ),
   ['', Mirrors.method.wait, ({ namespace }) => ({ namespace, names: ['m'] })],

@@ -37,6 +37,7 @@ export const idleWorker: OutboxView = {
   expedite: () => undefined,
   monthlyCostUsd: () => null,
   usage: () => null,
+  probe: () => Promise.reject(new TargetError('refused', 'this test has no store')),
   withTarget: () => Promise.reject(new TargetError('refused', 'this test has no store')),
 };
 

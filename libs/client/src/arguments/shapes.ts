@@ -1300,6 +1300,7 @@ export const methodSignatures = {
         },
       },
     },
+    test: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     retry: {
       rejects: true,
       parameters: {

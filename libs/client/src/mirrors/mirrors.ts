@@ -11,6 +11,7 @@ import {
   MirrorsResumeRequestSchema,
   MirrorsRetryRequestSchema,
   MirrorsStatusRequestSchema,
+  MirrorsTestRequestSchema,
   MirrorsUpdateRequestSchema,
   MirrorsWaitRequestSchema,
   type Mirror as WireMirror,
@@ -36,6 +37,7 @@ import {
   type PlanItem,
   type StuckMirror,
 } from './mirror.ts';
+import { type MirrorTestAnswer, mirrorTestOf } from './mirror-test.ts';
 import type { CallOptions, ReadOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
 import { activeTraceparent } from '../calls/trace-context.ts';
@@ -95,6 +97,9 @@ export interface MirrorWaitAnswer {
 
 /** Additional time for the response after the wait, in milliseconds. */
 const waitMarginMs = 2000;
+
+/** The leader ends a test after two minutes. */
+const testMsDefault = 130_000;
 
 const idempotent = { repeatable: 'repeatable', began: null } as const;
 
@@ -206,6 +211,16 @@ export class Mirrors {
     const how = { repeatable: 'repeatable', began: -1 } as const;
     const response = await this.#calls.unary(Service.method.plan, request, this.#calls.bounds(options), how);
     return { header: headerOf(response.header), items: response.items.map(planItemOf), truncated: response.truncated };
+  }
+
+  /**
+   * Lets the leader create, read, change and remove one probe at the target. Workloads are only read. A failed step does not
+   * reject: check `passed`. `timeoutMs` defaults to 130 seconds.
+   */
+  async test(name: string, options: CallOptions = {}): Promise<MirrorTestAnswer> {
+    const request = create(MirrorsTestRequestSchema, { namespace: this.#calls.namespace(options), name });
+    const bounds = this.#calls.bounds(options, options.timeoutMs ?? testMsDefault);
+    return mirrorTestOf(await this.#calls.unary(Service.method.test, request, bounds, idempotent));
   }
 
   /** Repeats permanently failed deliveries of one environment or of the whole mirror. `changed` is false if there were none. */

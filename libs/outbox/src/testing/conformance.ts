@@ -31,6 +31,8 @@ export interface TargetUnderTest {
    * Defaults to false.
    */
   readonly hidesValues?: boolean;
+  /** Whether the keys are running workloads. Defaults to false. */
+  readonly hasWorkloads?: boolean;
   /** Awaited before each call to a real store, because the test clock does not slow these calls down. */
   beforeCall?(): Promise<void>;
   close(): Promise<void>;
@@ -541,6 +543,60 @@ const allCases: readonly Rule[] = [
     ok(['', `${mirror!.namespace}/${mirror!.definition.name}`].includes(seen.owners['shop'] ?? 'none'));
     deepEqual(seen.values, harness.target.hidesValues === true ? {} : { AA: '1', CC: 'ž 2' });
   }),
+
+  rule(
+    'a test changes only its probe, which the mirror ignores, and removes the probe of an interrupted test',
+    async (harness) => {
+      const { hasWorkloads = false } = harness.target;
+      harness.define({ onDrift: 'import' });
+      const { worker } = await harness.startLeader();
+      harness.cluster.write('shop', { AA: secret });
+      await harness.settled();
+      const { namespace, definition } = (await harness.cluster.mirrors())[0]!;
+      const probe = () => {
+        harness.host.randomValue += 0.01;
+        return finished(harness, worker.probe({ namespace, definition, hasWorkloads, environments: ['shop'] }));
+      };
+      const before = harness.writes;
+      const { steps } = await probe();
+      deepEqual(
+        steps.filter(({ result }) => result === 'failed'),
+        [],
+      );
+      const checked = steps.filter(({ action, result }) => result === 'ok' && action !== 'restore').map(({ action }) => action);
+      deepEqual(checked, hasWorkloads ? ['list', 'read'] : ['list', 'create', 'read', 'change', 'remove']);
+      if (hasWorkloads) return equal(harness.writes, before);
+
+      const firstWrite = harness.writes + 1;
+      harness.onWrite = (number) => {
+        if (number > firstWrite) throw new TargetError('refused', 'the test is interrupted');
+      };
+      const interrupted = await probe();
+      deepEqual(
+        interrupted.remaining.map(({ key }) => key),
+        [interrupted.key],
+      );
+      harness.onWrite = () => {};
+      const { writes } = harness;
+      await harness.advance(scanMs);
+      equal(harness.writes, writes);
+      deepEqual([...harness.cluster.selected(1).keys()], ['shop']);
+
+      for (const cleanUps of [1, 0]) {
+        const next = await probe();
+        deepEqual(
+          next.steps.filter(({ result }) => result !== 'ok'),
+          [],
+        );
+        equal(next.steps.filter(({ action }) => action === 'clean-up').length, cleanUps);
+        deepEqual(
+          next.remaining.filter(({ state }) => state !== 'soft-deleted'),
+          [],
+        );
+      }
+      deepEqual(await harness.target.contents(['shop']), { shop: { AA: secret } });
+    },
+  ),
 
   rule('a new home finishes the deliveries of the earlier one, imports none of its values, and stops it', async (harness) => {
     const { cluster, target } = harness;

@@ -1,7 +1,7 @@
 import { isClockSkewCorrectedError, isThrottlingError, isTransientError } from '@smithy/core/retry';
 import { HttpError, retryAfterMsOf } from '@env-cli/http';
 import type { FailureClass } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
 /** The class and explanation of errors, by name. The SDK and the HTTP status classify all other errors. */
@@ -58,6 +58,9 @@ const credentialErrors: Readonly<Record<string, string>> = {
   RequestInTheFuture: wrongClock,
 };
 
+/** The action in the message of a denial. It can differ from the call, which also needs actions for its tags and its KMS key. */
+const deniedAction = /not authorized to perform:? ((?:ssm|secretsmanager|kms|sts|lambda|ecs|iam):[A-Za-z]{1,64})\b/;
+
 /** The explanation for an incomplete or invalid response. */
 export const unreadableResponse = 'the response could not be read';
 
@@ -73,7 +76,7 @@ const connectionCodes = [
   'ETIMEDOUT',
 ];
 
-/** Converts an error of the SDK. Keeps only its name, status and request ID, because the message of AWS can quote the value. */
+/** Converts an error of the SDK. Keeps only its name, status, denied action and request ID, because the message of AWS can quote the value. */
 export function targetErrorOf(error: unknown, doing: string): unknown {
   if (error instanceof HttpError) return unansweredCall(error, doing);
   if (error instanceof TargetError || !isErrorLike(error)) return error;
@@ -84,7 +87,11 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
     return failed('unavailable', `${name}: the clock of this member is wrong. The next attempt corrects the difference`);
   }
   const row = Object.hasOwn(failuresByName, name) ? failuresByName[name] : undefined;
-  if (row !== undefined) return failed(row[0], `${name}: ${row[1]}`);
+  if (row !== undefined) {
+    const known = failed(row[0], `${name}: ${row[1]}`);
+    const action = name.startsWith('AccessDenied') ? deniedAction.exec(error.message)?.[1] : undefined;
+    return action === undefined ? known : new TargetDenial(known, action);
+  }
   if (isCredentialError(error)) return failed('unavailable', `${name}: ${credentialErrors[name]}`);
   if (isThrottlingError(error)) return failed('throttled', `${name}: AWS requests fewer calls`);
   if (status >= 500) return failed('unavailable', `${name}: AWS has a fault (HTTP ${status})`);

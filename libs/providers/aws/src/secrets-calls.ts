@@ -203,7 +203,7 @@ export class SecretsCalls implements StoreCalls {
         for (const entry of response.SecretValues ?? []) found.set(entry.Name!, entry);
         const failed = (response.Errors ?? []).find(({ ErrorCode }) => !absences.includes(ErrorCode ?? ''));
         if (failed !== undefined) {
-          const error = Object.assign(new Error('a secret of a batch'), { name: failed.ErrorCode ?? 'InternalServiceError' });
+          const error = Object.assign(new Error(failed.Message), { name: failed.ErrorCode ?? 'InternalServiceError' });
           throw targetErrorOf(Object.assign(error, { $metadata: { httpStatusCode: 400 } }), `reading ${failed.SecretId}`);
         }
         token = response.NextToken;

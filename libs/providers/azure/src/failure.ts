@@ -1,8 +1,8 @@
 import { retryAfterMsOf } from '@env-cli/http';
 import type { FailureClass } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 
-import { notFromAzure, reasonHeader } from './pipeline.ts';
+import { notFromAzure, permissionHeader, reasonHeader } from './pipeline.ts';
 
 type Row = readonly [FailureClass, string];
 
@@ -69,7 +69,7 @@ const certificateCodes = /CERT|INVALID_CA|INVALID_PURPOSE|UNABLE_TO_(GET|VERIFY|
 /** Converts an error of the SDK. Keeps only its code, status and request ID, because the message of Azure can quote the value. */
 export function targetErrorOf(error: unknown, doing: string): unknown {
   if (error instanceof TargetError) return error;
-  const { name, code, status, reason, requestId, retryAfterMs } = partsOf(error);
+  const { name, code, status, reason, action, requestId, retryAfterMs } = partsOf(error);
   const where = requestId === '' ? '' : ` (request ${requestId})`;
   const failed = ([failure, what]: Row) => new TargetError(failure, `${doing}: ${what}${where}`, retryAfterMs);
   if (name === 'AbortError') return failed(['timed-out', 'there was no response in time']);
@@ -88,7 +88,10 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   }
   if (reason === notFromAzure) return failed(proxyPage);
   const row = Object.hasOwn(failuresByCode, reason) ? failuresByCode[reason] : failuresByStatus[status];
-  if (row !== undefined) return failed([row[0], `${reason === '' ? `HTTP ${status}` : reason}: ${row[1]}`]);
+  if (row !== undefined) {
+    const known = failed([row[0], `${reason === '' ? `HTTP ${status}` : reason}: ${row[1]}`]);
+    return action !== '' && [permission, workloadPermission].includes(row[1]) ? new TargetDenial(known, action) : known;
+  }
   if (status >= 500) return failed(['unavailable', `Azure has a fault (HTTP ${status})`]);
   if (status >= 400) return failed(['refused', `${reason} (HTTP ${status})`]);
   // The SDK compares the name of the vault with the service for which the endpoint requests a token.
@@ -132,6 +135,8 @@ interface Parts {
   /** 0: there was no response. */
   readonly status: number;
   readonly reason: string;
+  /** The action of a forbidden request, or an empty string. */
+  readonly action: string;
   readonly requestId: string;
   readonly retryAfterMs: number | null;
 }
@@ -145,6 +150,7 @@ function partsOf(error: unknown): Parts {
     code: textOf(field(error, 'code')),
     status: Number(field(error, 'statusCode') ?? 0),
     reason: header(reasonHeader),
+    action: header(permissionHeader),
     requestId: /^[A-Za-z0-9-]{1,64}$/.exec(header('x-ms-request-id'))?.[0] ?? '',
     retryAfterMs: millisecondsOf(header('retry-after-ms')) ?? retryAfterMsOf(header('retry-after')),
   };

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 
 import type { SecretClientOptions } from '@azure/keyvault-secrets';
 
+import { permissionOf } from './permissions.ts';
 import { type AzureSettings, endpointOf, usesEmulator } from './settings.ts';
 import { transportOf } from './transport.ts';
 
@@ -24,6 +25,8 @@ export function clientOptionsOf(settings: AzureSettings, onRejected: () => void)
 
 /** The header in which {@link keepReasons} puts the innermost code of an error. */
 export const reasonHeader = 'x-env-cli-reason';
+/** The header in which it puts the action of a forbidden request. */
+export const permissionHeader = 'x-env-cli-permission';
 
 /** The SDK drops the cause of some errors, for example of a list. This policy keeps its code, such as `ForbiddenByFirewall`. */
 function keepReasons(onRejected: () => void): PipelinePolicy {
@@ -32,6 +35,8 @@ function keepReasons(onRejected: () => void): PipelinePolicy {
     sendRequest: async (request, next) => {
       const response = await next(request);
       const body = response.bodyAsText ?? '';
+      if (response.status === 403)
+        response.headers.set(permissionHeader, permissionOf(request.method, new URL(request.url).pathname));
       if (response.status >= 400) response.headers.set(reasonHeader, innermostCode(body));
       else if (body !== '' && !/json/.test(response.headers.get('Content-Type') ?? '')) throw unreadable();
       else if (response.status < 300 && request.method === 'GET' && !isComplete(request.url, body)) throw unreadable();

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { HttpClient, type HttpError, type HttpRequest, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
 import type { EngineAddress, MemberEnvironment } from './engine-address.ts';
@@ -55,7 +55,9 @@ export class EngineApi {
       new TargetError(failure, `${doing}: ${problem} (HTTP ${status})`, retryAfterMsOf(headers['retry-after']));
     if (status === 429) throw failed('throttled', 'the engine requests fewer calls');
     if (status === 401 || status === 403) {
-      throw failed('refused', 'the member has no permission for it: see the permissions in docs/mirrors-docker.md');
+      const error = failed('refused', 'the member has no permission for it: see the permissions in docs/mirrors-docker.md');
+      const route = sent.path.split('?')[0]!.replace(/^(\/\w+\/)(?!create$)[^/]+/, '$1*');
+      throw new TargetDenial(error, `${sent.method} ${route}`);
     }
     // The engine reports a service that changed after it was read as an internal error.
     if (status === 500 && text.includes('update out of sequence')) return { status: 409, body: null };

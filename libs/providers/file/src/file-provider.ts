@@ -1,9 +1,19 @@
 import { dirname } from 'node:path';
 
-import type { MirrorDefinition, ObservedKey, ObservedTarget, Stamp, Step, StepResult, VariableRefusal } from '@env-cli/mirroring';
+import {
+  isOwn,
+  type MirrorDefinition,
+  type ObservedKey,
+  type ObservedTarget,
+  type Stamp,
+  type Step,
+  type StepResult,
+  type VariableRefusal,
+} from '@env-cli/mirroring';
 import {
   type CloudProvider,
   type ImportedVariable,
+  isProbeEnvironment,
   type ObjectsRequest,
   type PartiallyRendered,
   type PlainVariable,
@@ -235,7 +245,7 @@ class FileProvider implements CloudProvider {
   async countOwned(calls: ReadCalls): Promise<number> {
     // Entries of other mirrors count too. They come from deleted mirrors, because the cluster refuses two mirrors with the same
     // folder.
-    return (await calls.read(() => this.#withTargetErrors('reading the manifest', () => this.#manifest.files()))).length;
+    return (await calls.read(() => this.#withTargetErrors('reading the manifest', () => this.#stampedFiles()))).length;
   }
 
   async *ownedEnvironments(calls: ReadCalls): AsyncGenerator<string> {
@@ -243,10 +253,23 @@ class FileProvider implements CloudProvider {
       this.#withTargetErrors('reading the manifest', async () => {
         // Temporary files after a crash can contain values. This method is the only one that also runs without changes.
         await this.#manifest.removeTemporaries();
-        return this.#manifest.files();
+        return this.#stampedFiles();
       }),
     );
     yield* new Set(files.filter((file) => extensionPattern.test(file)).map((file) => file.replace(extensionPattern, '')));
+  }
+
+  /** The files in the manifest, without the probes of other owners. */
+  async #stampedFiles(): Promise<string[]> {
+    const files: string[] = [];
+    for (const file of await this.#manifest.files()) {
+      if (isProbeEnvironment(file.replace(extensionPattern, ''))) {
+        const stamp = (await this.#manifest.read(file))?.stamps.at(-1);
+        if (stamp === undefined || !isOwn(stamp, this.#context.owner)) continue;
+      }
+      files.push(file);
+    }
+    return files;
   }
 
   /**
@@ -307,7 +330,9 @@ class FileProvider implements CloudProvider {
     return values === null ? null : Object.entries(values).map(([name, value]) => ({ name, value: encodeUtf8(value) }));
   }
 
-  async close(): Promise<void> {}
+  async close(): Promise<void> {
+    this.#manifest.close();
+  }
 
   async #withTargetErrors<T>(doing: string, call: () => Promise<T>): Promise<T> {
     try {

@@ -31,17 +31,27 @@ const entryBytesMax = 64 * 1024;
  */
 const stampsMax = 8;
 
+/** The open manifests that have written to a disk. A mirror and its test use one folder at the same time. */
+const writersByDisk = new WeakMap<Disk, Set<string>>();
+
 /** The owners of the files of a target. Each file has an entry in a separate folder. */
 export class Manifest {
   readonly #tree: Tree;
   readonly #disk: Disk;
-  /** Distinguishes the temporary files of this process from those before a crash. */
+  /** Distinguishes the temporary files of this manifest from those before a crash. */
   readonly #incarnation = randomBytes(6).toString('hex');
+  readonly #writers: Set<string>;
   #temporaries = 0;
 
   constructor(tree: Tree, disk: Disk) {
     this.#tree = tree;
     this.#disk = disk;
+    this.#writers = writersByDisk.get(disk) ?? new Set();
+    writersByDisk.set(disk, this.#writers);
+  }
+
+  close(): void {
+    this.#writers.delete(this.#incarnation);
   }
 
   /** Null: no mirror owns the file. */
@@ -78,6 +88,7 @@ export class Manifest {
   /** Writes a file with a temporary name durably, and returns its path. */
   async temporary(bytes: Uint8Array): Promise<string> {
     const path = this.#tree.manifestPathOf(`${this.#incarnation}-${this.#temporaries++}.tmp`);
+    this.#writers.add(this.#incarnation);
     await this.#disk.create(path, bytes);
     return path;
   }
@@ -87,7 +98,7 @@ export class Manifest {
     // Behind a symbolic link, the files would belong to another program.
     if (!(await this.#tree.hasManifest())) return;
     for (const name of await this.#disk.list(this.#tree.manifestPathOf(''))) {
-      if (name.endsWith('.tmp') && !name.startsWith(`${this.#incarnation}-`))
+      if (name.endsWith('.tmp') && !this.#writers.has(name.split('-')[0]!))
         await this.#disk.unlink(this.#tree.manifestPathOf(name));
     }
   }

@@ -8,9 +8,10 @@ import { channelOptionsOf, grpcProxyFor } from './channel-options.ts';
 import { credentialsOf, noCredentials } from './credentials.ts';
 import { credentialsError } from './credentials-failure.ts';
 import { endpointOf, type GoogleService } from './endpoint.ts';
-import { codeOf, type Precondition, targetErrorOf, unauthenticated, unknown } from './failure.ts';
+import { codeOf, type Precondition, targetErrorOf, unauthenticated, unknown, withPermission } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GooglePlace } from './google-target.ts';
+import { permissionOfMethod } from './permissions.ts';
 import { callMsMax } from './stores.ts';
 
 /** The parts of a client of the SDK that this module uses. */
@@ -82,7 +83,9 @@ export class Connection {
       // The next attempt reads the credentials again, because they can have been replaced.
       if (code === unauthenticated || code === unknown) await this.close();
       if (code !== null && call.expected?.includes(code) === true) return { code, response: null };
-      throw error instanceof TargetError ? error : this.#withRoute(targetErrorOf(error, call.doing, call.precondition));
+      if (error instanceof TargetError) throw error;
+      const converted = this.#withRoute(targetErrorOf(error, call.doing, call.precondition));
+      throw withPermission(converted, permissionOfMethod(this.#options.service, call.method));
     }
   }
 

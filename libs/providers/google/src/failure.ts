@@ -1,11 +1,12 @@
 import type { FailureClass } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 
 /** The codes of gRPC that callers handle themselves. */
 export const cancelled = 1;
 export const unknown = 2;
 export const notFound = 5;
 export const alreadyExists = 6;
+const permissionDenied = 7;
 export const failedPrecondition = 9;
 export const unauthenticated = 16;
 
@@ -23,7 +24,7 @@ const failuresByCode: Readonly<Record<number, readonly [string, FailureClass, st
   4: ['DEADLINE_EXCEEDED', 'timed-out', 'there was no response in time'],
   [notFound]: ['NOT_FOUND', 'conflict', 'it no longer exists'],
   [alreadyExists]: ['ALREADY_EXISTS', 'conflict', 'another program created it'],
-  7: [
+  [permissionDenied]: [
     'PERMISSION_DENIED',
     'refused',
     `the credentials have no permission, or the API is not enabled: ${documentation}, Permissions`,
@@ -83,7 +84,16 @@ export function targetErrorOf(error: unknown, doing: string, precondition?: Prec
   const [failure, explanation] = code === failedPrecondition ? (special ?? usual) : usual;
   if ((code === 14 || code === 2) && connectionMessages.test(message)) return connectionErrorOf(message, doing);
   const why = /^[A-Z0-9_]{1,63}$/.test(reason) ? ` (${reason})` : '';
-  return new TargetError(failure, `${doing}: ${name}${why}: ${explanation}`, retryDelayMsOf(statusDetails));
+  const Kind = code === permissionDenied && ['', 'IAM_PERMISSION_DENIED'].includes(reason) ? DeniedByIam : TargetError;
+  return new Kind(failure, `${doing}: ${name}${why}: ${explanation}`, retryDelayMsOf(statusDetails));
+}
+
+/** PERMISSION_DENIED without another cause, such as a disabled API. */
+class DeniedByIam extends TargetError {}
+
+/** Adds the permission of a call to its converted error, if IAM denied the call. */
+export function withPermission(error: unknown, permission: string): unknown {
+  return error instanceof DeniedByIam ? new TargetDenial(error, permission) : error;
 }
 
 /** The policy in a PreconditionFailure (google/rpc/error_details.proto), such as `constraints/gcp.resourceLocations`; null if there is none. */

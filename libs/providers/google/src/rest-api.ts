@@ -7,9 +7,10 @@ import type { Outcome } from './connection.ts';
 import { credentialsOf } from './credentials.ts';
 import { credentialsError } from './credentials-failure.ts';
 import { type Endpoint, endpointOf, type GoogleService } from './endpoint.ts';
-import { cancelled, restCodeOf, restErrorOf, targetErrorOf, unauthenticated } from './failure.ts';
+import { cancelled, restCodeOf, restErrorOf, targetErrorOf, unauthenticated, withPermission } from './failure.ts';
 import type { GoogleSettings } from './google-settings.ts';
 import type { GooglePlace } from './google-target.ts';
+import { permissionOfRequest } from './permissions.ts';
 
 /** One call to a REST API of Google. */
 export interface RestCall {
@@ -57,7 +58,8 @@ export class RestApi {
     // The next attempt reads the credentials again, because they can have been replaced.
     if (code === unauthenticated) this.#auth = null;
     if (expected?.includes(code) === true) return { code, response: null };
-    throw restErrorOf(code, body, doing, retryAfterMsOf(received['retry-after']));
+    const error = restErrorOf(code, body, doing, retryAfterMsOf(received['retry-after']));
+    throw withPermission(error, permissionOfRequest(this.#service, call.method, call.path));
   }
 
   async #authorization(): Promise<Headers> {

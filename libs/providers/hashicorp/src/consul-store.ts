@@ -170,7 +170,9 @@ export class ConsulStore implements StoreCalls {
     const doing = `listing ${folder}`;
     const query = `${this.#query === '' ? '?' : `${this.#query}&`}keys&consistent${separator === '' ? '' : `&separator=${separator}`}`;
     const path = `/v1/kv/${folder.split('/').map(encodeURIComponent).join('/')}${query}`;
-    const { status, body } = await calls.read((signal) => this.#api.send({ method: 'GET', path, doing }, signal));
+    const { status, body } = await calls.read((signal) =>
+      this.#api.send({ method: 'GET', path, doing, permission: 'key:list' }, signal),
+    );
     if (status === 404) {
       await this.#checkPermission(calls);
       return [];
@@ -186,7 +188,7 @@ export class ConsulStore implements StoreCalls {
     const doing = `reading ${this.#target.prefix}`;
     const path = `/v1/kv/${encodeURI(this.#stampKey(this.#target.prefix))}permission${this.#query}`;
     this.#permissionCheck ??= calls
-      .read((signal) => this.#api.send({ method: 'GET', path, doing }, signal))
+      .read((signal) => this.#api.send({ method: 'GET', path, doing, permission: 'key:read' }, signal))
       .finally(() => (this.#permissionCheck = null));
     await this.#permissionCheck;
     this.#permittedMs = performance.now();
@@ -253,7 +255,7 @@ export class ConsulStore implements StoreCalls {
           throw new TargetError('unavailable', `writing ${planned[0]!.step.key}: Consul rejected the transaction`);
         for (const [step, problem] of failed) {
           if (step === undefined) continue;
-          const error = problem === 'no-permission' ? refusedBy(`writing ${step.key}`) : changedMeanwhile(step.key);
+          const error = problem === 'no-permission' ? refusedBy(`writing ${step.key}`, 'key:write') : changedMeanwhile(step.key);
           results.push({ key: step.key, failure: error.failure, version: '' });
         }
         left = planned.filter(({ step }) => !failed.has(step));

@@ -1,4 +1,4 @@
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { batchesOf } from '@env-cli/provider-common';
 
 import type { ApiResponse, HttpApi } from './http-api.ts';
@@ -46,12 +46,13 @@ export async function readEntries(
       const result = await execute(operations);
       if (result.kind === 'committed') {
         // Consul leaves out keys that the token must not read.
-        if (left.some((key) => !result.entries.has(key))) throw refusedBy(doing);
+        if (left.some((key) => !result.entries.has(key))) throw refusedBy(doing, 'key:read');
         for (const key of left) found.set(key, result.entries.get(key)!);
         break;
       }
       const { problems } = result;
-      if (problems.size === 0 || [...problems.values()].some((problem) => problem !== 'missing')) throw refusedBy(doing);
+      if (problems.size === 0 || [...problems.values()].some((problem) => problem !== 'missing'))
+        throw refusedBy(doing, 'key:read');
       left = left.filter((_key, index) => !problems.has(index));
     }
   }
@@ -76,8 +77,11 @@ export function bytesOf(operations: readonly Operation[]): number {
   return operations.reduce((sum, { Key, Value }) => sum + Key.length + (Value?.length ?? 0) + 64, 0);
 }
 
-export function refusedBy(doing: string): TargetError {
-  return new TargetError('refused', `${doing}: the token has no permission: see docs/mirrors-hashicorp.md`);
+export function refusedBy(doing: string, permission: 'key:read' | 'key:write'): TargetError {
+  return new TargetDenial(
+    new TargetError('refused', `${doing}: the token has no permission: see docs/mirrors-hashicorp.md`),
+    permission,
+  );
 }
 
 interface TransactionBody {

@@ -1,5 +1,5 @@
 import { HttpClient, type HttpError, type HttpResponse, retryAfterMsOf } from '@env-cli/http';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
 import { addressOf, type MemberEnvironment, type ServerVariables, tlsOf, tokenOf } from './server-access.ts';
@@ -19,6 +19,8 @@ export interface ApiRequest {
   readonly body?: string;
   /** Names the call in error messages. */
   readonly doing: string;
+  /** What the ACL policy must allow for the call. */
+  readonly permission?: string;
 }
 
 export interface ApiAccess {
@@ -74,8 +76,11 @@ export class HttpApi {
       throw failed('refused', `the server requires TLS: ${next}`);
     }
     if (status === 429) throw failed('throttled', 'the server requests fewer calls');
-    if (status === 401 || status === 403)
-      throw failed('refused', `the token is missing, unknown or has no permission: see ${this.#access.help}`);
+    if (status === 401 || status === 403) {
+      const error = failed('refused', `the token is missing, unknown or has no permission: see ${this.#access.help}`);
+      const isUnknownToken = /^ACL (?:token )?not found/.test(text);
+      throw sent.permission === undefined || isUnknownToken ? error : new TargetDenial(error, sent.permission);
+    }
     if (status >= 500) throw failed('unavailable', 'the server has a fault or no leader');
     return { status, body: parsed(text), headers };
   }

@@ -117,7 +117,9 @@ export class NomadStore implements StoreCalls {
     let token = '';
     do {
       const path = this.#path('/v1/vars', { prefix, per_page: String(pageSize), ...(token === '' ? {} : { next_token: token }) });
-      const response = await calls.read((signal) => this.#api.send({ method: 'GET', path, doing }, signal));
+      const response = await calls.read((signal) =>
+        this.#api.send({ method: 'GET', path, doing, permission: 'variables:list' }, signal),
+      );
       if (response.status !== 200 || !Array.isArray(response.body)) throw unexpected(response, doing);
       yield* response.body as ListedVariable[];
       token = String(response.headers['x-nomad-nexttoken'] ?? '');
@@ -127,7 +129,7 @@ export class NomadStore implements StoreCalls {
   async #variable(key: string, calls: ReadCalls): Promise<Variable | null> {
     const doing = `reading ${key}`;
     const response = await calls.read((signal) =>
-      this.#api.send({ method: 'GET', path: this.#variablePath(key), doing }, signal),
+      this.#api.send({ method: 'GET', path: this.#variablePath(key), doing, permission: 'variables:read' }, signal),
     );
     if (response.status === 404) return null;
     const { Items, ModifyIndex } = (response.body ?? {}) as {
@@ -156,7 +158,9 @@ export class NomadStore implements StoreCalls {
     const path = this.#variablePath(key, { cas });
     if (step.kind === 'delete') {
       const doing = `deleting ${key}`;
-      const response = await calls.write((signal) => this.#api.send({ method: 'DELETE', path, doing }, signal));
+      const response = await calls.write((signal) =>
+        this.#api.send({ method: 'DELETE', path, doing, permission: 'variables:destroy' }, signal),
+      );
       if (response.status === 409) throw changedMeanwhile(key);
       if (response.status !== 200 && response.status !== 204) throw unexpected(response, doing);
       return '';
@@ -164,7 +168,9 @@ export class NomadStore implements StoreCalls {
     const doing = `writing ${key}`;
     const items = step.kind === 'mark' ? await this.#currentItems(key, cas, calls) : itemsOf(step.bytes);
     const body = JSON.stringify({ Path: key, Items: { ...items, [stampItem]: stampDocument(step.stamp) } });
-    const response = await calls.write((signal) => this.#api.send({ method: 'PUT', path, body, doing }, signal));
+    const response = await calls.write((signal) =>
+      this.#api.send({ method: 'PUT', path, body, doing, permission: 'variables:write' }, signal),
+    );
     if (response.status === 409) throw changedMeanwhile(key);
     const { ModifyIndex } = (response.body ?? {}) as { readonly ModifyIndex?: number };
     if (response.status !== 200 || ModifyIndex === undefined) throw unexpected(response, doing);

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 
 import { HttpError } from '@env-cli/http';
-import { TargetError } from '@env-cli/outbox';
+import { TargetDenial, TargetError } from '@env-cli/outbox';
 import { unansweredCall } from '@env-cli/provider-common';
 
 import type { ClusterAccess } from './cluster-access.ts';
@@ -39,7 +39,8 @@ export class KubeApi {
     if (status === 429) throw failed('throttled', 'the API server requests fewer calls');
     // For a short time after its start, an API server returns 401 and 403 for valid calls.
     if (status === 401) throw failed('unavailable', 'the API server does not accept the credentials of the member');
-    if (status === 403) throw failed('unavailable', 'the permission is missing: see the Role in docs/mirrors-kubernetes.md');
+    if (status === 403)
+      throw withPermission(failed('unavailable', 'the permission is missing: see the Role in docs/mirrors-kubernetes.md'), text);
     if (status >= 500 || status === 410) throw failed('unavailable', 'the API server has a temporary fault');
     const body = parsed(text);
     if (body === null) throw failed('connection-lost', 'the response is not from an API server of Kubernetes');
@@ -59,6 +60,12 @@ export class KubeApi {
       throw error instanceof HttpError ? unansweredCall(error, sent.doing) : error;
     }
   }
+}
+
+/** Adds the verb and the resource that RBAC denied. Quotas and admission rules also return 403, but with other messages. */
+function withPermission(error: TargetError, response: string): TargetError {
+  const [, verb, resource] = /cannot ([a-z]{1,16}) resource \\"([a-z]{1,32})\\"/.exec(response) ?? [];
+  return verb === undefined ? error : new TargetDenial(error, `${verb} ${resource}`);
 }
 
 function parsed(text: string): unknown {

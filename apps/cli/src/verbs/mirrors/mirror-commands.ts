@@ -98,6 +98,16 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     { paged: true },
   );
 
+  const test = mirror.command('test <name>').description('Check the permissions at the target with a temporary probe');
+  addExamples(
+    addOutputOption(test),
+    ['env-cli mirror test files', 'env-cli mirror test files -o json'],
+    'Services and functions are only read. The exit code is 1 if a step fails.',
+  );
+  setAction(test, state, async (invocation, { one }) => {
+    await (await import('./probe.ts')).testMirror(invocation, one(0));
+  });
+
   const update = mirror.command('update <name>').description('Change the environments of a mirror, or its policies');
   update.option('--own', 'become the owner of the mirror, even without another change; the mirror then has your rights');
   addExamples(addOutputOption(addTargetUpdateOptions(addPolicyOptions(update))), [

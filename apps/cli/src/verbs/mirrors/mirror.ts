@@ -56,7 +56,8 @@ export async function create(invocation: Invocation, name: string, flags: Mirror
   const writes = mirror.standby
     ? `will write to ${formatTarget(mirror)} when this region is the home`
     : `now writes to ${formatTarget(mirror)}`;
-  await confirm(invocation, response, `Mirror ${name} ${writes}.${otherRegionsHint(mirror)}`);
+  const next = `To check its permissions, run 'env-cli mirror test ${shellWord(name)}'.`;
+  await confirm(invocation, response, `Mirror ${name} ${writes}.${otherRegionsHint(mirror)}\n${next}`);
 }
 
 /** `env-cli mirror update NAME`. Changes only the properties that have a flag. */

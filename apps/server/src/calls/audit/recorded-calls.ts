@@ -94,6 +94,7 @@ const mirrors: Recordings<typeof Mirrors> = {
   status: null,
   plan: null,
   retry: { ...mirror, applies: ({ takeBack, forgetAbandoned }) => takeBack || forgetAbandoned },
+  test: mirror,
   pause: mirror,
   resume: mirror,
   wait: null,

@@ -154,7 +154,7 @@ describe('a mirror needs rights for all environments that it can select, and a g
 });
 
 describe('a caller controls only mirrors for which it has the right `mirror`', () => {
-  const methods = ['delete', 'plan', 'retry', 'pause', 'resume'] as const;
+  const methods = ['delete', 'plan', 'test', 'retry', 'pause', 'resume'] as const;
   beforeEach(async () => {
     await as('mia', Mirrors.method.create, mirror('m', 'shop/', '/srv/shop/a'));
   });

@@ -48,6 +48,7 @@ beforeEach(async () => {
   const worker: OutboxView = {
     status: (_mirror, environment) => live.get(environment) ?? null,
     plan: (id, environments) => planned(id, environments),
+    probe: idleWorker.probe,
     withTarget: idleWorker.withTarget,
     expedite: (_mirror, environment) => void expedited.push(environment),
     monthlyCostUsd: () => null,

@@ -22,6 +22,8 @@ import {
   MirrorsRetryResponseSchema,
   type MirrorsStatusRequest,
   MirrorsStatusRequestSchema,
+  type MirrorsTestRequest,
+  MirrorsTestRequestSchema,
   type MirrorsUpdateRequest,
   MirrorsUpdateResponseSchema,
   type MirrorsWaitRequest,
@@ -51,6 +53,7 @@ import { canSee, requireControl, requireDefinition } from './mirror-rights.ts';
 import { OUTBOX, type OutboxView } from './outbox-view.ts';
 import { planItemsOf, planRefusal, planScopeOf } from './plan.ts';
 import { respondToPreview } from './preview.ts';
+import { probeRequestOf, probeResponse } from './probe.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { mirrorOf, statusResponse, storedMirrorOf } from './status.ts';
 import { refusalOf, targetAdapters } from './target-adapters.ts';
@@ -171,6 +174,24 @@ export class MirrorsController {
     try {
       const planned = scope.isStandby ? [] : await mirrorWorker.plan(scope.mirror.id, scope.environments);
       return responseOf(MirrorsPlanResponseSchema, header, { items: planItemsOf(planned), truncated: scope.truncated });
+    } catch (error) {
+      throw planRefusal(error, request.name);
+    }
+  }
+
+  @GrpcMethod(service, 'Test')
+  async test(request: MirrorsTestRequest, context: CallContext): Promise<Encoded> {
+    // A test is as safe to repeat as a read, because it removes the probes of interrupted ones.
+    const passedOn = await this.#atLeader(context, forwardedRead(`/${service}/Test`, MirrorsTestRequestSchema, request));
+    if (passedOn !== null) return passedOn;
+    const { reads, member, mirrorWorker } = this;
+    const { probe, header } = await reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) => ({
+      probe: probeRequestOf(snapshot, request),
+      header: snapshot.header,
+    }));
+    if (member.view().role !== 'leader') throw new Refused({ code: 'mirror-worker-away', mirror: request.name });
+    try {
+      return probeResponse(header, await mirrorWorker.probe(probe));
     } catch (error) {
       throw planRefusal(error, request.name);
     }

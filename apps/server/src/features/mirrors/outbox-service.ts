@@ -19,11 +19,14 @@ import type { OutboxView } from './outbox-view.ts';
 
 type Outbox = OutboxView & { figures(): Promise<Figures>; stop(): Promise<void> };
 
+const disabledProblem = 'mirrors are turned off on this member (mirrors.enabled)';
+
 /** Replaces the outbox on a member that does not deliver to mirrors. */
 const disabledOutbox: Outbox = {
   status: () => null,
   plan: () => Promise.reject(new NotDelivering('mirrors are turned off on this member')),
-  withTarget: () => Promise.reject(new TargetError('refused', 'mirrors are turned off on this member (mirrors.enabled)')),
+  withTarget: () => Promise.reject(new TargetError('refused', disabledProblem)),
+  probe: () => Promise.reject(new TargetError('refused', disabledProblem)),
   expedite: () => undefined,
   monthlyCostUsd: () => null,
   usage: () => null,
@@ -36,6 +39,7 @@ const drillOutbox: Outbox = {
   status: () => ({ status: statusOfAll('BLOCKED_BY_POLICY', drillProblem), attempts: 0, nextAttemptInMs: null }),
   plan: () => Promise.reject(new TargetError('refused', drillProblem)),
   withTarget: () => Promise.reject(new TargetError('refused', drillProblem)),
+  probe: () => Promise.reject(new TargetError('refused', drillProblem)),
 };
 
 export interface OutboxParts {

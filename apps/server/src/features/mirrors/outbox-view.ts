@@ -12,6 +12,8 @@ export interface OutboxView {
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]>;
   /** Opens a target for one request of a user. Works on every member. */
   readonly withTarget: OutboxWorker['withTarget'];
+  /** Tests the target of a mirror with a probe. */
+  readonly probe: OutboxWorker['probe'];
   /** Delivers an environment before the others, because a client waits for it. Has no effect on a member that does not lead. */
   expedite(mirror: number, environment: string): void;
   /** The calls of a mirror since this member leads; null if it does not. */

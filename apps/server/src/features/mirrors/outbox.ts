@@ -108,6 +108,8 @@ export class MemberOutbox implements OutboxView {
   readonly withTarget: OutboxWorker['withTarget'] = (definition, stopSignal, work) =>
     this.#worker.withTarget(definition, stopSignal, work);
 
+  readonly probe: OutboxWorker['probe'] = (request) => this.#worker.probe(request);
+
   expedite(mirror: number, environment: string): void {
     this.#worker.expedite(mirror, environment);
   }

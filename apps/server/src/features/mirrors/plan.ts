@@ -37,7 +37,10 @@ export interface PlanScope {
 }
 
 /** Selects the environments of the mirror, and those that its target still holds. */
-export function planScopeOf(snapshot: Snapshot, request: MirrorsPlanRequest): PlanScope {
+export function planScopeOf(
+  snapshot: Snapshot,
+  request: Pick<MirrorsPlanRequest, 'namespace' | 'name' | 'environment'>,
+): PlanScope {
   const mirror = mirrorOf(snapshot, request);
   requireControl(snapshot.rights, mirror);
   const federation = new FederationReader().read(snapshot.tables);

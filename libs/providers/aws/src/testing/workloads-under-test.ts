@@ -34,6 +34,7 @@ export async function workloadsUnderTest(
   await Promise.all(environments.map((environment) => raw.create(nameOf(environment))));
   return {
     definition,
+    hasWorkloads: true,
     open: (mirror, context) => openAwsWorkloads(provider, mirror, context, settingsOf(place)),
     contents: async (wanted) => {
       const found = await Promise.all(wanted.map(async (each) => [each, await raw.variables(nameOf(each))] as const));

@@ -43,6 +43,7 @@ export function appsUnderTest(fake: AzureFake): TargetUnderTest {
   for (const environment of conformanceEnvironments) appOf(environment);
   return {
     definition: definitionOf(fake, group, { restart_interval_ms: '0', name_template: 'app-{environment}' }),
+    hasWorkloads: true,
     open: (mirror, context) => openFunctions(mirror, { context, settings: settingsOf(fake), nowMs: hastyClock() }),
     contents: async (environments) =>
       Object.fromEntries(

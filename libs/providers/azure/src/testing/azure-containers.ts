@@ -40,6 +40,7 @@ export function containersUnderTest(fake: AzureFake, plainValues: 'off' | 'on'):
   );
   return {
     definition: definitionOf(fake, group, { restart_interval_ms: '0', plain_values: plainValues }),
+    hasWorkloads: true,
     open: (mirror, context) => openContainerInstances(mirror, { context, settings: settingsOf(fake), nowMs: hastyClock() }),
     contents: async (environments) =>
       Object.fromEntries(

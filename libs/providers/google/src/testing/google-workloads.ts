@@ -40,6 +40,7 @@ export function workloadsUnderTest(provider: GoogleWorkloads, fake: FakePlatform
   const settings = workloadSettingsOf(provider, fake);
   return {
     definition: definitionOf(provider, { name_template: template }),
+    hasWorkloads: true,
     open: (definition, context) => openWorkloads(definition, context, settings),
     contents: async (names) => {
       const found = names.map((name) => [name, fake.contentOf(nameOf(name))] as const);

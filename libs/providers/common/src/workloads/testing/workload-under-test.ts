@@ -43,6 +43,7 @@ export function workloadUnderTest(platform: MemoryPlatform): TargetUnderTest {
   const nameOf = (environment: string) => keysOf(target, environment)[0]!;
   return {
     definition: { provider: 'memory', targetKey: 'memory/services', options: [], layout: 'blob' },
+    hasWorkloads: true,
     open: openOn(platform, target),
     contents: async (environments) =>
       Object.fromEntries(

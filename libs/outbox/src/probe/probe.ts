@@ -1,0 +1,176 @@
+import { isOwnFor, type MirrorDefinition, type ObservedKey, type Step } from '@env-cli/mirroring';
+
+import type { Host } from '../ports.ts';
+import {
+  type CloudProvider,
+  contentHash,
+  type ProviderContext,
+  TargetDenial,
+  TargetError,
+  type WriteCalls,
+} from '../provider.ts';
+import { isProbeEnvironment, type ProbeContent, type ProbeObject, probeObjectOf } from './probe-object.ts';
+import { completeSteps, type ProbeReport, type RemainingProbe } from './probe-report.ts';
+import { failureOf, isRejection, ProbeSteps } from './probe-steps.ts';
+
+/** Maximum number of earlier probes that one test removes. */
+const earlierProbesMax = 20;
+/** Maximum number of environments that a test without a probe reads. */
+const readEnvironmentsMax = 5;
+
+export interface ProbeRequest {
+  readonly namespace: string;
+  readonly definition: MirrorDefinition;
+  /** Whether a write would restart programs. */
+  readonly hasWorkloads: boolean;
+  /** Environments of the mirror. A test that cannot write a probe reads the keys of the first ones. */
+  readonly environments: readonly string[];
+}
+
+/** One test of a target. It changes only keys with the stamp of `context.owner`, which must not be the owner of real data. */
+export class Probe {
+  readonly #provider: CloudProvider;
+  readonly #context: ProviderContext;
+  readonly #host: Host;
+  readonly #steps: ProbeSteps;
+  readonly #remaining = new Map<string, RemainingProbe['state']>();
+  #revision = 0;
+
+  constructor(provider: CloudProvider, calls: WriteCalls, context: ProviderContext, host: Host) {
+    this.#provider = provider;
+    this.#context = context;
+    this.#host = host;
+    this.#steps = new ProbeSteps(calls, host);
+  }
+
+  async run({ definition, hasWorkloads, environments }: ProbeRequest): Promise<ProbeReport> {
+    const earlier = new Set<string>();
+    const failure = await this.#steps.run('list', async () => {
+      for await (const environment of this.#provider.ownedEnvironments(this.#steps.calls)) {
+        if (isProbeEnvironment(environment) && earlier.size < earlierProbesMax) earlier.add(environment);
+      }
+    });
+    if (failure !== null && !isRejection(failure)) return this.#report('', 'the target is not available');
+    const probe = hasWorkloads
+      ? 'a write would restart a workload'
+      : probeObjectOf(this.#provider, definition.prefix, this.#host.random());
+    if (typeof probe === 'string') {
+      await this.#readOnly(environments.slice(0, readEnvironmentsMax));
+      return this.#report('', probe);
+    }
+    const skipReason = await this.#exercise(probe);
+    for (const environment of earlier) await this.#cleanUp(environment);
+    return this.#report(probe.key, skipReason);
+  }
+
+  #report(key: string, skipReason: string): ProbeReport {
+    const remaining = [...this.#remaining].map(([name, state]) => ({ key: name, state }));
+    return { key, steps: completeSteps(this.#steps.results, skipReason), remaining };
+  }
+
+  async #readOnly(environments: readonly string[]): Promise<void> {
+    if (environments.length === 0) return this.#steps.skip('read', 'the mirror selects no environment');
+    const read = async () => {
+      for (const environment of environments) {
+        const keys = this.#provider.render(environment, []).map(({ key }) => key);
+        await this.#provider.read(environment, keys, this.#steps.calls);
+      }
+    };
+    await this.#steps.run('read', read, `for ${environments.join(', ')}`);
+  }
+
+  /** Returns why the omitted steps could not run. */
+  async #exercise(probe: ProbeObject): Promise<string> {
+    const steps = this.#steps;
+    const failure = await steps.run('create', () => this.#create(probe));
+    // A creation can have several calls, and fail after the one that wrote the key.
+    if (steps.callsSinceWrite > (failure !== null && isRejection(failure) ? 1 : 0)) {
+      this.#remaining.set(probe.key, failure === null ? 'exists' : 'unknown');
+    }
+    if (failure !== null && (await this.#isAbsent(probe))) return 'the probe was not created';
+    const unread = await steps.run('read', () => (failure === null ? this.#verify(probe, probe.first) : this.#find(probe)));
+    // Every change names the version that it replaces.
+    if (unread !== null && isRejection(unread)) return 'the probe cannot be read';
+    if (failure === null) await steps.run('change', () => this.#change(probe, probe.second));
+    await steps.run('remove', () => this.#remove(probe));
+    if (this.#remaining.get(probe.key) === 'soft-deleted') {
+      // A mirror restores such a key if its variable is set again.
+      await steps.run('restore', () => this.#change(probe, probe.first).finally(() => this.#remove(probe)));
+    }
+    return 'the probe was not created completely';
+  }
+
+  async #create(probe: ProbeObject): Promise<void> {
+    // An earlier attempt can have written the key.
+    if (this.#steps.callsSinceWrite > 0) await this.#change(probe, probe.first);
+    else await this.#write(probe, probe.first, null);
+  }
+
+  async #change(probe: ProbeObject, content: ProbeContent): Promise<void> {
+    const found = await this.#find(probe);
+    if (found?.valueHash === this.#hashOf(content) && found.landed) return;
+    await this.#write(probe, content, found);
+    await this.#verify(probe, content);
+  }
+
+  async #verify(probe: ProbeObject, content: ProbeContent): Promise<void> {
+    if ((await this.#find(probe))?.valueHash === this.#hashOf(content)) return;
+    throw new TargetError('conflict', `${probe.key} does not have the value that the test wrote`);
+  }
+
+  async #remove(probe: Pick<ProbeObject, 'environment' | 'key'>): Promise<void> {
+    const { key } = probe;
+    const found = await this.#find(probe);
+    if (found !== null) await this.#apply({ kind: 'delete', key, found });
+    const left = await this.#find(probe);
+    if (left === null) this.#remaining.delete(key);
+    else if (left.valueHash === null) this.#remaining.set(key, 'soft-deleted');
+    else throw new TargetError('conflict', `${key} still exists after its deletion`);
+  }
+
+  async #cleanUp(environment: string): Promise<void> {
+    const remove = async () => {
+      const { keys } = await this.#provider.read(environment, [], this.#steps.calls);
+      for (const { key, stamps } of keys) {
+        if (isOwnFor(stamps.at(-1), this.#context.owner, environment)) await this.#remove({ environment, key });
+      }
+    };
+    await this.#steps.run('clean-up', remove, `${environment} of an earlier test`);
+  }
+
+  /** False if the probe exists or cannot be read. */
+  async #isAbsent(probe: ProbeObject): Promise<boolean> {
+    const isAbsent = (await this.#find(probe).catch(failureOf)) === null;
+    if (isAbsent) this.#remaining.delete(probe.key);
+    return isAbsent;
+  }
+
+  /** Rejects if the key has another owner, so that no step changes it. */
+  async #find({ environment, key }: Pick<ProbeObject, 'environment' | 'key'>): Promise<ObservedKey | null> {
+    const { keys } = await this.#provider.read(environment, [key], this.#steps.calls);
+    const found = keys.find((each) => each.key === key);
+    if (found === undefined) return null;
+    if (!isOwnFor(found.stamps.at(-1), this.#context.owner, environment)) {
+      throw new TargetError('conflict', `${key} does not have the stamp of the test: run the test again`);
+    }
+    if (found.valueHash !== null) this.#remaining.set(key, 'exists');
+    return found;
+  }
+
+  #write({ environment, key, variables }: ProbeObject, content: ProbeContent, found: ObservedKey | null): Promise<void> {
+    const stamp = { ...this.#context.owner, epoch: 1, environment, revision: ++this.#revision, valueHash: this.#hashOf(content) };
+    return this.#apply({ kind: 'write', key, bytes: content.bytes, attributes: content.attributes, variables, stamp, found });
+  }
+
+  async #apply(step: Step): Promise<void> {
+    for (const { failure } of await this.#provider.apply([step], this.#steps.calls)) {
+      if (failure === null) continue;
+      const error = new TargetError(failure.class, failure.message);
+      throw failure.permission === undefined ? error : new TargetDenial(error, failure.permission);
+    }
+  }
+
+  #hashOf({ bytes, attributes }: ProbeContent): string {
+    return contentHash(this.#context.hash, bytes, attributes);
+  }
+}
