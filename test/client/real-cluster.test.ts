@@ -210,6 +210,26 @@ describe('the CLI with a real cluster', () => {
     expect(await cli('get', 'cli/none')).toMatchObject({ code: 3 });
   }, 30_000);
 
+  test('a test of a paused mirror runs on the leader, through every member', async () => {
+    const target = { provider: 'file', directory: join(folder, 'probed'), format: 'json' } as const;
+    await client.mirrors.create({ name: 'probed', prefix: 'probed/', target });
+    await client.mirrors.pause('probed');
+    const testers = new Set<number>();
+    for (const address of cluster.addresses.split(',')) {
+      const { code, stdout } = await cli('mirror', 'test', 'probed', '-o', 'json', '--endpoint', address);
+      const { header, ...report } = JSON.parse(stdout);
+      expect({ code, ...report }).toMatchObject({
+        code: 0,
+        passed: true,
+        probe: expect.stringMatching(/^probed\/env-cli-probe-/),
+        remaining: [],
+      });
+      testers.add(header.memberId);
+    }
+    expect(testers.size).toBe(1);
+    await client.mirrors.delete('probed', { abandon: true });
+  }, 60_000);
+
   test('a mirror can be created, awaited and inspected', async () => {
     const directory = join(folder, 'mirrored');
     await cli('create', 'mirrored/a', 'X=1', '--label', 'mirror=yes');

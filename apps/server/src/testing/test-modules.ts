@@ -37,7 +37,7 @@ export const idleWorker: OutboxView = {
   expedite: () => undefined,
   monthlyCostUsd: () => null,
   usage: () => null,
-  probe: () => Promise.reject(new TargetError('refused', 'this test has no store')),
+  probe: () => Promise.resolve({ key: '', steps: [], remaining: [] }),
   withTarget: () => Promise.reject(new TargetError('refused', 'this test has no store')),
 };
 

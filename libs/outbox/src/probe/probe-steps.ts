@@ -5,6 +5,8 @@ import { TargetDenial, TargetError, type WriteCalls } from '../provider.ts';
 import { DeliveryAborted } from '../target-calls.ts';
 import type { ProbeAction, ProbeStep } from './probe-report.ts';
 
+export type ProbeHost = Pick<Host, 'after' | 'random'>;
+
 /** Attempts of a step. Some stores show a write only after a moment. */
 const attemptsMax = 4;
 /** The delay before the second attempt. It doubles with each further one. */
@@ -29,10 +31,10 @@ export class ProbeSteps {
   readonly calls: WriteCalls;
   /** Number of calls from the first write on. */
   callsSinceWrite = 0;
-  readonly #host: Host;
+  readonly #host: ProbeHost;
   readonly #denied = new Set<string>();
 
-  constructor(calls: WriteCalls, host: Host) {
+  constructor(calls: WriteCalls, host: ProbeHost) {
     this.#host = host;
     this.calls = {
       read: (call, meter) => this.#watch(calls.read(call, meter), false),

@@ -1,6 +1,5 @@
 import { isOwnFor, type MirrorDefinition, type ObservedKey, type Step } from '@env-cli/mirroring';
 
-import type { Host } from '../ports.ts';
 import {
   type CloudProvider,
   contentHash,
@@ -11,7 +10,7 @@ import {
 } from '../provider.ts';
 import { isProbeEnvironment, type ProbeContent, type ProbeObject, probeObjectOf } from './probe-object.ts';
 import { completeSteps, type ProbeReport, type RemainingProbe } from './probe-report.ts';
-import { failureOf, isRejection, ProbeSteps } from './probe-steps.ts';
+import { failureOf, isRejection, type ProbeHost, ProbeSteps } from './probe-steps.ts';
 
 /** Maximum number of earlier probes that one test removes. */
 const earlierProbesMax = 20;
@@ -31,12 +30,12 @@ export interface ProbeRequest {
 export class Probe {
   readonly #provider: CloudProvider;
   readonly #context: ProviderContext;
-  readonly #host: Host;
+  readonly #host: ProbeHost;
   readonly #steps: ProbeSteps;
   readonly #remaining = new Map<string, RemainingProbe['state']>();
   #revision = 0;
 
-  constructor(provider: CloudProvider, calls: WriteCalls, context: ProviderContext, host: Host) {
+  constructor(provider: CloudProvider, calls: WriteCalls, context: ProviderContext, host: ProbeHost) {
     this.#provider = provider;
     this.#context = context;
     this.#host = host;

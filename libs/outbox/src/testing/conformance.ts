@@ -553,12 +553,14 @@ const allCases: readonly Rule[] = [
       harness.cluster.write('shop', { AA: secret });
       await harness.settled();
       const { namespace, definition } = (await harness.cluster.mirrors())[0]!;
-      const probe = () => {
+      const start = () => {
         harness.host.randomValue += 0.01;
-        return finished(harness, worker.probe({ namespace, definition, hasWorkloads, environments: ['shop'] }));
+        return worker.probe({ namespace, definition, hasWorkloads, environments: ['shop'] });
       };
+      const probe = () => finished(harness, start());
       const before = harness.writes;
-      const { steps } = await probe();
+      const [{ steps, key: probeKey }, concurrent] = await finished(harness, Promise.all([start(), start()]));
+      equal(concurrent.key, probeKey);
       deepEqual(
         steps.filter(({ result }) => result === 'failed'),
         [],

@@ -38,6 +38,17 @@ async function sendTo(port: number, certificates: string | null, env: MemberEnvi
 
 describe('failed calls of the engine', () => {
   test.each([
+    ['GET', '/secrets?filters=x', 'GET /secrets'],
+    ['POST', '/secrets/create', 'POST /secrets/create'],
+    ['DELETE', '/configs/k3j4', 'DELETE /configs/*'],
+  ] as const)('a test names the denied call %s %s as %s', async (method, path, permission) => {
+    const port = await listening(createHttpServer((_request, response) => response.writeHead(403).end()));
+    const api = new EngineApi({ kind: 'tcp', host: '127.0.0.1', port, certificates: null }, {});
+    const sent = api.send({ method, path, doing: 'calling' }, new AbortController().signal).finally(() => api.close());
+    await expect(sent).rejects.toMatchObject({ permission });
+  });
+
+  test.each([
     ['no manager', 503, '{"message":"hunter2"}', 'unavailable', 'the engine is not a manager of a Swarm'],
     ['no permission', 403, 'Forbidden', 'refused', 'the member has no permission for it'],
     ['a fault', 500, '{"message":"hunter2"}', 'unavailable', 'the engine has a temporary fault'],

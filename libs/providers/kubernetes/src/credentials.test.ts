@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 
 import { TestProxy } from '@env-cli/http/testing';
+import { probeTarget } from '@env-cli/outbox/testing';
+import { until } from '@env-cli/support/testing';
 import { StoreHarness } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
@@ -126,6 +128,36 @@ async function callWith(access: ClusterAccess): Promise<number | string> {
     // The server applies a new binding a moment after it has stored it.
     while ((await callAs({ as: 'visitor', 'as-groups': ['visitors', 'system:masters'] })) !== 404);
     expect(await callAs({ as: 'visitor' })).toContain('the permission is missing');
+  });
+
+  test.each([
+    [[], 'ok ok ok ok ok', []],
+    [['list', 'patch', 'delete'], 'failed ok ok failed failed', ['exists']],
+    [['create'], 'ok failed not-checked not-checked not-checked', []],
+    [['get'], 'ok failed failed not-checked not-checked', ['unknown']],
+  ])('a test names the verbs %j that a Role lacks, and the probe that remains', async (denied: string[], results, states) => {
+    const store = await kubernetesUnderTest(server, 'secret');
+    const { namespace, definition } = store;
+    const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}`;
+    const metadata = { name: 'member' };
+    const verbs = ['get', 'list', 'create', 'patch', 'delete'].filter((verb) => !denied.includes(verb));
+    await server.call('POST', `${rbac}/roles`, { metadata, rules: [{ apiGroups: [''], resources: ['secrets'], verbs }] });
+    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', ...metadata };
+    await server.call('POST', `${rbac}/rolebindings`, { metadata, subjects: [{ kind: 'User', name: 'member' }], roleRef });
+    const spec = { user: 'member', resourceAttributes: { namespace, verb: verbs[0], resource: 'secrets' } };
+    const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+    await until(async () => (await server.call<{ status: { allowed: boolean } }>('POST', reviews, { spec }))!.status.allowed);
+    const env = { KUBECONFIG: server.kubeconfig('least', { token: memberToken }) };
+    const report = await probeTarget({ definition, open: (mirror, context) => openKubernetesTarget(mirror, context, env) });
+    expect(report).toMatchObject({
+      results,
+      missing: denied.map((verb) => `${verb} secrets`),
+      remaining: states.map((state) => ({ state })),
+    });
+    const secrets = () => server.call('GET', `/api/v1/namespaces/${namespace}/secrets`);
+    expect(await secrets()).toMatchObject({ items: states.map(() => ({ metadata: { name: report.key } })) });
+    await probeTarget(store);
+    expect(await secrets()).toMatchObject({ items: [] });
   });
 
   test('the Role in docs/mirrors-kubernetes.md is sufficient for all operations of a mirror', async () => {

@@ -107,3 +107,30 @@ describe('history', () => {
     expect(parse((await run('history', 'a', '--limit', '3', '-o', 'yaml')).stdout)).toEqual(json);
   });
 });
+
+describe('mirror test', () => {
+  const denied = {
+    probe: '/env-cli/p',
+    steps: [{ action: 'remove', result: 'failed', missingPermissions: ['ssm:DeleteParameters'], detail: 'denied' }],
+    remaining: [{ key: '/env-cli/p', state: 'exists' }],
+  };
+
+  test('mirror test names the missing permission and the remaining probe, and exits with 1, also with JSON', async () => {
+    fakeMember.handlers['Mirrors.Test'] = () => denied;
+    const { exitCode, stdout, stderr } = await run('mirror', 'test', 'ssm');
+    expect(stdout).toMatch(/remove +failed +ssm:DeleteParameters +denied/);
+    expect(stderr).toContain('The probe /env-cli/p remains at the target');
+    expect(stderr).toContain("Allow ssm:DeleteParameters, then run 'env-cli mirror test ssm' again");
+    const json = await run('mirror', 'test', 'ssm', '-o', 'json');
+    expect(JSON.parse(json.stdout)).toMatchObject({ passed: false, ...denied });
+    expect([exitCode, json.exitCode]).toEqual([1, 1]);
+  });
+
+  test('mirror test says if writing was not checked', async () => {
+    fakeMember.handlers['Mirrors.Test'] = () => ({ passed: true, steps: [{ action: 'create', result: 'not-checked' }] });
+    expect(await run('mirror', 'test', 'ecs')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('Writing was not checked'),
+    });
+  });
+});

@@ -282,6 +282,11 @@ describe('a mirror delivers with the rights of its owner', () => {
     expect(await missingRight()).not.toBe('');
   });
 
+  test('a test is refused while the owner lacks the right for the target', async () => {
+    await changeAccess(member, [{ kind: 'revoke', grant: maintainer }]);
+    expect(await resultOf(as('root', Mirrors.method.test, { name: 'm' }))).toBe('mirror-target-unreadable');
+  });
+
   test('a smaller list of targets stops it too', async () => {
     await changeAccess(member, [{ kind: 'give', grant: { ...maintainer, targets: ['file/srv/shop/b'] } }]);
     expect(await missingRight()).toContain('and its target');
