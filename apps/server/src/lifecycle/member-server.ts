@@ -29,6 +29,7 @@ import { ENTRY_TIMES, EntryTimes } from '../member/threads/entry-times.ts';
 import { HealthService } from '../transport/grpc/health.ts';
 import { PulledServer } from '../transport/grpc/pulled-server.ts';
 import { dataRefusalOf } from './data-refusal.ts';
+import { ensureHomeDirectory } from './home-directory.ts';
 import { apiListenerService, httpService } from './listeners.ts';
 import { memberService } from './member-service.ts';
 import { ServerModule } from './server.module.ts';
@@ -71,6 +72,7 @@ export class MemberServer {
 
   /** Starts all services. Rejects with {@link StartRefused} if the member cannot start with its options or its data. */
   async start(): Promise<void> {
+    ensureHomeDirectory();
     try {
       await this.#start();
     } catch (error) {
