@@ -1,4 +1,4 @@
-import { type Failure, isRetried } from '@env-cli/mirroring';
+import type { Failure } from '@env-cli/mirroring';
 
 import type { Host } from '../ports.ts';
 import { TargetDenial, TargetError, type WriteCalls } from '../provider.ts';
@@ -60,7 +60,7 @@ export class ProbeSteps {
   async #attempts(work: () => Promise<unknown>): Promise<Failure | null> {
     for (let attempt = 1; ; attempt++) {
       const failure = await work().then(() => null, failureOf);
-      if (failure === null || isRejection(failure) || !isRetried(failure)) return failure;
+      if (failure === null || isRejection(failure) || failure.class === 'internal') return failure;
       // More calls without a response would use up the time for the removal of the probe.
       if (failure.class === 'timed-out' || attempt === attemptsMax) return failure;
       await new Promise<void>((resolve) => void this.#host.after(firstDelayMs * 2 ** (attempt - 1), resolve));
