@@ -35,7 +35,7 @@ const patterns = {
     'libs/providers/kubernetes/src/rollouts',
     'test/agent/{export-readers,lambda-emulator,sidecar}',
     'test/audit/{cloud-logs,collector}',
-    'test/backup/store-programs',
+    'test/backup/{drill-command,store-programs,upload-memory}',
     'test/clients/{go,grpcurl,python,unary-ways}',
     'test/deploy/{cloud-member,container,git-url,mesh-proxies,release}',
     'test/gitops/{apply,controllers,sealed}',
