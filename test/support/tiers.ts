@@ -20,6 +20,7 @@ const patterns = {
     'test/backup/disk-space',
     'test/client/{guide,history-retention,live,package,real-cluster}',
     'test/cluster/doctor-members',
+    'test/compat/failover',
     'test/console/warnings',
     'test/regions/{mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
@@ -31,6 +32,7 @@ const patterns = {
     'test/secrets/schedules',
     // Platforms and programs of others.
     'libs/providers/aws/src/{lambda,stories}',
+    'libs/providers/{aws,azure,hashicorp}/src/probe',
     'libs/providers/docker/src/{conformance,rollouts}',
     'libs/providers/kubernetes/src/rollouts',
     'test/agent/{export-readers,lambda-emulator,sidecar}',
