@@ -62,7 +62,8 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
       ],
     });
     env = { ENV_CLI_ENDPOINT: cluster.addresses, ENV_CLI_CA: path('ca.pem'), ...user('admin') };
-    for (const line of ['access grant admin admin', 'access on', 'create infra/db HOST=a', 'create shop/a A=1']) await cli(line);
+    for (const line of ['access grant admin admin', 'access on --force', 'create infra/db HOST=a', 'create shop/a A=1'])
+      await cli(line);
   });
   afterAll(() => Promise.all([cluster?.close(), store?.stop()]));
 
@@ -124,7 +125,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     await cli(`mirror create broken --file ${path('broken')} --prefix shop/`);
     for (const line of ['create a/base A=1', 'link grant a/base a/', 'create a/child --parents a/base', 'delete a/base --freeze'])
       await cli(`${line} --namespace team`);
-    const { findings } = await finds({ found: { mirrors: 'mirror-retrying mirror-paused', environments: 'environment-frozen' } });
+    const { findings } = await finds({ found: { mirrors: 'mirror-failed mirror-paused', environments: 'environment-frozen' } });
     expect(findings.map(({ next }) => next)).toContain('env-cli check a/child --namespace team');
   });
 
