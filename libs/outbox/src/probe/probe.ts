@@ -121,6 +121,7 @@ export class Probe {
     const { key } = probe;
     const found = await this.#find(probe);
     if (found !== null) await this.#apply({ kind: 'delete', key, found });
+    this.#remaining.set(key, 'unknown');
     const left = await this.#find(probe);
     if (left === null) this.#remaining.delete(key);
     else if (left.valueHash === null) this.#remaining.set(key, 'soft-deleted');

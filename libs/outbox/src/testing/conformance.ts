@@ -646,6 +646,11 @@ async function finished<T>(harness: Harness, work: Promise<T>): Promise<T> {
   let over = false;
   const ended = () => void (over = true);
   work.then(ended, ended);
+  // Between two calls of a provider, the clock would otherwise jump to the time limit of the work.
+  const tick = (): void => {
+    if (!over) harness.host.after(1, tick);
+  };
+  tick();
   await harness.until(() => over);
   return work;
 }

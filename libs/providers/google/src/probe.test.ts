@@ -31,10 +31,16 @@ test.each([
         fake.before = ({ method }) => {
           if (method === denied) throw new Refused(status.PERMISSION_DENIED, 'no');
         };
-        const { missing } = await probeTarget(target);
+        const { missing, remaining, key } = await probeTarget(target);
         expect(missing).toEqual([expect.stringMatching(`\\.${/^[a-z]+/.exec(denied)![0]}$`)]);
+        // Only the check after the deletion makes this call.
+        expect(denied !== 'getSecret' || remaining.find((each) => each.key === key)?.state === 'unknown').toBe(true);
         expect(documented).toContain(missing[0]);
       }
+      fake.before = ({ method }) => {
+        if (method.startsWith('delete')) throw new Refused(status.PERMISSION_DENIED, 'no');
+      };
+      expect((await probeTarget(target)).remaining).not.toEqual([]);
       fake.before = () => {};
       expect((await probeTarget(target)).results).toMatch(/^ok( ok){5,}$/);
       expect(await probeTarget(target)).toMatchObject({ results: 'ok ok ok ok ok', remaining: [] });
