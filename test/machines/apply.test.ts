@@ -124,4 +124,12 @@ describeWhere('cluster apply', labMissing(), () => {
     expect(await failureOf(`cp unused/member-3/new-cluster prod/member-3/; ${apply}`)).toMatch(/cluster replace \S+prod 3 /);
     expect(await lab.machine(3).sh('ls /opt')).toBe('');
   });
+
+  test('a single member from install-all restarts only with --yes', async () => {
+    const single = apply.replace('prod', 'single');
+    await lab.sh('env-cli cluster init single --machines 10.0.0.3 --admin alice && single/install-all');
+    expect(await failureOf(`echo '# edit' >>single/member-1/member.toml; ${single}`)).toContain('add --yes');
+    await lab.sh(`${single} --yes`);
+    expect(await lab.machine(3).sh('tail -1 /etc/env-cli/member.toml')).toBe('# edit\n');
+  });
 });

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
 import { softwareVersion } from '../../apps/cli/src/version.ts';
@@ -66,5 +68,13 @@ describeWhere('cluster upgrade', labMissing(), () => {
     const backup = /has risen.* restore (\S+)/.exec(stderr)?.[1];
     expect(await lab.sh(`env-cli-0.4.0 backup verify ${backup}`)).toContain('is valid');
     expect(await versions()).toEqual([own, own, own]);
+  });
+
+  test('the commands of docs/upgrading.md restore the earlier version from the backup of the upgrade', async () => {
+    await Promise.all(lab.machines.map((machine) => machine.destroy().then(() => machine.powerOn())));
+    const [commands] = /^for member .*\n.*/m.exec(readFileSync('docs/upgrading.md', 'utf8'))!;
+    await lab.sh(commands.replace('BACKUP', '$(ls prod/backups/* | tail -1)').replace('HOSTS', '10.0.0.1,10.0.0.2,10.0.0.3'));
+    expect(await versions()).toEqual([released, released, released]);
+    expect(await lab.sh('env-cli get shop/prod')).toContain('blue');
   });
 });

@@ -29,7 +29,7 @@ export interface JobMarker {
 
 const markerFile = 'unfinished-job.json';
 /** Exists while `write` runs. */
-const journalFile = '.edits.json';
+export const journalFile = '.edits.json';
 
 /** The edit that begins a job, or ends it (null). */
 export function markerEdit(marker: JobMarker | null): FolderEdits {

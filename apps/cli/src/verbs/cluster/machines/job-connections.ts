@@ -7,7 +7,7 @@ import { type Invocation, lazyClient } from '../../../invocation.ts';
 import { writePrivateFile } from '../../../settings/private-file.ts';
 import type { Settings } from '../../../settings/settings.ts';
 import { ClusterObserver } from '../../deploy/cluster-observer.ts';
-import type { ClusterFolder } from './cluster-folder.ts';
+import { type ClusterFolder, journalFile } from './cluster-folder.ts';
 import type { JobFlags } from './job-options.ts';
 import { Machine } from './machine.ts';
 
@@ -60,7 +60,7 @@ export class JobConnections {
   /** Removes the files of killed jobs. Call it only while the machines are locked. */
   removeLeftovers(): void {
     for (const name of readdirSync(this.folder.path)) {
-      if (name.startsWith(temporaryPrefix) && name !== this.#temporary)
+      if (name.startsWith(`${journalFile}.`) || (name.startsWith(temporaryPrefix) && name !== this.#temporary))
         rmSync(this.folder.pathOf(name), { recursive: true, force: true });
     }
   }
