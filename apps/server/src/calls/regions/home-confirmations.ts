@@ -7,7 +7,6 @@ import {
   exchange,
   type LocalRegion,
   type Received,
-  RegionError,
   requestOf,
 } from '@env-cli/federation';
 import { readProgress } from '@env-cli/keyspace';
@@ -16,6 +15,7 @@ import { type Copy, type Federation, idShape, placedById, type Region, regionLim
 import type { MonotonicMs } from '../../member/member.ts';
 import { regionWaitMsMax } from '../reads/known-federation.ts';
 import type { MemberRegion } from './region.ts';
+import { repeatIfLost } from './lost-member.ts';
 
 const { list, natural, object } = shape;
 const { knownPlacementsMax } = regionLimits;
@@ -107,12 +107,7 @@ export class HomeConfirmations {
         response: responseShape,
         timeoutMs: askedMs + regionWaitMsMax - performance.now(),
       });
-    const { revision, homes } = await send().catch((error: unknown) => {
-      // The second question goes to another member. Not every client repeats a read.
-      const isLost = error instanceof RegionError && error.code === 'unreached' && !error.isUnsent;
-      if (isLost && performance.now() < askedMs + regionWaitMsMax / 2) return send();
-      throw error;
-    });
+    const { revision, homes } = await repeatIfLost(askedMs + regionWaitMsMax, send);
     return new Map(homes.map(({ id, epoch }) => [id, { askedMs, epoch, revision }]));
   }
 

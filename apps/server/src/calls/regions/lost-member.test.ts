@@ -13,14 +13,17 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => regions.close());
 
-test('a strong read at a copy asks again if the member of the home is lost during the question', async () => {
+test.each([
+  ['strong', 'confirm', { consistency: Consistency.STRONG }],
+  ['forwarded', 'call', { home: 'eu' }],
+])('a %s read at a copy asks again if the member of the home is lost during the question', async (_kind, lostMethod, options) => {
   const { network } = regions.all;
   network.beforeResponse = async (method) => {
-    if (method !== 'confirm') return;
+    if (method !== lostMethod) return;
     network.beforeResponse = null;
     throw new RegionError('unreached', 'the connection was lost');
   };
-  expect(await regions.value('us', 'p/a', { consistency: Consistency.STRONG })).toBe('1');
+  expect(await regions.value('us', 'p/a', options)).toBe('1');
   expect(network.beforeResponse).toBeNull();
 });
 

@@ -34,6 +34,7 @@ import { isLeaderless, isOutdatedRoute, pathOf, type RegionCalls } from './regio
 import type { MemberRegion } from './region.ts';
 import { type SeenMark, SeenMarks } from './seen-marks.ts';
 import { reachOf, withheldBy } from './withheld-rights.ts';
+import { repeatIfLost } from './lost-member.ts';
 
 /** The longest time between two checks of a waiting read. A home that begins its tenure does not notify this member. */
 const recheckMs = 50;
@@ -215,7 +216,8 @@ export class RegionReads implements PlacedReads {
     if (isCopy) Object.assign(options, { consistency: Consistency.EVENTUAL, home: undefined });
     const deadline = Math.min(context.deadline, performance.now() + regionWaitMsMax);
     try {
-      const { header, rest } = splitHeader(await this.#calls.forward(home, handler, { ...context, identity, deadline }, stay));
+      const send = () => this.#calls.forward(home, handler, { ...context, identity, deadline }, stay);
+      const { header, rest } = splitHeader(await repeatIfLost(deadline, send));
       this.seen.note(context, { region: home.number, revision: Number(header?.revision ?? 0) });
       return withHeader(reads.headerOf(context, progress), rest);
     } catch (error) {
