@@ -8,7 +8,7 @@ import { environments } from './load.ts';
 export async function differencesOf(
   client: Client,
   target: ReadonlyMap<string, string>,
-  followers: readonly Live[],
+  followers: readonly Live<object>[],
 ): Promise<string[]> {
   const differences: string[] = [];
   const compare = (what: string, found: unknown, wanted: unknown): void => {

@@ -6,7 +6,7 @@ import { Ledger, type LedgerWrite } from '../support/ledger.ts';
 import type { Call } from './call-record.ts';
 
 const callsPerSecond = 100;
-const kinds = ['write', 'strong', 'strong', 'strong', 'eventual'] as const;
+const kinds = Array.from({ length: 25 }, (_, at) => (at === 0 ? 'write' : at % 5 === 0 ? 'eventual' : 'strong'));
 /** A prime number of them, so that each gets all kinds of calls from all clients. */
 export const environments: readonly string[] = Array.from({ length: 53 }, (_, at) => `shop/service-${at}`);
 
