@@ -67,7 +67,7 @@ export async function runJob<T>(
   const folder = ClusterFolder.open(path);
   const { marker } = folder;
   // No other job can end while a machine is lost.
-  const takesOver = verb === 'restore' || (verb === 'replace' && marker?.verb !== 'restore');
+  const takesOver = verb === 'restore' || verb === 'replace';
   if (marker !== null && marker.verb !== verb && !takesOver) {
     const command = [marker.verb, path, ...marker.words].map((word) => shellWord(word)).join(' ');
     throw new CliError(exitCodes.conflict, `${folder.path} has an unfinished job. First run 'env-cli cluster ${command}'`);
