@@ -11,7 +11,7 @@ import { checksums, installRelease, jobMsMax, killInEachRound } from './key-jobs
 const renew = 'env-cli cluster renew prod --settle 0s';
 const get = 'env-cli get shop PIN --reveal';
 /** Long enough for the start of the members. */
-const shortLifeMs = 30_000;
+const validityMs = 30_000;
 
 describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
@@ -56,11 +56,11 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
   );
 
   test(
-    'a renewal ends the outage after all certificates have expired, also if it is killed at each step',
+    'a renewal ends the outage after all certificates have expired, with a lost machine and a kill at each step',
     async () => {
       const authority = { certificate: read('prod/certs/ca.pem'), key: read('prod/certs/ca-key.pem') };
       const shorten = async (holder: Holder, ...names: readonly string[]): Promise<void> => {
-        const { certificate, key } = await issue(authority, holder, shortLifeMs / 86_400_000);
+        const { certificate, key } = await issue(authority, holder, validityMs / 86_400_000);
         for (const name of names) {
           writeFileSync(lab.path(`${name}.pem`), certificate);
           writeFileSync(lab.path(`${name}-key.pem`), key);
@@ -75,12 +75,16 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
         );
         await lab.machine(id).sh('systemctl restart --no-block env-cli-server');
       }
-      const endMs = Date.now() + shortLifeMs;
-      await until(() => Date.now() > endMs, 2 * shortLifeMs);
+      const endMs = Date.now() + validityMs;
+      await until(() => Date.now() > endMs, 2 * validityMs);
       // This member now refuses to start. The other two run without a quorum.
       await lab.machine(3).sh('systemctl restart env-cli-server');
       expect((await lab.run(get)).stderr).toContain('expired');
-      await killed('', 'true');
+      await lab.machine(3).sh('systemctl stop sshd');
+      expect(await killed('', 'true')).toContain('cluster replace prod 3 HOST');
+      expect(await lab.sh(get)).toContain('4711');
+      await lab.machine(3).sh('systemctl start sshd');
+      await lab.sh('env-cli cluster apply prod --overwrite');
       await expectFolderInUse();
     },
     jobMsMax,

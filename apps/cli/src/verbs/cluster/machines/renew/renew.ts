@@ -10,6 +10,7 @@ import { type Job, runJob } from '../job.ts';
 import type { JobFlags } from '../job-options.ts';
 import { endMsOf } from './authorities.ts';
 import type { Renewal } from './certificate-edits.ts';
+import { lostMembers } from './lost-members.ts';
 import { outdatedContexts } from './own-contexts.ts';
 import { endDayOf, remainingTasks, userTasks } from './remaining-tasks.ts';
 import { type RenewalKind, type Stage, stagesOf } from './stages.ts';
@@ -41,19 +42,30 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
     // After the removal of the old CA, the folder only has to reach the machines.
     const stages = await stagesOf(folder, retired === '' ? kind : 'same-ca', renewal);
     const removedFirst = stages[0]!.retired ?? retired;
-    const scope = removedFirst !== '' && endMsOf(removedFirst) < Date.now() ? { outage: true } : {};
+    const lost = await lostMembers(job, (folder.marker?.data?.['lost'] ?? '') !== '');
+    const scope = {
+      outage: removedFirst !== '' && endMsOf(removedFirst) < Date.now(),
+      only: folder.members.filter((member) => !lost.some(({ id }) => id === member.id)).map(({ id }) => id),
+    };
+    const leftOut = lost.map(
+      ({ id, host }) =>
+        `${host} is unreachable, and keeps its certificate. Afterwards, run 'env-cli cluster replace ${shellWord(path)} ${id} HOST', or 'cluster apply' if it returns.`,
+    );
     const lockedOut = kind === 'retire-old-ca' ? userTasks(folder, renewal) : [];
     const planned = folder.with(stages[0]!.edits);
     const plan = await job.check({ ...scope, folder: planned });
     if (kind !== 'same-ca' && !plan.isOutage) await requireAllMembers(job, planned);
-    if (!(await job.confirm(plan, [summaries[scope.outage === true ? 'expired-ca' : kind], ...lockedOut]))) return;
+    if (!(await job.confirm(plan, [summaries[scope.outage ? 'expired-ca' : kind], ...lockedOut, ...leftOut]))) return;
 
     for (const stage of stages) {
       retired = stage.retired ?? retired;
       if (changesFolder(folder, stage)) {
         await job.step(stage.step);
         const words = kind === 'same-ca' ? [] : [`--${kind}`];
-        folder.write({ ...stage.edits, ...markerEdit({ verb, words, data: { kind, retired } }) });
+        folder.write({
+          ...stage.edits,
+          ...markerEdit({ verb, words, data: { kind, retired, lost: lost.map(({ id }) => id).join() } }),
+        });
       }
       await updateContexts(job, renewal, retired);
       await job.apply(scope);
@@ -64,6 +76,7 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
       ...(retired === ''
         ? []
         : [`The old CA is retired. Clients trust it until they get the new ${folder.pathOf('certs/ca.pem')}.`]),
+      ...leftOut,
       ...remainingTasks(folder, renewal),
     ];
     for (const line of lines) await printMessage(invocation.io, line);
