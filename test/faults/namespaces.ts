@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 
 import type { FaultyNetwork, NetworkFault } from './network.ts';
 
@@ -28,8 +28,7 @@ export class Namespaces implements FaultyNetwork {
   readonly name = 'network namespaces';
   readonly kinds = ['cut', 'loss'] as const;
   readonly #tag = randomBytes(2).toString('hex');
-  /** A random network in 198.18.0.0/15, which is reserved for tests (RFC 2544). */
-  readonly #net = `198.18.${randomBytes(1)[0]!}`;
+  readonly #net = freeNetwork();
   readonly #ids: readonly number[];
 
   /** Throws if the setup fails, and removes what it created. */
@@ -110,6 +109,13 @@ export class Namespaces implements FaultyNetwork {
     for (const id of this.#ids) spawnSync('ip', ['netns', 'delete', this.#space(id)]);
     spawnSync('ip', ['link', 'delete', this.#bridge]);
   }
+}
+
+/** A random network in 198.18.0.0/15, which is reserved for tests (RFC 2544). Other tests, also killed ones, can have routes there. */
+function freeNetwork(): string {
+  const routes = spawnSync('ip', ['route'], { encoding: 'utf8' }).stdout;
+  const free = Array.from({ length: 256 }, (_, at) => `198.18.${at}`).filter((net) => !routes.includes(`${net}.0/24`));
+  return free[randomInt(free.length)]!;
 }
 
 function startWithoutAddress(device: string): void {

@@ -22,7 +22,7 @@ const patterns = {
     'test/cluster/doctor-members',
     'test/compat/failover',
     'test/console/warnings',
-    'test/regions/{mirrors,restore}',
+    'test/regions/{admin/cluster-init,mirrors,restore}',
     'test/connections/{ipv6,stop-during-lookup}',
     'test/regions/hashing',
     'libs/simulation/src/regions/{linked/*,spread/sixteen-regions}',
