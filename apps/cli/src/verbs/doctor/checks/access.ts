@@ -26,7 +26,9 @@ export function* tokens(facts: Facts): Check {
   for (const token of items.filter((each) => daysLeft(each) > tokenNoticeDays))
     successorUsesMs.set(ownerOf(token), Math.max(lastUseMsOf(token), successorUsesMs.get(ownerOf(token)) ?? 0));
   for (const token of items.toSorted((a, b) => daysLeft(a) - daysLeft(b))) {
-    const isReplaced = (successorUsesMs.get(ownerOf(token)) ?? -1) >= lastUseMsOf(token);
+    // Uses are known by their day. Two deployments of one service can each have a token.
+    const isInUse = facts.now.getTime() - lastUseMsOf(token) < 2 * dayMs;
+    const isReplaced = !isInUse && (successorUsesMs.get(ownerOf(token)) ?? -1) >= lastUseMsOf(token);
     if (isReplaced || Math.abs(daysLeft(token)) > tokenNoticeDays) continue;
     const verb = daysLeft(token) < 0 ? 'ended' : 'ends';
     yield warning(

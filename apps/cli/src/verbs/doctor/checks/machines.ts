@@ -101,12 +101,6 @@ export function* backups(facts: Facts): Check {
     const ageMs = leader.time.getTime() - (newestTime?.getTime() ?? 0);
     if (newestTime === null || ageMs > 2 * intervalMs)
       yield notChecked('backup-age-unknown', `The leader has not finished its first backup to ${destination}.`, 'env-cli doctor');
-    else if (ageMs < -intervalMs)
-      yield problem(
-        'backup-in-future',
-        `A backup in ${destination} has the date ${formatDay(newestTime)}. Move it away.`,
-        'env-cli backup FILE',
-      );
     else ages.push(`${formatAge(newestTime, leader.time)} to ${destination}`);
   }
   return ages.join('; ');

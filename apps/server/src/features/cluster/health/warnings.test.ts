@@ -19,6 +19,7 @@ test.each([
 test.each([
   ['a recent backup', { newestMs: ago(1.9) }, []],
   ['an old backup', {}, ['backup-overdue']],
+  ['a backup from a wrong clock', { newestMs: ago(1), futureName: 'later' }, ['backup-in-future']],
   ['no backup', { newestMs: 0 }, ['backup-overdue']],
   ['a listing that never ends', { newestMs: null }, ['backup-overdue']],
   ['a listing that fails', { newestMs: null, problem: 'denied' }, ['backup-failed']],

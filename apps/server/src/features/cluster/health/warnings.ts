@@ -1,10 +1,10 @@
 import { shellWord } from '@env-cli/support';
 
-import type { BackupSchedules } from '../backup/backup-schedules.ts';
+import type { ScheduleState } from '../backup/scheduled-backups.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
 interface Warning {
-  readonly kind: 'certificate-ends' | 'certificate-ended' | 'backup-overdue' | 'backup-failed';
+  readonly kind: 'certificate-ends' | 'certificate-ended' | 'backup-overdue' | 'backup-failed' | 'backup-in-future';
   readonly description: string;
   readonly command: string;
 }
@@ -13,8 +13,6 @@ export interface CertificateEnd {
   readonly use: keyof typeof certificateUses;
   readonly endMs: number;
 }
-
-type Schedule = ReturnType<BackupSchedules['states']>[number];
 
 const certificateNoticeMs = 30 * 86_400_000;
 /** As in the alert EnvCliBackupOld. */
@@ -38,8 +36,8 @@ export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: numbe
   return [{ kind: `certificate-${verb}`, description: `${name} ${verb} on ${timeOf(endMs).slice(0, 10)}.${step}`, command }];
 }
 
-export function backupWarnings(schedule: Schedule, nowMs: number): Warning[] {
-  const { destination, intervalMs, newestMs, problem, leadingSinceMs } = schedule;
+export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
+  const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName } = schedule;
   if (leadingSinceMs === null) return [];
   const isShared = destination.includes('://');
   const overdueMs = overdueIntervals * intervalMs;
@@ -54,6 +52,10 @@ export function backupWarnings(schedule: Schedule, nowMs: number): Warning[] {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
     const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${cause}`}`;
     return [{ kind: 'backup-overdue', description, command }];
+  }
+  if (problem === '' && futureName !== undefined) {
+    const description = `The backup ${futureName} in ${destination} has a time in the future. Check the clocks, or move it away.`;
+    return [{ kind: 'backup-in-future', description, command }];
   }
   return problem === ''
     ? []
