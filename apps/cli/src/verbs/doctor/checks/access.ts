@@ -4,7 +4,7 @@ import { shellWord } from '@env-cli/support';
 import type { Facts } from '../facts.ts';
 import { type Check, dayMs, formatDay, namespaceFlag, unseen, warning } from '../finding.ts';
 
-/** A token is reported for this time before and after its end. By default, it lives for 30 days. */
+/** A token is reported for this time before and after its end. By default, it is valid for 30 days. */
 export const tokenNoticeDays = 7;
 
 export function* access({ identity: { value, gap } }: Facts): Check {
