@@ -8,7 +8,7 @@ import { Seaweed } from '../support/object-stores.ts';
 import { describeWhere } from '../support/capability.ts';
 
 jest.setTimeout(600_000);
-const backupMsMax = 120_000;
+const backupMsMax = 60_000;
 
 describeWhere('the recovery of a cluster from an object store', labMissing() ?? Seaweed.missing(), () => {
   let lab: Lab;
