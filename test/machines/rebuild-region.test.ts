@@ -1,6 +1,8 @@
+import { issue } from '@env-cli/certificates';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { CertificateFolder } from '../../apps/cli/src/verbs/program/certificate-folder.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
 import { describeWhere } from '../support/capability.ts';
 
@@ -37,9 +39,21 @@ describeWhere('new machines for a region of one member', labMissing(), () => {
     await untilUsShows('region list', '10.0.0.3:7361');
   });
 
-  test('a region that is restored at a new address rejoins with the newer writes of its copy', async () => {
+  test('a region that is restored at a new address with expired certificates rejoins with the newer writes of its copy', async () => {
     await lab.machine(3).destroy();
-    await lab.sh('env-cli cluster restore eu --from eu.backup --machines 10.0.0.4 --settle 1ms');
+    const [certs, past] = [new CertificateFolder(lab.path('eu/certs')), new Date(2020, 0)];
+    const federation = new CertificateFolder(certs.path, 'federation-ca').authority();
+    certs.write('user-alice', await issue(certs.authority(), { user: 'alice' }, 1, past));
+    new CertificateFolder(lab.path('eu/member-2')).write(
+      'region',
+      await issue(federation, { region: 'eu', jurisdictions: [] }, 1, past),
+    );
+    const restore = 'env-cli cluster restore eu --from eu.backup --machines 10.0.0.4 --settle 1ms --wait 1m';
+    expect(await lab.run(restore, { killsAt: (line) => line.includes('==> Updating') })).toMatchObject({ exitCode: null });
+    await lab.machine(4).sh('mv /var/lib/env-cli/identity /var/lib/');
+    await expect(lab.sh(restore)).rejects.toThrow('has lost the restored data');
+    await lab.machine(4).sh('mv /var/lib/identity /var/lib/env-cli/');
+    await lab.sh(restore);
     expect(await lab.sh('env-cli --context eu get shop/app --reveal')).toContain('newer');
     await lab.sh('env-cli --context eu set shop/app KEY=rejoined');
     await untilUsShows('get shop/app --reveal', 'rejoined');

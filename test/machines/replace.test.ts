@@ -33,6 +33,9 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     expect(await lab.sh(replace('3 10.0.0.4 --dry-run'))).toContain(lab.local('Member 4 on 10.0.0.4 replaces member 3'));
     const refusals = { '9 10.0.0.4': 'has no member 9', '3 10.0.0.2': 'machine of member 2', '3 10.0.0.3': 'with its data' };
     for (const [words, reason] of Object.entries(refusals)) await expect(lab.sh(replace(words))).rejects.toThrow(reason);
+    await lab.machine(3).sh('mkdir /etc/env-cli.bak; echo own >/etc/env-cli/own.txt');
+    await expect(lab.sh(replace('3 10.0.0.4'))).rejects.toThrow('would lack: own.txt');
+    await lab.machine(3).sh('mv /etc/env-cli/own.txt /etc/env-cli.bak/');
     expect(await folderState()).toBe(before);
     expect(await lab.machine(4).sh('ls /etc /opt')).not.toContain('env-cli');
   });
@@ -47,6 +50,7 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
       'member.toml\ndisabled\n',
     );
     expect(await lab.machine(4).sh('cat /etc/env-cli/member.toml')).toContain('# Our sites.');
+    expect(await lab.machine(3).sh('ls /etc/env-cli.bak')).toBe('own.txt\n');
     expect(await folderState()).not.toMatch(/member-3|unfinished/);
     expect(await lab.sh('cat config/env-cli/*.*')).toContain(lab.local('10.0.0.1:7371,10.0.0.2:7371,10.0.0.4:7371'));
     expect((await lab.run(replace('3 10.0.0.4'))).stderr).toContain('already removed');
@@ -54,6 +58,8 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
 
   test('a lost member is replaced at another location, after an attempt with its reinstalled machine has failed', async () => {
     for (const machine of [lab.machine(2), lab.machine(3)]) await machine.destroy().then(() => machine.powerOn());
+    const marker = '{"verb":"renew","words":["--retire-old-ca"]}';
+    await lab.sh(`echo '${marker}' >prod/unfinished-job.json`);
     await lab.run(replace('2 10.0.0.2'), { killsAt: (line) => line.includes('==> Replacing') });
     await lab.machine(2).destroy();
     expect(await lab.run(replace('2 10.0.0.3 --location site-9'))).toMatchObject({
@@ -61,10 +67,18 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
       stderr: expect.stringContaining('may still have the keys of member 2'),
     });
     expect(await voters()).toEqual({ 1: 'site-1', 4: 'site-3', 6: 'site-9' });
+    expect(await lab.sh('cat prod/unfinished-job.json; rm prod/unfinished-job.json')).toContain(marker);
   });
 
   test('a member that has lost its data is replaced on its machine, and apply then finds no difference', async () => {
     await lab.machine(1).sh('systemctl stop env-cli-server && rm -r /var/lib/private/env-cli');
+    await lab.sh(
+      'cp -a prod outdated; cp -a prod keyless; rm outdated/sent-states; echo "# Earlier." >>outdated/member-4/member.toml',
+    );
+    await lab.sh('head -c 32 /dev/urandom >keyless/member-1/master.key');
+    await expect(lab.sh('env-cli cluster replace outdated 1 10.0.0.1')).rejects.toThrow('is outdated');
+    await expect(lab.sh('env-cli cluster replace keyless 1 10.0.0.1')).rejects.toThrow('lacks the master key');
+    expect(await lab.machine(1).sh('ls /etc/env-cli')).toContain('master.key');
     expect(await lab.run(replace('1 10.0.0.1'))).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining('need no change'),

@@ -1,5 +1,4 @@
 import { type BackupKeys, backupKeysOf } from '@env-cli/encryption';
-import { LineError, parseSystemd } from '@env-cli/formats';
 import { type BackupFacts, BackupRefused, checkBackup } from '@env-cli/snapshot-file';
 import { hexOf } from '@env-cli/support';
 
@@ -7,14 +6,12 @@ import { refusedError, usageError } from '../../../errors/cli-error.ts';
 import type { SourceOptions } from '../../backup/stored-backups.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 import { type FolderKey, keptKeysFolder, masterKeysIn } from './master-keys.ts';
+import { environmentOf, relocated } from './member-environment.ts';
 
 export interface CheckedBackup {
   readonly facts: BackupFacts;
   readonly keys: BackupKeys | null;
 }
-
-/** The directories in which a running member finds the files of its folder. */
-export const installedDirectories = ['/etc/env-cli/', '/run/credentials/env-cli-server.service/'] as const;
 
 /** The options that decide whether a member can restore a backup. */
 const restoreOptions =
@@ -31,7 +28,7 @@ export class FolderBackups {
     this.#folder = folder;
     this.#member = member.name;
     const local = JSON.stringify([...folder.configurationOf(member).options], (_, value: unknown) =>
-      typeof value === 'string' ? this.#localPath(value) : value,
+      typeof value === 'string' ? relocated(value, folder.pathOf(member.name)) : value,
     );
     this.#options = new Map(JSON.parse(local) as [string, unknown][]);
   }
@@ -83,20 +80,7 @@ export class FolderBackups {
   }
 
   #environment(): Record<string, string> {
-    const file = `${this.#member}/member.env`;
-    if (!this.#folder.has(file)) return {};
-    try {
-      return Object.fromEntries(parseSystemd(this.#folder.read(file)).map(({ name, value }) => [name, this.#localPath(value)]));
-    } catch (error) {
-      throw error instanceof LineError
-        ? refusedError(`${this.#folder.pathOf(file)}, line ${error.line}: ${error.message}`)
-        : error;
-    }
-  }
-
-  #localPath(value: string): string {
-    const directory = installedDirectories.find((each) => value.startsWith(each));
-    return directory === undefined ? value : this.#folder.pathOf(`${this.#member}/${value.slice(directory.length)}`);
+    return environmentOf(this.#folder, this.#member, this.#folder.pathOf(this.#member));
   }
 }
 

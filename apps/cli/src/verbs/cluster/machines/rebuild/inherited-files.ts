@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 
 import { keyBytes } from '@env-cli/encryption';
-import { syncDirectory } from '@env-cli/system';
 
 import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
 import type { Replacement } from './replacement-plan.ts';
@@ -29,7 +28,8 @@ export function moveInheritedFiles(folder: ClusterFolder, { leaving, joining }: 
     const file = `${joining.name}/${name}`;
     if (name !== permit && !folder.has(file)) renameSync(folder.pathOf(`${from}/${name}`), folder.pathOf(file));
   }
-  syncDirectory(folder.pathOf(joining.name));
+  // This write also makes the new names durable.
+  folder.write({ [`${joining.name}/${permit}`]: null });
 }
 
 /** Deletes the rest. */

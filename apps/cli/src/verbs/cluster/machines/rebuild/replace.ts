@@ -12,6 +12,7 @@ import { updateClients } from './client-addresses.ts';
 import { withOptions } from './edited-configuration.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { checkedHost, machinesEdit } from './moved-member.ts';
+import { lockReachable, requireCompleteFolder, requireMasterKey } from './replacement-checks.ts';
 import { begunReplacement, locationChanges, planReplacement, type Replacement } from './replacement-plan.ts';
 import { retireMachine } from './retire-machine.ts';
 import { hasInstallationOf, uninstall } from './reused-machine.ts';
@@ -40,6 +41,7 @@ export async function replace(
   if (flags.location !== undefined) locationsOf({ locations: [flags.location] }, 1);
   await runJob(invocation, { verb: 'replace', path, flags }, async (job) => {
     const { folder } = job;
+    const reached = await lockReachable(job);
     const begun = begunReplacement(folder);
     const client = await job.client({ folder: withOldMember(folder, begun?.leaving[0]) });
     const known = await membersAtLeader(folder, client);
@@ -50,14 +52,14 @@ export async function replace(
 
     const { replacement, edits } = await planOf(folder, known, request);
     const selection = { only: [replacement.joining.id], newMembers: [replacement.joining.id] };
-    const installs = !isMember(replacement.joining.id);
+    const installs = !hasVote(known, replacement.joining);
     const reused = replacement.leaving.findLast(({ host }) => host === request.host);
     const uninstalls = installs && reused !== undefined && (await hasInstallationOf(job, reused));
-    const plan =
-      installs && !uninstalls
-        ? await job.check({ ...selection, folder: withInheritedFiles(folder.with(edits), replacement) })
-        : null;
-    if (!(await job.confirm(plan, planLines(folder, replacement)))) return undefined;
+    const view = withInheritedFiles(folder.with(edits), replacement);
+    if (begun === null && flags.overwrite !== true) requireCompleteFolder(folder, reached, id);
+    if (uninstalls) await requireMasterKey(view, replacement.joining, client);
+    const plan = installs && !uninstalls ? await job.check({ ...selection, folder: view }) : null;
+    if (!(await job.confirm(plan, planLines(replacement)))) return undefined;
 
     if (begun !== null) moveInheritedFiles(folder, begun);
     if (Object.keys(edits).length > 0) {
@@ -70,6 +72,10 @@ export async function replace(
     await changeMembers(job, client, replacement, flags.force ?? '');
     return await finish(job, replacement);
   });
+}
+
+function hasVote({ members }: MemberListAnswer, { id }: FolderMember): boolean {
+  return members.some(({ memberId, role }) => memberId === id && role !== 'learner');
 }
 
 /** The old member can be the only one that serves. */
@@ -105,8 +111,7 @@ async function planOf(
     const text = withOptions(folder.read(file), locationChanges(location));
     return { replacement: begun, edits: text === folder.read(file) ? {} : { [file]: text } };
   }
-  const hasVote = known.members.some(({ memberId, role }) => memberId === joining.id && role !== 'learner');
-  if (leaving[0]!.id !== id || hasVote) {
+  if (leaving[0]!.id !== id || hasVote(known, joining)) {
     const command = `env-cli cluster replace ${shellWord(folder.path)} ${leaving[0]!.id} ${shellWord(joining.host)}`;
     throw new CliError(exitCodes.conflict, `another replacement is unfinished. First run: ${command}`);
   }
@@ -140,17 +145,13 @@ function requireFreeHost(folder: ClusterFolder, id: number, host: string): void 
   if (other !== undefined) throw refusedError(`${host} is the machine of member ${other.id}. Name an empty machine`);
 }
 
-function planLines({ marker, path }: ClusterFolder, { leaving, joining, restarted }: Replacement): string[] {
-  const superseded = marker === null || marker.verb === 'replace' ? [] : [[marker.verb, path, ...marker.words]];
+function planLines({ leaving, joining, restarted }: Replacement): string[] {
   return [
     `Member ${joining.id} on ${joining.host} replaces member ${leaving[0]!.id} when it has caught up.`,
     ...leaving
       .filter(({ host }) => host !== joining.host)
       .map(({ id, host }) => `If ${host} is reachable, member ${id} is stopped there, and its keys are deleted.`),
     ...restarted.map((id) => `Member ${id} restarts with a new distributed.region_advertise.`),
-    ...superseded.map(
-      (words) => `Afterwards, finish this job: env-cli cluster ${words.map((word) => shellWord(word)).join(' ')}`,
-    ),
   ];
 }
 
@@ -181,12 +182,19 @@ async function changeMembers(
 }
 
 async function finish(job: Job, replacement: Replacement): Promise<void> {
-  const { leaving, joining, restarted, earlierAddresses } = replacement;
+  const { leaving, joining, restarted, earlierAddresses, suspended } = replacement;
   const { io } = job.invocation;
-  for (const member of leaving) if (member.host !== joining.host) await printMessage(io, await retireMachine(job, member));
-  if (restarted.length > 0) await job.apply({ only: restarted });
+  for (const member of leaving)
+    if (member.host !== joining.host) await printMessage(io, await retireMachine(job, member, job.folder.list(joining.name)));
   await job.step(`Removing ${leaving[0]!.name} from the folder and the contexts`);
   await updateClients(io, job.folder, earlierAddresses);
-  job.folder.write({ ...leftoverEdits(replacement), ...markerEdit(null) });
+  job.folder.write({ ...leftoverEdits(replacement), ...markerEdit(suspended) });
   await printMessage(io, `Member ${joining.id} on ${joining.host} has replaced member ${leaving[0]!.id}.`);
+  const { verb, words } = suspended ?? { verb: 'apply', words: [] };
+  const command = `env-cli cluster ${[verb, job.folder.path, ...words].map((word) => shellWord(word)).join(' ')}`;
+  if (suspended !== null) await printMessage(io, `An earlier job is unfinished. Run: ${command}`);
+  else if (restarted.length > 0) {
+    await printMessage(io, `Other members now restart with its address. If that fails or is interrupted, run: ${command}`);
+    await job.apply({ only: restarted });
+  }
 }

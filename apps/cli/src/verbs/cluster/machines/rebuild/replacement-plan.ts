@@ -1,7 +1,7 @@
 import type { MemberListAnswer } from '@env-cli/client';
 
 import { CertificateFolder } from '../../../program/certificate-folder.ts';
-import { type ClusterFolder, type FolderEdits, type FolderMember, markerEdit } from '../cluster-folder.ts';
+import { type ClusterFolder, type FolderEdits, type FolderMember, type JobMarker, markerEdit } from '../cluster-folder.ts';
 import { apiAddressesOf } from './client-addresses.ts';
 import { type OptionChanges, withOptions } from './edited-configuration.ts';
 import { machinesEdit, movedMemberEdits, peerAddressOf, regionAddressChanges } from './moved-member.ts';
@@ -15,6 +15,8 @@ export interface Replacement {
   readonly earlierAddresses: readonly string[];
   /** The other members whose configuration changes. */
   readonly restarted: readonly number[];
+  /** The job that was unfinished before. Its marker returns at the end. */
+  readonly suspended: JobMarker | null;
 }
 
 export function begunReplacement({ marker }: ClusterFolder): Replacement | null {
@@ -46,6 +48,7 @@ export async function planReplacement(
   const replacement = {
     leaving: [...(begun?.leaving ?? []), from],
     joining: move.to,
+    suspended: begun === null ? folder.marker : begun.suspended,
     peerAddress,
     earlierAddresses: begun?.earlierAddresses ?? apiAddressesOf(folder),
     restarted: others.map(({ member }) => member.id),

@@ -1,15 +1,18 @@
 import { createReadStream } from 'node:fs';
+import { Readable } from 'node:stream';
+
+import { isShellName } from '@env-cli/formats';
 
 import { refusedError } from '../../../../errors/cli-error.ts';
 import type { FolderMember } from '../cluster-folder.ts';
-import { installedDirectories } from '../folder-backups.ts';
 import type { Job } from '../job.ts';
+import { environmentOf, installedDirectories } from '../member-environment.ts';
 
 const staged = { files: '/etc/env-cli.next', program: '/opt/env-cli.next' } as const;
 const work = '/var/lib/env-cli-restore';
 
 /** Unlike `shellWord`, it does not depend on the system of the command line. */
-function quoted(text: string): string {
+export function quoted(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
@@ -33,6 +36,11 @@ export async function restoreMachine(
   await run(`install -d -m 700 ${work} /var/lib/private`);
   await machine.upload(`${work}/backup`, createReadStream(file));
   await job.step(`Restoring member ${member.id} on ${member.host}`);
+  // Credentials must not appear in a command line.
+  const lines = Object.entries(environmentOf(job.folder, member.name, staged.files))
+    .filter(([name]) => isShellName(name))
+    .map(([name, value]) => `export ${name}=${quoted(value)}`);
+  await machine.upload(`${work}/variables`, Readable.from([Buffer.from(`${lines.join('\n')}\n`)]));
   await run(restoreScript(data, accessAdmin === undefined ? '--access keep' : `--access-admin ${quoted(accessAdmin)}`));
 }
 
@@ -42,13 +50,9 @@ function restoreScript(data: string, accessFlag: string): string {
 umask 077
 trap 'rm -rf ${work}' EXIT
 cd ${staged.files}
-for file in member.toml member.env; do
-  if [ -e $file ]; then sed '${toStaged}' $file; fi >${work}/$file
-done
-if grep -q '^Environment=ENV_CLI_SECURITY_MASTER_KEY_FILE=%d/master.key' env-cli-server.service; then
-  export ENV_CLI_SECURITY_MASTER_KEY_FILE=${staged.files}/master.key
-fi
-${staged.program}/node_modules/.bin/node --env-file=${work}/member.env ${staged.program}/apps/server/bin/env-cli-server.js \\
+sed '${toStaged}' member.toml >${work}/member.toml
+. ${work}/variables
+${staged.program}/node_modules/.bin/node ${staged.program}/apps/server/bin/env-cli-server.js \\
   restore --from ${work}/backup --config ${work}/member.toml --data-dir ${data} ${accessFlag}
 chown -R --reference=${data} ${data}/`;
 }

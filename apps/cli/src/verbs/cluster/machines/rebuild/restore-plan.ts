@@ -1,7 +1,12 @@
-import { usageError } from '../../../../errors/cli-error.ts';
+import { refusedError, usageError } from '../../../../errors/cli-error.ts';
+import { hasExpired } from '../certificate-checks.ts';
 import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
 import { type FolderKey, keptKeysFolder, masterKeysIn } from '../master-keys.ts';
+import { authorityIn } from '../renew/authorities.ts';
+import { adminEdits, regionCertificatesIn, regionEdits } from '../renew/certificate-edits.ts';
 import { checkedHost, machinesEdit, type Move, movedMemberEdits, peerAddressOf, regionAddressChanges } from './moved-member.ts';
+
+const renewedDays = 365;
 
 /** The members keep their ids, and take the machines in their order. Without `machines`, they keep their addresses. */
 export function movesOf({ members }: ClusterFolder, machines: readonly string[] | undefined): readonly Move[] {
@@ -23,6 +28,21 @@ export async function restoredMemberEdits(folder: ClusterFolder, moves: readonly
     edits[`${move.to.name}/new-cluster`] = null;
   }
   return edits;
+}
+
+/** Renews expired certificates of the administrator and the region, because `cluster renew` needs the lost machines. */
+export async function expiredCertificateEdits(folder: ClusterFolder, admin: string, now: Date): Promise<FolderEdits> {
+  const renewal = { admin, days: renewedDays, isContinued: false, federation: folder };
+  const ofAdmin = hasExpired(folder.read(`certs/user-${admin}.pem`), now);
+  const ofRegion = [...regionCertificatesIn(folder).keys()].some((certificate) => hasExpired(certificate, now));
+  if (ofRegion && !folder.has('certs/federation-ca-key.pem'))
+    throw refusedError(
+      `the certificate of the region has expired. Nothing was changed. For this restore, copy federation-ca-key.pem from the folder of the first region to ${folder.pathOf('certs')}`,
+    );
+  return {
+    ...(ofAdmin && (await adminEdits(folder, authorityIn(folder, 'ca'), renewal))),
+    ...(ofRegion && (await regionEdits(folder, renewal))),
+  };
 }
 
 /** Gives the members the key of the backup, and keeps all others for newer backups. Empty if the members have only that key. */

@@ -6,18 +6,20 @@ import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.
 import type { Invocation } from '../../../../invocation.ts';
 import { printMessage } from '../../../../output/io.ts';
 import { formatAge, formatCount, oneLine } from '../../../../output/text.ts';
+import { replaceContextFiles } from '../../../../settings/context-files.ts';
 import { withBackupFile } from '../../../backup/stored-backups.ts';
 import { type ClusterFolder, type FolderEdits, markerEdit } from '../cluster-folder.ts';
 import { FolderBackups } from '../folder-backups.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
+import { outdatedContexts } from '../renew/own-contexts.ts';
 import { apiAddressesOf, updateClients } from './client-addresses.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import type { Move } from './moved-member.ts';
 import { requireStopped } from './old-cluster.ts';
 import { begunReplacement } from './replacement-plan.ts';
 import { restoreMachine } from './restore-machine.ts';
-import { masterKeyEdits, movesOf, restoredMemberEdits } from './restore-plan.ts';
+import { expiredCertificateEdits, masterKeyEdits, movesOf, restoredMemberEdits } from './restore-plan.ts';
 
 export interface RestoreFlags extends JobFlags {
   readonly from?: string;
@@ -39,6 +41,8 @@ interface Restore {
   readonly digest: string;
   readonly earlierAddresses: readonly string[];
   readonly hasEarlierKey: boolean;
+  /** All machines have had their data. A member may have voted since, so none gets the backup again. */
+  readonly isWritten: boolean;
 }
 
 /** `env-cli cluster restore FOLDER`. */
@@ -78,9 +82,10 @@ async function begin(job: Job, request: Request): Promise<boolean> {
     const backup = await backups.check(file);
     const keyEdits = masterKeyEdits(folder, backups.keyOf(backup, origin));
     const hasEarlierKey = Object.keys(keyEdits).length > 0;
-    const begun: Restore = { origin, digest: backup.facts.digest, earlierAddresses, hasEarlierKey };
+    const begun: Restore = { origin, digest: backup.facts.digest, earlierAddresses, hasEarlierKey, isWritten: false };
     const edits: FolderEdits = {
       ...keyEdits,
+      ...(await expiredCertificateEdits(folder, folder.adminName(job.flags.admin), job.invocation.io.now())),
       ...(await restoredMemberEdits(folder, moves)),
       ...markerEdit({ verb: 'restore', words, data: { restore: JSON.stringify(begun) } }),
     };
@@ -95,17 +100,16 @@ async function begin(job: Job, request: Request): Promise<boolean> {
 }
 
 /** Returns false for a dry run. */
-async function resume(job: Job, request: Request, { origin, digest, earlierAddresses }: Restore): Promise<boolean> {
+async function resume(job: Job, request: Request, { origin, digest, earlierAddresses, isWritten }: Restore): Promise<boolean> {
   const { folder } = job;
   await requireStopped(
     folder,
     earlierAddresses.filter((address) => !apiAddressesOf(folder).includes(address)),
   );
+  if (isWritten) await requireData(job);
   const newMembers = idsOf(request);
   if (!(await job.confirm(await job.check({ newMembers }), [`The restore of ${oneLine(origin)} continues.`]))) return false;
-  const states = await Promise.all(folder.members.map(async ({ host }) => (await job.machine(host)).inspect()));
-  // The restored cluster may already have deleted the backup as an old one.
-  if (states.every(({ configuration }) => configuration !== null)) {
+  if (isWritten) {
     await job.apply({ newMembers });
     return true;
   }
@@ -118,6 +122,15 @@ async function resume(job: Job, request: Request, { origin, digest, earlierAddre
     await install(job, request, file);
   });
   return true;
+}
+
+async function requireData(job: Job): Promise<void> {
+  for (const { id, host } of job.folder.members) {
+    if ((await (await job.machine(host)).inspect()).hasData) continue;
+    throw refusedError(
+      `${host} has lost the restored data of member ${id}. If the cluster has a leader, run 'env-cli cluster replace ${shellWord(job.folder.path)} ${id} ${shellWord(host)}'. Otherwise delete ${job.folder.pathOf('unfinished-job.json')}, and restore on empty machines`,
+    );
+  }
 }
 
 function idsOf({ moves }: Request): number[] {
@@ -145,7 +158,12 @@ function planLines(origin: string, { revision, environments, takenAtMs }: Backup
 function install(job: Job, request: Request, file: string): Promise<void> {
   return job.apply({
     newMembers: idsOf(request),
-    beforeStart: (member) => restoreMachine(job, member, file, request.accessAdmin),
+    beforeStart: async (member) => {
+      await restoreMachine(job, member, file, request.accessAdmin);
+      if (member.id !== idsOf(request).at(-1)) return;
+      const data = { restore: JSON.stringify({ ...begunRestore(job.folder), isWritten: true }) };
+      job.folder.write(markerEdit({ verb: 'restore', words: request.words, data }));
+    },
   });
 }
 
@@ -154,6 +172,8 @@ async function finish(job: Job, { origin, earlierAddresses, hasEarlierKey }: Res
   const { io } = job.invocation;
   await job.step('Updating the contexts');
   await updateClients(io, folder, earlierAddresses);
+  const outdated = outdatedContexts(io.env, folder, { admin: folder.adminName(job.flags.admin), retired: '' });
+  for (const [name, files] of outdated) replaceContextFiles(io.env, name, files);
   await rejoin(job);
   folder.write(markerEdit(null));
   await printMessage(io, `The cluster is restored from ${oneLine(origin)}. Make sure that its old machines do not start again.`);

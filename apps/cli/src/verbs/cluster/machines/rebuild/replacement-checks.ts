@@ -1,0 +1,59 @@
+import type { Client } from '@env-cli/client';
+
+import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.ts';
+import { oneLine } from '../../../../output/text.ts';
+import type { ClusterFolder, FolderMember } from '../cluster-folder.ts';
+import type { Job } from '../job.ts';
+import { idOfKey } from '../master-keys.ts';
+import type { MachineState } from '../plan.ts';
+import { packagePathOf, readPackage, wantedStateOf } from '../wanted-state.ts';
+
+interface Reached {
+  readonly member: FolderMember;
+  readonly found: MachineState;
+}
+
+/** Refuses while another job works on any machine of the cluster. */
+export async function lockReachable(job: Job): Promise<readonly Reached[]> {
+  const reach = async (member: FolderMember): Promise<Reached[]> => {
+    try {
+      return [{ member, found: await (await job.machine(member.host)).inspect() }];
+    } catch (error) {
+      if (error instanceof CliError && error.exitCode !== exitCodes.conflict) return [];
+      throw error;
+    }
+  };
+  return (await Promise.all(job.folder.members.map(reach))).flat();
+}
+
+/** The new member gets only what the folder has. Refuses an outdated folder, and edits on the machine of member `id`. */
+export function requireCompleteFolder(folder: ClusterFolder, reached: readonly Reached[], id: number): void {
+  const sent = folder.has('sent-states') ? folder.read('sent-states') : '';
+  for (const { member, found } of reached.filter((each) => each.found.configuration?.includes(folder.clusterId))) {
+    const wanted = wantedStateOf(folder, member, readPackage(packagePathOf(folder, member)));
+    const { digest, hashes } = found.record;
+    if (digest !== null && digest !== wanted.digest && !sent.includes(digest))
+      throw new CliError(
+        exitCodes.conflict,
+        `${folder.path} is outdated: another copy of the folder has changed ${member.host}. Use that copy, or add --overwrite`,
+      );
+    const edited = Object.keys(found.hashes).filter((name) => ![hashes[name], wanted.hashes[name]].includes(found.hashes[name]));
+    if (member.id === id && edited.length > 0)
+      throw new CliError(
+        exitCodes.conflict,
+        `${member.host} has edits that the new member would lack: ${oneLine(edited.join(', '))}. Copy these files into ${folder.pathOf(member.name)}, or add --overwrite`,
+      );
+  }
+}
+
+/** For a machine that the routine cannot check before its old installation is gone. */
+export async function requireMasterKey(folder: ClusterFolder, { name }: FolderMember, { cluster }: Client): Promise<void> {
+  if (!folder.has(`${name}/master.key`)) return;
+  const { masterKey, keyHolders } = await cluster.keys();
+  const text = `${folder.read(`${name}/master.key`)}\n${folder.bytes(`${name}/master.key`).toString('base64')}`;
+  if (masterKey === '' || keyHolders.length > 0 || text.match(/^[\w+/]{43}=/gm)?.some((line) => idOfKey(line) === masterKey))
+    return;
+  throw refusedError(
+    `${folder.path} lacks the master key ${masterKey} of the cluster. Nothing was changed. Copy /etc/env-cli/master.key from a running member into the folder of each member`,
+  );
+}
