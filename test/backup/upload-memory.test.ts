@@ -7,7 +7,8 @@ import { promisify } from 'node:util';
 import { afterAll, expect, test } from '@jest/globals';
 
 import { describeWhere } from '../support/capability.ts';
-import { Azurite, FakeGcs, Seaweed, type StoreServer } from '../support/object-stores.ts';
+import { Azurite, Seaweed, type StoreServer } from '../support/object-stores.ts';
+import { GcsSink } from './gcs-sink.ts';
 
 /** The garbage collector moves the peak by a few parts. */
 const growthMibMax = 32;
@@ -33,8 +34,8 @@ async function peakMibOf(server: StoreServer, sizeMib: number): Promise<number> 
   return Math.round(Number((await promisify(execFile)(process.execPath, args, { env: server.env })).stdout) / 1_024);
 }
 
-for (const Kind of [Seaweed, Azurite, FakeGcs]) {
-  describeWhere(`uploads to ${Kind.name}`, await Kind.missing(), () => {
+for (const Kind of [Seaweed, Azurite, GcsSink]) {
+  describeWhere(`uploads to ${Kind.name}`, Kind.missing(), () => {
     test('an upload of 1 GiB needs the same memory as one of 100 MiB', async () => {
       const server = await Kind.start();
       try {

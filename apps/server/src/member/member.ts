@@ -225,6 +225,8 @@ export interface BackupRequest {
   readonly checked: boolean;
   /** Compresses the rows if the feature level allows it. Defaults to false. */
   readonly acceptsCompression?: boolean;
+  /** Rejects if the copy has a secret that is not encrypted. Defaults to false. */
+  readonly requiresEncryption?: boolean;
   readonly signal?: AbortSignal;
 }
 

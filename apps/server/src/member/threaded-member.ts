@@ -243,12 +243,12 @@ export class ThreadedMember implements Member {
     return this.#scrubbedListeners.add(({ scrubbed, index }) => listener(scrubbed, index));
   }
 
-  async backUp(path: string, { checked, acceptsCompression = false, signal }: BackupRequest): Promise<BackupResult> {
+  async backUp(path: string, { acceptsCompression = false, signal, ...checks }: BackupRequest): Promise<BackupResult> {
     if (this.#state !== 'running') throw stopping();
     const { mapBytes } = this.#parts;
     const mark = { takenAtMs: Date.now(), memberId: this.identity.memberId, version: softwareVersion };
     // The copy contains the staged batches, because its `StoreReader` waits for their transaction.
-    return await this.#copies.run({ statePath: this.#reader.path, path, mapBytes, mark, checked, acceptsCompression }, signal);
+    return await this.#copies.run({ statePath: this.#reader.path, path, mapBytes, mark, ...checks, acceptsCompression }, signal);
   }
 
   async metrics(): Promise<Readonly<Record<string, number>>> {

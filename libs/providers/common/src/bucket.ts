@@ -53,7 +53,7 @@ const adviceByStatus: Readonly<Record<number, string>> = {
 
 /** The error for a response of an object store. It omits the text of the response, which can quote credentials. */
 export function bucketError(doing: string, status: number, code = ''): TargetError {
-  const isTemporary = status >= 500 || status === 408 || status === 429;
+  const isTemporary = status >= 500 || status === 408 || status === 429 || code === 'RequestTimeout';
   const advice = adviceByStatus[status] ?? (isTemporary ? 'the store is busy or has a fault' : 'check the URL and the proxy');
   const named = /^\w{1,80}$/.test(code) ? ` ${code}` : '';
   return new TargetError(isTemporary ? 'unavailable' : 'refused', `${doing}: HTTP ${status}${named}: ${advice}`);

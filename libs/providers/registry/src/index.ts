@@ -12,7 +12,7 @@ export { optionsTables, providersIn, withOptionsTables } from './options-table.t
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
 export { unencryptedServers } from '@env-cli/provider-hashicorp';
-export { backupName, backupsIn, expiredBackups, type NamedBackup, type Retention } from './backups/backup-name.ts';
+export { backupName, backupsIn, expiredBackups, isFromFuture, type NamedBackup, type Retention } from './backups/backup-name.ts';
 export { backupsOf, type BackupSource, listStoredBackups, type StoredBackup, withStoredBackup } from './backups/backup-source.ts';
 export { type BackupStore, BackupStoreError } from './backups/backup-store.ts';
 export { DirectoryStore } from './backups/directory-store.ts';

@@ -25,9 +25,9 @@ beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => once(server.close(), 'close'));
 
 describe.each(['s3', 'gs'] as const)('backup list with %s', (scheme) => {
-  const list = () =>
+  const list = (verb = 'list') =>
     run(
-      ['backup', 'list', `${scheme}://bucket?endpoint=http://127.0.0.1:${(server.address() as AddressInfo).port}`, '-o', 'json'],
+      ['backup', verb, `${scheme}://bucket?endpoint=http://127.0.0.1:${(server.address() as AddressInfo).port}`, '-o', 'json'],
       { env: { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' } },
     );
 
@@ -35,6 +35,11 @@ describe.each(['s3', 'gs'] as const)('backup list with %s', (scheme) => {
     respond = (url) => (url.includes('oken=second') ? pageOf[scheme](names[1]!, '') : pageOf[scheme](names[0]!, 'second'));
     expect(JSON.parse((await list()).stdout)).toMatchObject([{ revision: 2, bytes: 7, cluster: 'c1c1c1c1' }, { revision: 1 }]);
   }, 60_000);
+
+  test('verify does not take a backup from the future for the newest one', async () => {
+    respond = () => pageOf[scheme](backupName('c1c1c1c1', Date.now() + 3_600_000, 1), '');
+    expect(await list('verify')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('has a time in the future') });
+  });
 
   test('backup list does not take the page of a proxy for an empty bucket', async () => {
     respond = () => '<html><body>Log in</body></html>';

@@ -1,8 +1,13 @@
 import { expect, test } from '@jest/globals';
 
 import { exampleStore } from '../../testing/example-store.ts';
-import { memberEnv } from './member-options.ts';
+import { checkOptions, memberEnv } from './member-options.ts';
 import { revisionOf } from './member-set.ts';
+
+test('the operator refuses a URL with which a member could not start', () => {
+  const backup = { ...exampleStore().spec.backup, url: 'azblob://account' };
+  expect(() => checkOptions(exampleStore({ backup }))).toThrow('backup.url must be');
+});
 
 test('the schedule of backups reaches and restarts the members only with a URL', () => {
   const { backup } = exampleStore().spec;

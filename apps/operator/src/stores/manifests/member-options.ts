@@ -1,3 +1,5 @@
+import { parseStoreUrl, storeUrlForms } from '@env-cli/provider-registry/store-url';
+
 import { Blocked } from '../blocked.ts';
 import { memberAddress, partName, ports, regionPort } from '../names.ts';
 import type { Store } from '../store-access.ts';
@@ -44,6 +46,10 @@ export function memberEnv(store: Store, id: number): { readonly name?: string }[
 /** Refuses settings that would take the members out of the control of the operator. Members check all others. */
 export function checkOptions(store: Store): void {
   const { options = {}, env = [] } = store.spec;
+  for (const field of ['backup', 'restoreFrom'] as const) {
+    const url = store.spec[field]?.url;
+    if (url && parseStoreUrl(url) === null) throw invalid(`${field}.url must be ${storeUrlForms}. Correct it.`);
+  }
   const reserved = Object.keys({ ...recorded, ...fixedOptions(store, 1) }).map(variableOf);
   for (const option of Object.keys(options)) {
     if (!/^[a-z]+(\.[a-z0-9_]+)+$/.test(option))

@@ -16,6 +16,7 @@ export interface BackupJob {
   /** Whether to sync the file, read it again and verify it. */
   readonly checked: boolean;
   readonly acceptsCompression: boolean;
+  readonly requiresEncryption?: boolean;
 }
 
 type BackupOutcome = { readonly copied: BackupResult } | { readonly problem: string };

@@ -11,6 +11,7 @@ import { allowsCompression } from '../snapshots/copy-format.ts';
 import { storePositionOf } from '../snapshots/store-position.ts';
 import type { BackupJob } from './backup-copy.ts';
 import { freeBytesOf, spaceMarginBytes } from './disk-space.ts';
+import { refusePlainSecrets } from './plain-secrets.ts';
 import { guardStateSpace } from './state-space-guard.ts';
 
 /**
@@ -53,6 +54,7 @@ try {
     await syncFile(job.path);
     await checkBackup(job.path);
   }
+  if (job.requiresEncryption === true) await refusePlainSecrets(job.path);
   parentPort.postMessage({ copied });
 } catch (error) {
   parentPort.postMessage({ problem: error instanceof Error ? error.message : String(error) });

@@ -36,6 +36,13 @@ export function backupsIn(names: readonly string[], clusterId: string): NamedBac
     .toSorted((a, b) => b.takenAtMs - a.takenAtMs || b.revision - a.revision);
 }
 
+const clockSkewMsMax = 300_000;
+
+/** Whether the clock of the writer was wrong, or that of the reader is. The order of such a backup is unknown. */
+export function isFromFuture({ takenAtMs }: NamedBackup, nowMs: number): boolean {
+  return takenAtMs > nowMs + clockSkewMsMax;
+}
+
 /** Retention of the backups in a folder. */
 export interface Retention {
   /** Maximum number of backups; 0: no limit. */

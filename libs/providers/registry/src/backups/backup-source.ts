@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { backupsIn, type NamedBackup, nameStartOf } from './backup-name.ts';
+import { backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backup-name.ts';
 import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { ObjectStore, type StoreSettings } from './object-store.ts';
@@ -96,6 +96,10 @@ function newestOf(backups: readonly StoredBackup[], { location, clusterId }: Bac
   if (newest === undefined) {
     const problem = `${location} contains no scheduled backup${clusterId && ` of the cluster ${clusterId}`}`;
     throw new BackupStoreError('not-found', `${problem}. Check the path, or name a file that ends in .backup`);
+  }
+  if (isFromFuture(newest, Date.now())) {
+    const problem = `${newest.url} has a time in the future, so the newest backup is unknown`;
+    throw new BackupStoreError('refused', `${problem}. Check the clocks, or name one backup from 'env-cli backup list'`);
   }
   // After a loss, the newest backup can be that of a new, empty cluster.
   const other = backups.find(({ cluster }) => cluster !== newest.cluster);

@@ -39,6 +39,7 @@ export class ObjectStore implements BackupStore {
   readonly #settings: StoreSettings;
   readonly #limits: CallLimits;
   #bucket: Bucket | null = null;
+  #hasResponded = false;
 
   constructor(url: StoreUrl, settings: StoreSettings, limits = callLimits) {
     this.location = formatStoreUrl(url);
@@ -115,6 +116,7 @@ export class ObjectStore implements BackupStore {
   close(): void {
     this.#bucket?.close();
     this.#bucket = null;
+    this.#hasResponded = false;
   }
 
   async #send(file: FileHandle, size: number, upload: Upload, signal: AbortSignal): Promise<void> {
@@ -137,7 +139,11 @@ export class ObjectStore implements BackupStore {
   async #call<T>(signal: AbortSignal, call: (limit: AbortSignal, bucket: Bucket) => Promise<T>): Promise<T> {
     try {
       const bucket = (this.#bucket ??= await openers[this.#url.scheme](this.#url, this.#settings));
-      return await callStore((limit) => call(limit, bucket), this.#limits, signal);
+      // A wrong address must fail quickly. Only a store that has responded gets all retries.
+      const retryDelaysMs = this.#limits.retryDelaysMs.slice(0, this.#hasResponded ? undefined : 1);
+      const result = await callStore((limit) => call(limit, bucket), { ...this.#limits, retryDelaysMs }, signal);
+      this.#hasResponded = true;
+      return result;
     } catch (error) {
       if (!(error instanceof TargetError)) throw error;
       throw new BackupStoreError(error.class === 'refused' ? 'refused' : 'unavailable', `${this.location}: ${error.message}`);

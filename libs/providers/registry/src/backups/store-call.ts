@@ -10,7 +10,7 @@ export interface CallLimits {
 }
 
 /** Two minutes for a part of 8 MiB allow links down to 70 KB/s. */
-export const callLimits: CallLimits = { timeoutMs: 120_000, retryDelaysMs: [200, 1_000] };
+export const callLimits: CallLimits = { timeoutMs: 120_000, retryDelaysMs: [200, 1_000, 3_000, 10_000] };
 
 type Call<T> = (signal: AbortSignal) => Promise<T>;
 

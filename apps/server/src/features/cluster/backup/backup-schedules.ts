@@ -60,7 +60,7 @@ export function directoryDestination({ identity }: Member, folder: string): Dest
     folder,
     // The prefix contains the member id, so that a member does not delete the unfinished backup of another one.
     temporaryPrefix: `.new-env-cli-${hexOf(identity.clusterId).slice(0, 8)}-member-${identity.memberId}-`,
-    acceptsCompression: false,
+    copy: {},
     obstacle: () => Promise.resolve(null),
   };
 }
@@ -77,7 +77,7 @@ function destinationsOf(member: Member, options: OptionValues): Destination[] {
     folder,
     // The start of a member deletes spool files.
     temporaryPrefix: basename(newSpoolPath(folder)),
-    acceptsCompression: true,
+    copy: { acceptsCompression: true, requiresEncryption: true },
     obstacle: () => member.read(localReadNeed(), (tables) => uploadObstacle(tables, options['backup.jurisdictions'], reader)),
   };
   return [...local, remote];

@@ -178,7 +178,7 @@ describe('the store of scheduled backups', () => {
     member.reportLeadership({ term: 1 });
     await pass();
     await waits();
-    expect([names(), made.state().problem]).toEqual([kept, 'denied']);
+    expect([names(), made.state().problem]).toEqual([kept, expect.stringContaining('denied')]);
     Reflect.deleteProperty(store, method);
     await pass();
     await waits();
@@ -197,6 +197,34 @@ describe('the store of scheduled backups', () => {
     member.reportLeadership({ term: 1 });
     await waits();
     expect([names(), made.state().newestMs]).toEqual([[...others, fresh].toSorted(), begin]);
+  });
+
+  test('a locked backup does not keep the other expired ones, and is not a failed backup', async () => {
+    const locked = backupName(cluster, 1_000, 0);
+    for (const name of [locked, backupName(cluster, 0, 0)]) writeFileSync(join(folder, name), '');
+    const store = new DirectoryStore(folder);
+    store.remove = async (name) => (name === locked ? Promise.reject(new Error('locked')) : rmSync(join(folder, name)));
+    const { waits } = scheduled({ store, keepCount: 1 });
+    member.reportLeadership({ term: 1 });
+    await waits();
+    expect([names(), errors]).toEqual([[locked, fresh], ['warning']]);
+  });
+
+  test('the first backup after a jump of the clock does not expire the others', async () => {
+    nowMs += 1_000 * hour;
+    const { waits } = scheduled({ keepMs: 24 * hour });
+    member.reportLeadership({ term: 1 });
+    await waits();
+    expect(names()).toEqual([old, backupName(cluster, nowMs, 0)]);
+  });
+
+  test('a backup of a state that a restore has discarded causes a new one at once, which deletes none', async () => {
+    const discarded = backupName(cluster, begin - 1_000, 2 ** 32);
+    writeFileSync(join(folder, discarded), '');
+    const { waits } = scheduled({ keepCount: 1 });
+    member.reportLeadership({ term: 1 });
+    await waits();
+    expect(names()).toEqual([old, discarded, fresh]);
   });
 
   test('an obstacle is logged once, and also stops a backup if it appears during the copy', async () => {

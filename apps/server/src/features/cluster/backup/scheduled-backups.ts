@@ -3,19 +3,23 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { restoreRevisionStep } from '@env-cli/environments';
+import { readProgress } from '@env-cli/keyspace';
 import {
   backupName,
   backupsOf,
   type BackupStore,
   expiredBackups,
+  isFromFuture,
   type NamedBackup,
   type Retention,
 } from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../../base/observability/log.ts';
+import { localReadNeed } from '../../../calls/secrets/keyring-proposals.ts';
 import { missingSpace } from '../../../member/backup/disk-space.ts';
-import type { Member } from '../../../member/member.ts';
+import type { BackupRequest, Member } from '../../../member/member.ts';
 
 export interface Destination {
   readonly store: BackupStore;
@@ -23,7 +27,7 @@ export interface Destination {
   readonly folder: string;
   /** The start of the names of unfinished backups in that folder. */
   readonly temporaryPrefix: string;
-  readonly acceptsCompression: boolean;
+  readonly copy: Pick<BackupRequest, 'acceptsCompression' | 'requiresEncryption'>;
   /** Why the present state must not go to the store; null if it may. */
   readonly obstacle: () => Promise<string | null>;
 }
@@ -50,6 +54,9 @@ export interface ScheduleOptions extends Retention, Destination {
   readonly after: (milliseconds: number, run: () => void) => () => void;
 }
 
+/** Number of failed deletions that ends a run of the retention. */
+const failedDeletionsMax = 10;
+
 /** Maximum delay in milliseconds before a failed backup is retried. */
 const retryMsMax = 300_000;
 
@@ -58,9 +65,6 @@ const stateWaitMs = 1_000;
 
 /** Maximum delay in milliseconds between two checks. Clocks may change, and members may share the folder. */
 const checkIntervalMsMax = 3_600_000;
-
-/** A backup further in the future has the time of a wrong clock. It neither delays the schedule nor displaces other backups. */
-const clockSkewMsMax = 300_000;
 
 /**
  * Writes periodic backups to a store while this member is the leader.
@@ -153,10 +157,13 @@ export class ScheduledBackups {
       await this.#prepareFolder();
       const [newest] = await this.#list();
       const waitMs = newest === undefined ? 0 : newest.takenAtMs + intervalMs - nowMs();
-      if (waitMs <= 0) await this.#take();
-      if (this.#isRetentionDue) await this.#removeExpired();
-      this.#problem = '';
-      return waitMs > 0 ? waitMs : intervalMs;
+      const isDue = waitMs <= 0 || (await this.#isRestoredSince(newest!));
+      if (isDue) await this.#take();
+      // The early backup after a restore deletes none, because the operator may need another attempt.
+      this.#isRetentionDue ||= waitMs <= 0;
+      this.#problem = this.#isRetentionDue ? await this.#removeExpired() : '';
+      this.#isRetentionDue = this.#problem !== '';
+      return Math.min(isDue ? intervalMs : waitMs, this.#isRetentionDue ? retryMsMax : Infinity);
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
       this.#failed++;
@@ -170,6 +177,15 @@ export class ScheduledBackups {
       // The next check reads the credentials again.
       store.close();
     }
+  }
+
+  /** A restore raises the revision by a large step. A further restore of an earlier backup lowers it. */
+  async #isRestoredSince(backup: NamedBackup): Promise<boolean> {
+    const growth = (kind: 'any' | 'strong'): Promise<number> =>
+      this.#member.read({ ...localReadNeed(), freshness: { kind } }, (tables) => readProgress(tables).revision - backup.revision);
+    const local = await growth('any');
+    // A new leader may still be applying its log.
+    return local > restoreRevisionStep / 2 || (local < 0 && (await growth('strong')) < 0);
   }
 
   async #isBlocked(): Promise<boolean> {
@@ -190,13 +206,14 @@ export class ScheduledBackups {
   async #list(): Promise<NamedBackup[]> {
     const { store, nowMs } = this.#options;
     const all = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#stop.signal });
-    const backups = all.filter(({ takenAtMs }) => takenAtMs <= nowMs() + clockSkewMsMax);
+    // A backup from a wrong clock neither delays the schedule nor displaces other backups.
+    const backups = all.filter((backup) => !isFromFuture(backup, nowMs()));
     this.#newestMs = backups[0]?.takenAtMs ?? 0;
     return backups;
   }
 
   async #take(): Promise<void> {
-    const { store, folder, temporaryPrefix, acceptsCompression, storageBytes, nowMs, log } = this.#options;
+    const { store, folder, temporaryPrefix, copy, storageBytes, nowMs, log } = this.#options;
     const { signal } = this.#stop;
     const missing = missingSpace(folder, storageBytes());
     if (missing !== null)
@@ -204,12 +221,12 @@ export class ScheduledBackups {
     const temporary = join(folder, `${temporaryPrefix}${randomBytes(6).toString('hex')}`);
     try {
       const takenAtMs = nowMs();
-      const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, acceptsCompression, signal });
+      const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, ...copy, signal });
       // The copy can be newer than the state of the first check.
       if (await this.#isBlocked()) throw new Error(this.#problem);
       const name = backupName(this.#clusterId, takenAtMs, revision);
       await store.add(name, temporary, signal);
-      this.#isRetentionDue = true;
+      this.#newestMs = takenAtMs;
       this.#taken++;
       this.#lastTakenMs = takenAtMs;
       this.#lastBytes = bytes;
@@ -219,12 +236,28 @@ export class ScheduledBackups {
     }
   }
 
-  async #removeExpired(): Promise<void> {
-    const { store, nowMs, log } = this.#options;
-    const expired = expiredBackups(await this.#list(), this.#options, nowMs());
-    for (const { name } of expired) await store.remove(name, this.#stop.signal);
-    this.#isRetentionDue = false;
-    if (expired.length > 0)
-      log.info({ folder: store.location, files: expired.map(({ name }) => name) }, 'old backups were deleted');
+  /** Returns why an expired backup remains, or an empty string. */
+  async #removeExpired(): Promise<string> {
+    const { store, intervalMs, nowMs, log } = this.#options;
+    const backups = await this.#list();
+    // After an outage or a jump of the clock, the first new backup must not expire all others.
+    const agedUntilMs = Math.min(nowMs(), (backups[1]?.takenAtMs ?? Infinity) + 2 * intervalMs);
+    const files: string[] = [];
+    const problems: string[] = [];
+    // Oldest first, because a bucket can lock its recent objects.
+    for (const { name } of expiredBackups(backups, this.#options, agedUntilMs).toReversed()) {
+      try {
+        await store.remove(name, this.#stop.signal);
+        files.push(name);
+      } catch (error) {
+        this.#stop.signal.throwIfAborted();
+        problems.push(`the new backup is stored, but ${name} cannot be deleted: ${(error as Error).message}`);
+        if (problems.length === failedDeletionsMax) break;
+      }
+    }
+    const [problem = ''] = problems;
+    if (files.length > 0) log.info({ folder: store.location, files }, 'old backups were deleted');
+    if (problem !== '') log.warn({ folder: store.location, problem }, 'expired backups remain');
+    return problem;
   }
 }

@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, expect, test } from '@jest/globals';
+
+import { proposeKeyringCommand } from '../../calls/secrets/keyring-proposals.ts';
+import { FakeMember } from '../../testing/fake-member.ts';
+import { refusePlainSecrets } from './plain-secrets.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-plain-secrets-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test('a backup is refused while an environment or its history has a secret in plain text', async () => {
+  const member = FakeMember.alone();
+  const checkWith = async (text: string, secret: boolean): Promise<void> => {
+    const value = { kind: 'plain', bytes: Buffer.from(text) } as const;
+    const variables = [
+      { name: 'KEY', value, secret, hash: secret ? new Uint8Array(16) : null, type: null, comment: null, facts: null },
+    ];
+    const operations = [{ kind: 'set', environment: 'app', createIfAbsent: true, variables }] as const;
+    await proposeKeyringCommand(member, { kind: 'write', conditions: [], operations });
+    await member.backUp(join(folder, text));
+    await refusePlainSecrets(join(folder, text));
+  };
+  await checkWith('public', false);
+  await expect(checkWith('hush', true)).rejects.toThrow('not encrypted yet');
+  await expect(checkWith('replaced', false)).rejects.toThrow('the history contains');
+});
