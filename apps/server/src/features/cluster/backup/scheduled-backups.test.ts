@@ -197,6 +197,7 @@ describe('the store of scheduled backups', () => {
     member.reportLeadership({ term: 1 });
     await waits();
     expect([names(), made.state().newestMs]).toEqual([[...others, fresh].toSorted(), begin]);
+    expect(made.state().futureName).toBe(others[1]);
   });
 
   test('a locked backup does not keep the other expired ones, and is not a failed backup', async () => {

@@ -38,6 +38,8 @@ export interface ScheduleState {
   readonly intervalMs: number;
   /** Time of the newest backup of this cluster in the last list. 0 if there is none; null before the first list of this leadership. */
   readonly newestMs: number | null;
+  /** The name of a backup in the last list whose time is in the future. */
+  readonly futureName?: string | undefined;
   /** Why the last check failed; empty if it succeeded. */
   readonly problem: string;
   /** Null on a follower, whose other fields are stale. */
@@ -80,6 +82,7 @@ export class ScheduledBackups {
   readonly #stop = new AbortController();
   #leadingSinceMs: number | null = null;
   #newestMs: number | null = null;
+  #futureName: string | undefined;
   #problem = '';
   #cancel: (() => void) | null = null;
   #running: Promise<void> | null = null;
@@ -110,6 +113,7 @@ export class ScheduledBackups {
       destination: store.location,
       intervalMs,
       newestMs: this.#newestMs,
+      futureName: this.#futureName,
       problem: this.#problem,
       leadingSinceMs: this.#leadingSinceMs,
     };
@@ -209,6 +213,7 @@ export class ScheduledBackups {
     // A backup from a wrong clock neither delays the schedule nor displaces other backups.
     const backups = all.filter((backup) => !isFromFuture(backup, nowMs()));
     this.#newestMs = backups[0]?.takenAtMs ?? 0;
+    this.#futureName = all.find((backup) => isFromFuture(backup, nowMs()))?.name;
     return backups;
   }
 
