@@ -32,4 +32,6 @@ export interface ObservedKey {
  */
 export interface ObservedTarget {
   readonly keys: readonly ObservedKey[];
+  /** The workloads of the environment that do not exist. Absent if there are none. */
+  readonly missingWorkloads?: readonly string[];
 }

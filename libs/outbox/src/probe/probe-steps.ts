@@ -53,7 +53,9 @@ export class ProbeSteps {
     return failure;
   }
 
+  /** Replaces the result if the step has just run, but proved nothing. */
   skip(action: ProbeAction, detail: string): void {
+    if (this.results.at(-1)?.action === action) this.results.pop();
     this.results.push({ action, result: 'not-checked', missingPermissions: [], detail });
   }
 

@@ -33,6 +33,8 @@ export class Probe {
   readonly #host: ProbeHost;
   readonly #steps: ProbeSteps;
   readonly #remaining = new Map<string, RemainingProbe['state']>();
+  /** The keys whose deletion was sent. Only for them, an empty read means that they are gone. */
+  readonly #deleted = new Set<string>();
   #revision = 0;
 
   constructor(provider: CloudProvider, calls: WriteCalls, context: ProviderContext, host: ProbeHost) {
@@ -69,13 +71,20 @@ export class Probe {
 
   async #readOnly(environments: readonly string[]): Promise<void> {
     if (environments.length === 0) return this.#steps.skip('read', 'the mirror selects no environment');
+    const missing = new Set<string>();
     const read = async () => {
       for (const environment of environments) {
         const keys = this.#provider.render(environment, []).map(({ key }) => key);
-        await this.#provider.read(environment, keys, this.#steps.calls);
+        const { missingWorkloads = [] } = await this.#provider.read(environment, keys, this.#steps.calls);
+        for (const name of missingWorkloads) missing.add(name);
       }
     };
-    await this.#steps.run('read', read, `for ${environments.join(', ')}`);
+    const failure = await this.#steps.run('read', read, `for ${environments.join(', ')}`);
+    if (failure !== null || missing.size === 0) return;
+    this.#steps.skip(
+      'read',
+      `no workload is named ${[...missing].join(', ')}: check the place and the name template of the mirror`,
+    );
   }
 
   /** Returns why the omitted steps could not run. */
@@ -120,6 +129,8 @@ export class Probe {
   async #remove(probe: Pick<ProbeObject, 'environment' | 'key'>): Promise<void> {
     const { key } = probe;
     const found = await this.#find(probe);
+    if (found === null && !this.#deleted.has(key)) throw new TargetError('conflict', `the target does not show ${key} yet`);
+    this.#deleted.add(key);
     if (found !== null) await this.#apply({ kind: 'delete', key, found });
     this.#remaining.set(key, 'unknown');
     const left = await this.#find(probe);
@@ -138,11 +149,9 @@ export class Probe {
     await this.#steps.run('clean-up', remove, `${environment} of an earlier test`);
   }
 
-  /** False if the probe exists or cannot be read. */
+  /** False if the probe exists or cannot be read. A write without a response can still create it later. */
   async #isAbsent(probe: ProbeObject): Promise<boolean> {
-    const isAbsent = (await this.#find(probe).catch(failureOf)) === null;
-    if (isAbsent) this.#remaining.delete(probe.key);
-    return isAbsent;
+    return (await this.#find(probe).catch(failureOf)) === null;
   }
 
   /** Rejects if the key has another owner, so that no step changes it. */
@@ -158,6 +167,7 @@ export class Probe {
   }
 
   #write({ environment, key, variables }: ProbeObject, content: ProbeContent, found: ObservedKey | null): Promise<void> {
+    this.#deleted.delete(key);
     const stamp = { ...this.#context.owner, epoch: 1, environment, revision: ++this.#revision, valueHash: this.#hashOf(content) };
     return this.#apply({ kind: 'write', key, bytes: content.bytes, attributes: content.attributes, variables, stamp, found });
   }

@@ -51,6 +51,19 @@ test.each([
   },
 );
 
+test('a test does not report the read of a missing workload as ok', async () => {
+  const fake = await FakeCloudRun.start();
+  try {
+    fake.before = ({ path }) => {
+      if (path.endsWith('/services/shop')) throw new RestRefused(404, 'NOT_FOUND', 'no');
+    };
+    const { steps } = await probeTarget(workloadsUnderTest('gcp-cloud-run', fake));
+    expect(steps[2]).toMatchObject({ result: 'not-checked', detail: expect.stringContaining('no workload is named shop') });
+  } finally {
+    fake.stop();
+  }
+});
+
 test.each([
   ['IAM_PERMISSION_DENIED', ['run.services.list', 'run.services.get']],
   ['SERVICE_DISABLED', []],

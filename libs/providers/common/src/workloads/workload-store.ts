@@ -51,14 +51,18 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
     wanted: readonly WantedKey[] = [],
   ): Promise<ObservedTarget> {
     const observed: ObservedKey[] = [];
+    const missingWorkloads: string[] = [];
     for (const key of new Set([...keys, ...keysOf(this.#target, environment)])) {
       const workload = await this.#platform.describe(key, calls);
-      if (workload === null) continue;
+      if (workload === null) {
+        missingWorkloads.push(key);
+        continue;
+      }
       const content = wanted.find((each) => each.key === key)?.content;
       const found = this.#observe(key, this.#delivery.viewOf(workload, environment), content?.kind === 'value' ? content : null);
       if (found !== null) observed.push(found);
     }
-    return { keys: observed };
+    return { keys: observed, ...(missingWorkloads.length > 0 && { missingWorkloads }) };
   }
 
   /** Executes the steps in the order of the workloads. After a failure, and during a restart, the others wait. */
