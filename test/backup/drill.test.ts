@@ -102,6 +102,7 @@ test('a drill reports no delivery, not even one from before the backup', async (
 
 test.each([
   'mirror plan files',
+  'mirror test files',
   'mirror take-back files',
   'cloud list --mirror files',
   'cloud get live/app --mirror files',

@@ -6,7 +6,9 @@ import { Ledger, type LedgerWrite } from '../support/ledger.ts';
 import type { Call } from './call-record.ts';
 
 const callsPerSecond = 100;
-const kinds = Array.from({ length: 25 }, (_, at) => (at === 0 ? 'write' : at % 5 === 0 ? 'eventual' : 'strong'));
+const kinds = Array.from<unknown, 'write' | 'eventual' | 'strong'>({ length: 25 }, (_, at) =>
+  at === 0 ? 'write' : at % 5 === 0 ? 'eventual' : 'strong',
+);
 /** A prime number of them, so that each gets all kinds of calls from all clients. */
 export const environments: readonly string[] = Array.from({ length: 53 }, (_, at) => `shop/service-${at}`);
 
