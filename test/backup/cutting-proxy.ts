@@ -16,7 +16,10 @@ export async function cuttingProxy(port: number, bytesMax: number, fault: 'reset
     store.on('error', close).pipe(client);
     client.on('data', (chunk) => {
       remainingBytes -= chunk.length;
-      if (remainingBytes >= 0) return void store.write(chunk);
+      if (remainingBytes >= 0) {
+        store.write(chunk);
+        return;
+      }
       cut.resolve();
       if (fault === 'reset once') remainingBytes = Infinity;
       if (fault !== 'hang') close();

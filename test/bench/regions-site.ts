@@ -39,7 +39,10 @@ export async function measureLostSites(federation: LocalFederation, { durationMs
   for (const untilMs = performance.now() + (durationMs ?? durationMsDefault); performance.now() < untilMs;) {
     for (const loss of losses) {
       const load = new RegionLoad(name, await federation.connect(copy), ledger);
-      const { sinceMs, lostMs } = await lose(federation, loss).finally(() => load.stop());
+      const losing = lose(federation, loss);
+      await Promise.allSettled([losing]);
+      await load.stop();
+      const { sinceMs, lostMs } = await losing;
       for (const kind of ['write', 'strong read'] as const) {
         const line = `${loss.site} ${loss.how}: ${kind}s`;
         const sample = `${figure(load.pauseMs(kind, lostMs))} (${figure(Math.max(...load.latenciesMs(kind, sinceMs)))})`;

@@ -30,7 +30,7 @@ async function cli(line: string, stdin = '') {
   return result;
 }
 
-function finds(expected: Record<string, unknown>, settings = env): ReturnType<typeof examine> {
+function expectFindings(expected: Record<string, unknown>, settings = env): ReturnType<typeof examine> {
   const look = async () => {
     const result = await examine(settings);
     expect(result).toMatchObject(expected);
@@ -69,7 +69,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
 
   test('a healthy cluster passes on one screen, also through the address of one follower', async () => {
     await cli('cluster transfer-leader 1');
-    await finds({ exitCode: 0, findings: [] }, { ...env, ENV_CLI_ENDPOINT: cluster.member(2).apiAddress });
+    await expectFindings({ exitCode: 0, findings: [] }, { ...env, ENV_CLI_ENDPOINT: cluster.member(2).apiAddress });
     const { stdout } = await cli('doctor --strict');
     expect(stdout.split('\n').length).toBeLessThan(24);
   });
@@ -88,32 +88,35 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     await cli(`certs user bob --directory ${folder}`);
     await cli('access grant bob maintainer shop/');
     const bob = { ...env, ...user('bob') };
-    await finds({ exitCode: 0, ok: ['context', 'dns', 'tls', 'identity', 'quorum', 'access', 'regions'] }, bob);
+    await expectFindings({ exitCode: 0, ok: ['context', 'dns', 'tls', 'identity', 'quorum', 'access', 'regions'] }, bob);
     expect((await examine(bob, '--strict')).exitCode).toBe(1);
   });
 
   test('doctor names a wrong CA, a missing identity and one that ends', async () => {
     await cli(`certs create ${path('other')}`);
-    await finds(
+    await expectFindings(
       { exitCode: 5, found: { tls: 'tls-failed tls-failed tls-failed' } },
       { ...env, ENV_CLI_CA: path('other/ca.pem') },
     );
-    await finds({ exitCode: 1, found: { identity: 'identity-refused' } }, { ...env, ENV_CLI_CERT: '', ENV_CLI_KEY: '' });
+    await expectFindings({ exitCode: 1, found: { identity: 'identity-refused' } }, { ...env, ENV_CLI_CERT: '', ENV_CLI_KEY: '' });
     await cli(`certs user carol --for 3d --directory ${folder}`);
-    await finds({ found: { identity: 'identity-ends identity-without-rights' } }, { ...env, ...user('carol') });
+    await expectFindings({ found: { identity: 'identity-ends identity-without-rights' } }, { ...env, ...user('carol') });
   });
 
   test('certificates that end show in doctor and in the status, and raise no alarm', async () => {
     await cli(`certs member 1 3 --renew --for 29d --directory ${folder}`);
-    await finds({ exitCode: 1, findings: [{ id: 'certificate-ends', message: expect.stringContaining('Members 1, 3: ') }] });
+    await expectFindings({
+      exitCode: 1,
+      findings: [{ id: 'certificate-ends', message: expect.stringContaining('Members 1, 3: ') }],
+    });
     expect((await cli('cluster status')).stderr).toContain('Warning: Members 1, 3: The member certificate ends on');
   });
 
   test('doctor reports a token that ends until it has a successor', async () => {
     await cli('token create shop/api --for 2d --namespace team');
-    const { findings } = await finds({ found: { tokens: 'token-ends' } });
+    const { findings } = await expectFindings({ found: { tokens: 'token-ends' } });
     await cli(findings.find(({ id }) => id === 'token-ends')!.next.replace('env-cli ', ''));
-    await finds({ ok: expect.arrayContaining(['tokens']) });
+    await expectFindings({ ok: expect.arrayContaining(['tokens']) });
   });
 
   test('doctor finds broken mirrors, and a frozen environment in another namespace', async () => {
@@ -125,7 +128,9 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     await cli(`mirror create broken --file ${path('broken')} --prefix shop/`);
     for (const line of ['create a/base A=1', 'link grant a/base a/', 'create a/child --parents a/base', 'delete a/base --freeze'])
       await cli(`${line} --namespace team`);
-    const { findings } = await finds({ found: { mirrors: 'mirror-failed mirror-paused', environments: 'environment-frozen' } });
+    const { findings } = await expectFindings({
+      found: { mirrors: 'mirror-failed mirror-paused', environments: 'environment-frozen' },
+    });
     expect(findings.map(({ next }) => next)).toContain('env-cli check a/child --namespace team');
   });
 
@@ -136,7 +141,7 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     const variables = Array.from({ length: 16 }, (_, at) => `V${at}=${randomBytes(16_000).toString('hex')}`).join(' ');
     for (let at = 0; JSON.parse((await cli('cluster quota -o json')).stdout).stateBytes < 13 * 2 ** 20; at++)
       await cli(`create large/${at} ${variables}`);
-    await finds({ found: { keys: 'master-key-missing', access: 'access-dry-run', quota: 'quota-low' } });
+    await expectFindings({ found: { keys: 'master-key-missing', access: 'access-dry-run', quota: 'quota-low' } });
   });
 
   test('doctor finds a wrong clock, and backups that stay on the machine or fail', async () => {
@@ -144,11 +149,11 @@ describeWhere('a production cluster that gets one problem after the other', Seaw
     isThirdWrong = true;
     cluster.startMember(3);
     await cluster.ready();
-    await finds({ found: { clocks: 'clock-differs', backups: 'backups-local' } });
+    await expectFindings({ found: { clocks: 'clock-differs', backups: 'backups-local' } });
     rmSync(path('backups'), { recursive: true, force: true });
     writeFileSync(path('backups'), '');
     await cli('cluster transfer-leader 3');
-    await finds({ found: { backups: 'backup-failed backups-local' } });
+    await expectFindings({ found: { backups: 'backup-failed backups-local' } });
     expect((await cli('cluster status')).stderr).toContain('Warning: Member 3: The last backup to');
   });
 

@@ -49,15 +49,24 @@ test('doctor warns about the settings of a trial, and passes once they are accep
   expect(await examine(env, '--ignore', findings.map(({ id }) => id).join(','))).toMatchObject({ exitCode: 0, found });
 });
 
+const examineAt = (endpoint: string, ...flags: string[]) => examine({}, '--endpoint', endpoint, '--timeout', '500ms', ...flags);
+
 test('doctor calls nothing ok that needs a connection that it lacks', async () => {
-  const at = (endpoint: string, ...flags: string[]) => examine({}, '--endpoint', endpoint, '--timeout', '500ms', ...flags);
   const closed = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const refused = await at(closed);
+  const refused = await examineAt(closed);
   expect(refused).toMatchObject({ exitCode: 5, ok: ['dns'], found: { context: 'address-unreachable' } });
   expect(refused.findings[0]!.next).toBe(`env-cli context show --endpoint ${closed}`);
   // The label is too long for a query, so none leaves this machine.
-  expect(await at(`${'a'.repeat(64)}.invalid:1`)).toMatchObject({ exitCode: 5, ok: ['context'], found: { dns: 'dns-failed' } });
-  expect(await at(closed, '--ca', 'missing.pem')).toMatchObject({ exitCode: 5, ok: [], found: { context: 'context-unusable' } });
+  expect(await examineAt(`${'a'.repeat(64)}.invalid:1`)).toMatchObject({
+    exitCode: 5,
+    ok: ['context'],
+    found: { dns: 'dns-failed' },
+  });
+  expect(await examineAt(closed, '--ca', 'missing.pem')).toMatchObject({
+    exitCode: 5,
+    ok: [],
+    found: { context: 'context-unusable' },
+  });
 });
 
 test.each([

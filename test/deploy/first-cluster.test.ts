@@ -65,6 +65,8 @@ test('the administrator needs as many commands as the page says, and at most 12'
   expect(steps.length).toBeLessThanOrEqual(12);
 });
 
+const installedState = () => Promise.all([processIds(), lab.machine(1).sh('stat -c "%n %z" /etc/env-cli/* /opt/env-cli/*')]);
+
 describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.missing(), () => {
   const trustIssuer = 'NODE_EXTRA_CA_CERTS=issuer/ca.pem BROWSER=true';
 
@@ -164,11 +166,10 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
   if (!isFullRun) return;
 
   test('the scripts change no installed member, and refuse the folder of another machine', async () => {
-    const state = () => Promise.all([processIds(), lab.machine(1).sh('stat -c "%n %z" /etc/env-cli/* /opt/env-cli/*')]);
-    const before = await state();
+    const before = await installedState();
     expect(await as('alice', 'safe/prod/install-all')).toContain('already installed');
     await expect(installOnFirst('member-2')).rejects.toThrow('belongs to another member');
-    expect(await state()).toEqual(before);
+    expect(await installedState()).toEqual(before);
   });
 
   test('the scripts keep unknown data, and start no empty member after the loss of a machine', async () => {

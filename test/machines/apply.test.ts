@@ -81,7 +81,9 @@ describeWhere('cluster apply', labMissing(), () => {
     await lab.machine(2).sh('until pgrep -f "^sh -c until.*[e]nded$"; do sleep 0.1; done');
     await Promise.all([first.close(), operation]);
     const second = await Machine.connect(lab.machine(2).host, 'root', lab.env);
-    expect(await second.run('test -e /run/ended').finally(() => second.close())).toMatchObject({ code: 0 });
+    const { code } = await second.run('test -e /run/ended');
+    await second.close();
+    expect(code).toBe(0);
   });
 
   test('an edit on a machine needs --overwrite, which keeps a copy and all unknown files', async () => {

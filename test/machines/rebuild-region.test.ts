@@ -11,7 +11,7 @@ const waitMsMax = 60_000;
 
 describeWhere('new machines for a region of one member', labMissing(), () => {
   let lab: Lab;
-  const untilUsShows = (command: string, text: string) =>
+  const expectUsToShow = (command: string, text: string) =>
     until(async () => (await lab.run(`env-cli --context us ${command}`)).stdout.includes(lab.local(text)), waitMsMax);
 
   beforeAll(async () => {
@@ -26,7 +26,7 @@ describeWhere('new machines for a region of one member', labMissing(), () => {
       env-cli placement set shop/
       env-cli backup eu.backup
       env-cli set shop/app KEY=newer`);
-    await untilUsShows('get shop/app --reveal', 'newer');
+    await expectUsToShow('get shop/app --reveal', 'newer');
   });
   afterAll(() => lab.close());
 
@@ -36,7 +36,7 @@ describeWhere('new machines for a region of one member', labMissing(), () => {
 
   test('another region learns the address of a replacement', async () => {
     await lab.sh('env-cli cluster replace eu 1 10.0.0.3 --settle 1ms');
-    await untilUsShows('region list', '10.0.0.3:7361');
+    await expectUsToShow('region list', '10.0.0.3:7361');
   });
 
   test('a region that is restored at a new address with expired certificates rejoins with the newer writes of its copy', async () => {
@@ -56,6 +56,6 @@ describeWhere('new machines for a region of one member', labMissing(), () => {
     await lab.sh(restore);
     expect(await lab.sh('env-cli --context eu get shop/app --reveal')).toContain('newer');
     await lab.sh('env-cli --context eu set shop/app KEY=rejoined');
-    await untilUsShows('get shop/app --reveal', 'rejoined');
+    await expectUsToShow('get shop/app --reveal', 'rejoined');
   });
 });

@@ -13,6 +13,9 @@ const get = 'env-cli get shop PIN --reveal';
 /** Long enough for the start of the members. */
 const validityMs = 30_000;
 
+const getWith = (trust: string, user: string): string =>
+  `${get} --ca ${trust}/ca.pem --cert ${user}/user-alice.pem --key ${user}/user-alice-key.pem`;
+
 describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
   beforeAll(async () => {
@@ -22,8 +25,6 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
   afterAll(() => lab.close(), jobMsMax);
 
   const read = (file: string): string => readFileSync(lab.path(file), 'utf8');
-  const getWith = (trust: string, user: string): string =>
-    `${get} --ca ${trust}/ca.pem --cert ${user}/user-alice.pem --key ${user}/user-alice-key.pem`;
   const killed = (flag: string, check: string) =>
     killInEachRound(lab, `${renew} ${flag}`, 'prod/member-1/ca.pem', () => lab.sh(check));
 

@@ -5,9 +5,10 @@ import { describeWhere } from '../support/capability.ts';
 
 jest.setTimeout(600_000);
 
+const replace = (words: string): string => `env-cli cluster replace prod ${words} --settle 1ms`;
+
 describeWhere('cluster replace with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
-  const replace = (words: string): string => `env-cli cluster replace prod ${words} --settle 1ms`;
   const folderState = () => lab.sh('find prod -type f ! -path "*/package/*" | sort | xargs sha256sum');
 
   async function voters(): Promise<Record<number, string>> {

@@ -29,6 +29,9 @@ export function controlGroups(): string | undefined {
   return /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
 }
 
+const droppingChain = (hook: string, device: string) =>
+  `chain ${hook} { type filter hook ${hook} priority 0; ${device} eth0 drop; }`;
+
 /** A machine in its own namespaces, with the real systemd and sshd. The user `operator` has sudo. */
 export class Machine {
   readonly host: string;
@@ -80,8 +83,7 @@ export class Machine {
 
   /** While it is cut off, the machine drops all packets, and their senders get no error. */
   async cutOff(isCut: boolean): Promise<void> {
-    const chain = (hook: string, device: string) => `chain ${hook} { type filter hook ${hook} priority 0; ${device} eth0 drop; }`;
-    const rules = `table ip site {\n${chain('input', 'iifname')}\n${chain('output', 'oifname')}\n}`;
+    const rules = `table ip site {\n${droppingChain('input', 'iifname')}\n${droppingChain('output', 'oifname')}\n}`;
     await outputOf([...this.#parts.launcher, 'nft', isCut ? rules : 'delete table ip site']);
   }
 

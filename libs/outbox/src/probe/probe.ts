@@ -103,7 +103,13 @@ export class Probe {
     await steps.run('remove', () => this.#remove(probe));
     if (this.#remaining.get(probe.key) === 'soft-deleted') {
       // A mirror restores such a key if its variable is set again.
-      await steps.run('restore', () => this.#change(probe, probe.first).finally(() => this.#remove(probe)));
+      await steps.run('restore', async () => {
+        try {
+          await this.#change(probe, probe.first);
+        } finally {
+          await this.#remove(probe);
+        }
+      });
     }
     return 'the probe was not created completely';
   }

@@ -37,7 +37,7 @@ export class StorageBucket implements Bucket {
     // The SDK gets headers instead of the credentials, whose HTTP client can write responses to the log.
     this.#objects = new storage_v1.Storage({
       rootUrl: this.#origin,
-      fetchImplementation: fetchOf(this.#http, { timeoutMs: null, responseBytesMax: objectPartBytes }) as typeof fetch,
+      fetchImplementation: fetchOf(this.#http, { timeoutMs: null, responseBytesMax: objectPartBytes }) as typeof globalThis.fetch,
       // The client above chooses the proxy. The SDK must not parse the variables itself.
       noProxy: [/./],
       retry: false,

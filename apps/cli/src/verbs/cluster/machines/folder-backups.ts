@@ -89,6 +89,6 @@ function variableOf(option: string): string {
 }
 
 function variablesOf(option: string, value: unknown): [string, string][] {
-  if (typeof value !== 'object' || Array.isArray(value)) return [[variableOf(option), String(value)]];
+  if (typeof value !== 'object' || Array.isArray(value)) return [[variableOf(option), [value].flat().join()]];
   return Object.entries(value!).flatMap(([name, inner]) => variablesOf(`${option}.${name}`, inner));
 }

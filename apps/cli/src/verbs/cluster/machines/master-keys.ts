@@ -16,12 +16,11 @@ export interface FolderKey {
   readonly file: string;
 }
 
+const pathsIn = (directory: string, pattern: RegExp): string[] =>
+  (existsSync(directory) ? readdirSync(directory) : []).filter((name) => pattern.test(name)).map((name) => join(directory, name));
+
 /** The present and all earlier master keys in the folder of a cluster, by their ids. Throws a refusal for an unusable file. */
 export function masterKeysIn(folder: string): ReadonlyMap<string, FolderKey> {
-  const pathsIn = (directory: string, pattern: RegExp): string[] =>
-    (existsSync(directory) ? readdirSync(directory) : [])
-      .filter((name) => pattern.test(name))
-      .map((name) => join(directory, name));
   const files = [
     ...pathsIn(folder, /^member-\d+$/).map((member) => join(member, 'master.key')),
     // The name that the manual of 0.4.0 gives to earlier keys.

@@ -43,7 +43,7 @@ export function* dns(facts: Facts): Check {
 export function* tls(facts: Facts): Check {
   const failures = failuresAt(facts, 'tls');
   for (const message of failures) yield problem('tls-failed', message, showContext);
-  if (failures.length > 0) return;
+  if (failures.length > 0) return undefined;
   if (!isConnected(facts)) return yield noConnection;
   if (!facts.hasTls && !facts.hasToken)
     yield warning('tls-off', 'The connection is not encrypted. That suits only a trial.', 'env-cli cluster init --help');

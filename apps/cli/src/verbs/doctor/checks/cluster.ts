@@ -16,7 +16,7 @@ export function* quorum(facts: Facts): Check {
   const hasLeader = statusesOf(facts).some(({ role }) => role === 'leader');
   // The identity needs no leader, so it shows that the member itself responds.
   if (gap.cause !== 'unavailable' || facts.identity.gap || hasLeader) return yield unseen(gap);
-  yield problem('no-leader', 'No leader responds. Start a majority of the voters.', showStatus);
+  return yield problem('no-leader', 'No leader responds. Start a majority of the voters.', showStatus);
 }
 
 export function* members(facts: Facts): Check {
@@ -51,7 +51,7 @@ export function* members(facts: Facts): Check {
 
 export function* versions(facts: Facts): Check {
   const statuses = yield* seenStatuses(facts);
-  if (statuses[0] === undefined) return;
+  if (statuses[0] === undefined) return undefined;
   const { featureLevel } = statuses[0];
   const names = [...new Set(statuses.map(({ version }) => version))].toSorted();
   if (names.length > 1)

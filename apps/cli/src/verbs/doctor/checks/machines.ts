@@ -15,7 +15,7 @@ const apply = 'env-cli cluster apply FOLDER';
 
 export function* clocks(facts: Facts): Check {
   const members = yield* seenHealth(facts);
-  if (members.length === 0) return;
+  if (members.length === 0) return undefined;
   const { sentMs, receivedMs } = facts.members.value!;
   // A slow response must not look like a wrong clock.
   const toleranceMs = clockOffsetMsMax + receivedMs - sentMs;
@@ -47,8 +47,8 @@ export function* disks(facts: Facts): Check {
     if (freeBytes < storeBytes + diskMarginBytes) yield problem('disk-full', message, next);
     else if (freeBytes < Math.min(diskLow.share * totalBytes, diskLow.bytes)) yield warning('disk-low', message, next);
   }
-  if (members.length > 0)
-    return `Each member has at least ${formatSize(Math.min(...members.map(({ disk }) => disk?.freeBytes ?? 0)))} free.`;
+  if (members.length === 0) return undefined;
+  return `Each member has at least ${formatSize(Math.min(...members.map(({ disk }) => disk?.freeBytes ?? 0)))} free.`;
 }
 
 /** The members judge these themselves, so that `cluster status` and the console agree. */
@@ -92,7 +92,7 @@ export function* backups(facts: Facts): Check {
     yield warning('backups-off', `${formatMembers(without)}: No backups are scheduled. Set backup.url.`, apply);
   if (local.length > 0)
     yield warning('backups-local', `${formatMembers(local)}: Backups stay on the machine. Set backup.url.`, apply);
-  if (without.length === voters.length || reported.length > 0) return;
+  if (without.length === voters.length || reported.length > 0) return undefined;
   const leader = voters.find(({ role }) => role === 'leader');
   if (leader === undefined)
     return yield notChecked('backup-age-unknown', 'No leader reported the age of the backups.', 'env-cli cluster status');

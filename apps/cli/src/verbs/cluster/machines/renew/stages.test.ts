@@ -81,11 +81,12 @@ test('the old CA cannot be retired before all members trust the new one', async 
   await expect(stagesOf(folder, 'retire-old-ca', renewal)).rejects.toThrow("--new-ca' first");
 });
 
+const continuedEdits = async () => Object.keys((await stagesOf(folder, 'same-ca', { ...renewal, isContinued: true }))[0]!.edits);
+
 test('a renewal that continues issues certificates again only if they are old', async () => {
-  const edits = async () => Object.keys((await stagesOf(folder, 'same-ca', { ...renewal, isContinued: true }))[0]!.edits);
-  expect(await edits()).toEqual([]);
+  expect(await continuedEdits()).toEqual([]);
   jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 8 * dayMs);
-  expect(await edits()).toContain('member-1/member.pem');
+  expect(await continuedEdits()).toContain('member-1/member.pem');
 });
 
 test('a renewal warns about a CA that ends first, and replaces an expired CA only with --new-ca', async () => {
