@@ -141,8 +141,8 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
   });
 
   test('a backup reaches the bucket, only root reads the keys, and no file or log shows the secret', async () => {
-    const list = `env-cli backup list '${store.url('prod')}'`;
-    await until(async () => (await lab.run(list, { env: { ...lab.env, ...store.env } })).stdout.includes('.backup'), 120_000);
+    await until(async () => (await lab.run('env-cli backup list safe/prod')).stdout.includes('.backup'), 120_000);
+    expect(await lab.sh('env-cli backup verify safe/prod')).toMatch(/^s3:.* is valid/);
     for (const machine of lab.machines) {
       expect(await machine.sh('cd /etc/env-cli; stat -c "%n %u %a" *key* *.env')).toBe(
         'master.key 0 600\nmember-key.pem 0 600\nmember.env 0 600\n',

@@ -82,8 +82,8 @@ test('cluster init warns if the first region accepts no caller of the new one', 
 });
 
 test.each([
-  ['--machines a --region ch --federation ~/missing', 'has no file machines'],
-  ['--machines a --region ch --federation ~/plain', 'is no region'],
+  ['--machines a --region ch --federation ~/missing', 'does not exist'],
+  ['--machines a --region ch --federation ~/plain', 'is not a region'],
   ['--machines a --region ch --federation ~/us', 'the folder of the first region'],
   ['--machines a --region eu --federation ~/eu', 'is the region eu'],
   ['--machines eu.test --region ch --federation ~/eu', 'is a machine of the region eu'],

@@ -13,7 +13,11 @@ export function addBackupVerbs(program: Command, state: ProgramState): void {
   setBackupAction(backup, state);
 
   const list = backup.command('list <location>').description('List the scheduled backups in a directory or an object store');
-  addExamples(addOutputOption(list), ['env-cli backup list s3://acme-backups/prod', 'env-cli backup list /srv/backups']);
+  addExamples(
+    addOutputOption(list),
+    ['env-cli backup list s3://acme-backups/prod', 'env-cli backup list /srv/backups'],
+    "The folder of 'cluster init' stands for its backup.url and credentials.",
+  );
   setAction(list, state, async (invocation, { one }) => {
     await (await import('./list.ts')).list(invocation, one(0));
   });

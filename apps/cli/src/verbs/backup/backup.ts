@@ -2,6 +2,7 @@ import type { Backup } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { usageError } from '../../errors/cli-error.ts';
+import { similarWord } from '../access/similar-word.ts';
 import { withInterruption } from './interruption.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printBytes, printMessage } from '../../output/io.ts';
@@ -24,6 +25,12 @@ export async function backup(invocation: Invocation, file: string, { force = fal
     );
   if (toStandardOutput && invocation.output !== 'table')
     throw usageError("-o json requires a file name, because '-' writes the backup itself to standard output");
+  if (/^(s3|azblob|gs):\/\//.test(file))
+    throw usageError('only scheduled backups go to an object store. Set backup.url on the members, or name a file');
+  // A refusal would break scripts that use such a name.
+  const verb = similarWord(file, ['drill', 'list', 'verify']);
+  if (verb !== null)
+    await printMessage(invocation.io, `Writing a backup to the file ${shellWord(file)}. Did you mean 'env-cli backup ${verb}'?`);
   const limit = timeout === undefined ? {} : { timeoutMs: invocation.settings.timeoutMs };
   const completed = await withInterruption(invocation.io, { endsAtSecondSignal: false }, (signal) =>
     withClient(invocation, async (client) => {

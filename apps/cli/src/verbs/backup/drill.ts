@@ -33,6 +33,7 @@ export interface DrillFlags extends Readonly<Partial<Record<MemberFlag, string>>
 /** `env-cli backup drill [FOLDER]`. */
 export async function drill(invocation: Invocation, path: string | undefined, flags: DrillFlags): Promise<void> {
   requireFullPackage('a drill');
+  if (path?.includes('://')) throw usageError('the argument is the folder of a cluster. Give a URL with --from');
   const backups = path === undefined ? null : new FolderBackups(ClusterFolder.open(path));
   const source = flags.from ?? backups?.url();
   if (source === undefined) throw usageError('name the folder of the cluster, or set --from to a backup, a URL or a directory');

@@ -53,3 +53,12 @@ test.each(['list', 'verify'])('backup %s refuses a URL with credentials, and doe
     stderr: expect.not.stringContaining('hush'),
   });
 });
+
+test.each([
+  ['s3://bucket/prod', 'only scheduled backups go to an object store'],
+  ['drill s3://bucket/prod', 'Give a URL with --from'],
+  ['dril', "Did you mean 'env-cli backup drill'?"],
+])('backup %s names the likely mistake', async (words, message) => {
+  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect((await run(['backup', ...words.split(' '), '-e', endpoint, '--timeout', '100ms'])).stderr).toContain(message);
+});

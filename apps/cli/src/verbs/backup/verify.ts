@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { printData } from '../../output/io.ts';
 import { formatCount, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { byteProgress } from './byte-progress.ts';
+import { sourceNamed } from './named-source.ts';
 import { withBackupFile } from './stored-backups.ts';
 
 export interface VerifyFlags {
@@ -23,7 +24,7 @@ interface Checked {
 
 /** `env-cli backup verify FILE|DIRECTORY|URL`. */
 export async function verify(invocation: Invocation, location: string, flags: VerifyFlags): Promise<void> {
-  const { file, checked } = await withBackupFile(invocation, location, {}, async (local, origin) => ({
+  const { file, checked } = await withBackupFile(invocation, ...sourceNamed(location), async (local, origin) => ({
     file: origin,
     checked: await check(invocation, local, flags),
   }));

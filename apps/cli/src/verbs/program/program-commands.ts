@@ -124,7 +124,7 @@ function addCertsVerb(program: Command, state: ProgramState): void {
       'env-cli certs create certs --renew --user alice',
     ],
     `Copy new certificates to the machines. The systemd unit gives a member copies of its files
-at each start, so restart such members with 'env-cli deploy roll'. A member that reads
+at each start, so use 'env-cli cluster renew FOLDER' for such members. A member that reads
 the files directly loads them by itself. For a folder of 'cluster init', use 'env-cli cluster renew'.
 See docs/security.md.`,
   );

@@ -66,12 +66,12 @@ function requirePrincipals(own: string, principals: readonly string[]): void {
   }
 }
 
-/** Refuses the folder of a cluster that is no region. */
+/** Refuses the folder of a cluster that is not a region. */
 export function regionIn(folder: ClusterFolder): string {
   const name = folder.configurationOf(folder.members[0]!).options.get('distributed.region');
   if (typeof name === 'string' && name !== '') return name;
   throw refusedError(
-    `the cluster of ${folder.path} is no region. Nothing was changed. Follow "Configure members on machines" in docs/regions.md first`,
+    `the cluster of ${folder.path} is not a region. Nothing was changed. Follow "Configure members on machines" in docs/regions.md first`,
   );
 }
 

@@ -16,7 +16,8 @@ beforeEach(() => {
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
 test('a folder that cluster init did not write is refused', () => {
-  expect(() => ClusterFolder.open(folder.pathOf('certs'))).toThrow('has no file machines');
+  expect(() => ClusterFolder.open(folder.pathOf('certs'))).toThrow("has no file 'machines'");
+  expect(() => ClusterFolder.open(folder.pathOf('moved'))).toThrow('does not exist');
 });
 
 test('the next job completes an interrupted edit of the folder', () => {

@@ -28,6 +28,7 @@ export interface JobMarker {
 }
 
 const markerFile = 'unfinished-job.json';
+const requiredFiles = ['machines', 'certs/ca.pem'];
 /** Exists while `write` runs. */
 export const journalFile = '.edits.json';
 
@@ -55,12 +56,16 @@ export class ClusterFolder {
     this.#planned = planned;
   }
 
+  static isAt(path: string): boolean {
+    return requiredFiles.every((file) => existsSync(resolve(path, file)));
+  }
+
   /** Refuses other folders. Completes an interrupted `write`. */
   static open(path: string): ClusterFolder {
     const folder = new ClusterFolder(resolve(path), {});
-    const missing = ['machines', 'certs/ca.pem'].find((file) => !folder.has(file));
-    if (missing !== undefined)
-      throw refusedError(`${folder.path} has no file ${missing}. Name the folder that 'env-cli cluster init' wrote`);
+    const missing = requiredFiles.find((file) => !folder.has(file));
+    const problem = existsSync(folder.path) ? `has no file '${missing}'` : 'does not exist';
+    if (missing !== undefined) throw refusedError(`${folder.path} ${problem}. Name the folder that 'env-cli cluster init' wrote`);
     if (folder.has(journalFile)) folder.#complete(folder.#readJson(journalFile) as FolderEdits);
     return folder;
   }

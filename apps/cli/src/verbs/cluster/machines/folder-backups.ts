@@ -37,7 +37,9 @@ export class FolderBackups {
     const url = this.#environment()['ENV_CLI_BACKUP_URL'] ?? this.#options.get('backup.url');
     if (typeof url === 'string' && url !== '') return url;
     const file = this.#folder.pathOf(`${this.#member}/member.toml`);
-    throw usageError(`${file} does not set backup.url. Set --from to a backup, a URL or a directory`);
+    throw usageError(
+      `${file} does not set backup.url. Name a backup, a URL or a directory; a drill and a restore take it in --from`,
+    );
   }
 
   sourceOptions(): SourceOptions {
@@ -89,6 +91,7 @@ function variableOf(option: string): string {
 }
 
 function variablesOf(option: string, value: unknown): [string, string][] {
-  if (typeof value !== 'object' || Array.isArray(value)) return [[variableOf(option), [value].flat().join()]];
+  if (typeof value !== 'object' || Array.isArray(value))
+    return [[variableOf(option), String(value as string | number | boolean | string[])]];
   return Object.entries(value!).flatMap(([name, inner]) => variablesOf(`${option}.${name}`, inner));
 }

@@ -127,7 +127,10 @@ export class Job extends JobConnections {
     const warnings = interrupts ? ['With fewer than three voters, the cluster is unavailable while a voter restarts.'] : [];
     const lines = [...(plan === null ? [] : planLines(plan)), ...extraLines, ...warnings];
     await printData(io, lines.map((line) => `${line}\n`).join(''));
-    if (this.flags.dryRun === true) return false;
+    if (this.flags.dryRun === true) {
+      await printMessage(io, 'This was a dry run. Nothing was changed.');
+      return false;
+    }
     const isEmpty = extraLines.length === 0 && plan?.members.every(({ action }) => action === 'none') === true;
     if (this.flags.yes === true || isEmpty) return true;
     if (hasUser(io)) await confirm(io, 'Continue?');

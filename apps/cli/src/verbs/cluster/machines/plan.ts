@@ -160,7 +160,8 @@ export function planLines({ members, notes }: Pick<Plan, 'members' | 'notes'>): 
       options,
       remove: removed,
       overwrite: kept,
-      'changed since the start': action === 'restart' ? found.changedSinceStart.filter((name) => name in wanted.hashes) : [],
+      'edited since the member started':
+        action === 'restart' ? found.changedSinceStart.filter((name) => name in wanted.hashes) : [],
     };
     return [
       `member ${wanted.member.id} on ${wanted.member.host}: ${action === 'none' ? 'no change' : action}`,

@@ -11,6 +11,9 @@ import type { JobConnections } from './job-connections.ts';
 import type { MemberPlan, Plan } from './plan.ts';
 import { encoded } from './wanted-state.ts';
 
+/** Refused connections are normal for this time, and are not reported. */
+const usualStartMs = 20_000;
+
 /** The input of the operations that take the files of a member. */
 export function filesInputOf({ wanted, removed, changesPackage }: MemberPlan): object {
   return { files: encoded(wanted.files), removed, digest: wanted.digest, withNextPackage: changesPackage };
@@ -98,6 +101,7 @@ export class Restarts {
 
   async #awaitHealth(members: readonly MemberPlan[], settleMs: number): Promise<void> {
     const deadlineMs = performance.now() + this.#limits.waitMs;
+    const slowFromMs = performance.now() + usualStartMs;
     let healthySinceMs = Infinity;
     for (let reported = ''; ; await pause(healthPollMs)) {
       const seen = await this.#survey();
@@ -107,11 +111,13 @@ export class Restarts {
       if (performance.now() - healthySinceMs >= settleMs) return;
       if (obstacle === null) continue;
       const isLate = performance.now() >= deadlineMs;
-      if (obstacle === reported && !isLate) continue;
-      const why = seen.length === 0 ? await missingLeaderReason(this.#job, this.#job.folder) : obstacle;
+      const isSlow = isLate || performance.now() >= slowFromMs;
+      const state = `${obstacle} ${isSlow}`;
+      if (state === reported && !isLate) continue;
+      const why = seen.length === 0 && isSlow ? await missingLeaderReason(this.#job, this.#job.folder) : obstacle;
       if (isLate) throw new CliError(exitCodes.unavailable, `the time of --wait has ended: ${why}`);
       await this.#report(`Waiting: ${why}.`);
-      reported = obstacle;
+      reported = state;
     }
   }
 

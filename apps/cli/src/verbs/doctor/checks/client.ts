@@ -60,8 +60,8 @@ export function* identity({ identity: { value, gap }, hasToken, now }: Facts): C
   if (end !== null && end.getTime() - now.getTime() <= (hasToken ? tokenNoticeDays : certificateNoticeDays) * dayMs)
     yield warning(
       'identity-ends',
-      `Your ${hasToken ? 'token' : 'certificate'} ends on ${formatDay(end)}.`,
-      hasToken ? 'env-cli token create SERVICE' : 'env-cli certs user NAME --renew',
+      `Your ${hasToken ? 'token' : 'certificate'} ends on ${formatDay(end)}.${hasToken ? '' : " 'cluster renew' also renews that of the first administrator."}`,
+      hasToken ? 'env-cli token create SERVICE' : 'env-cli certs user NAME --renew --directory FOLDER/certs',
     );
   if (grants.length === 0 && (mode === 'on' || hasToken))
     yield warning(

@@ -27,8 +27,8 @@ export function* members(facts: Facts): Check {
     if (status === null)
       yield problem(
         'member-down',
-        `Member ${member.memberId}: ${error}. Start it, or replace its machine.`,
-        `env-cli cluster replace FOLDER ${member.memberId} HOST --dry-run`,
+        `Member ${member.memberId}: ${error}. Start it. If its machine is lost, use 'cluster replace'.`,
+        'env-cli cluster apply FOLDER',
       );
   const leader = statuses.find(({ role }) => role === 'leader');
   const isolated = statuses.filter(({ leaderId }) => leaderId === 0);

@@ -1,5 +1,3 @@
-import { shellWord } from '@env-cli/support';
-
 import type { ScheduleState } from '../backup/scheduled-backups.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
@@ -46,8 +44,8 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
   const isOverdue = isAgeKnown && newestMs !== null && nowMs - newestMs > overdueMs;
   // A listing that fails says nothing about the age. One that never ends is a schedule that hangs.
   const isStuck = isAgeKnown && newestMs === null && problem === '';
-  const command = isShared ? `env-cli backup list ${shellWord(destination)}` : 'env-cli backup FILE';
-  const cause = `${problem.replace(/\.$/, '')}.`;
+  const command = isShared ? 'env-cli backup list FOLDER' : 'env-cli backup FILE';
+  const cause = `${problem.replace(`${destination}: `, '').replace(/\.$/, '')}.`;
   if (isOverdue || isStuck) {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
     const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${cause}`}`;

@@ -12,7 +12,7 @@ const renewedDays = 365;
 export function movesOf({ members }: ClusterFolder, machines: readonly string[] | undefined): readonly Move[] {
   const hosts = machines?.map(checkedHost) ?? members.map(({ host }) => host);
   if (hosts.length !== members.length || new Set(hosts).size !== hosts.length)
-    throw usageError(`--machines must name one machine of its own for each of ${members.map(({ name }) => name).join(', ')}`);
+    throw usageError(`--machines needs a different host for each of ${members.map(({ name }) => name).join(', ')}`);
   return members.map((from, at) => ({ from, to: { ...from, host: hosts[at]! } }));
 }
 

@@ -37,6 +37,6 @@ export async function retireMachine(job: Job, { id, host }: FolderMember, inheri
     return `Member ${id} on ${host} is disabled, and its keys are deleted. Its data, audit log and local backups, and files that the folder lacks, remain there.`;
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return failed(error.message.split('. ')[0]!);
+    return failed(error.message.split(/\. |\n/)[0]!);
   }
 }

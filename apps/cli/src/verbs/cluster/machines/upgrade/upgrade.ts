@@ -37,6 +37,10 @@ async function moveForward(job: Job, path: string): Promise<void> {
     [present, ...plan.members.map(({ found }) => found.package)].map((each) => each?.version ?? own.version),
   );
   const needsBackup = present !== null && changesInstalledPackage(plan);
+  if (present !== null && !needsBackup && isSamePackage(present, own))
+    await say(
+      `The cluster already has version ${own.version} of this program. For a newer one, first install it on this machine.`,
+    );
   if (needsBackup && plan.isOutage)
     throw new CliError(
       exitCodes.unavailable,
