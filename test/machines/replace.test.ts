@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
+import { Machine } from '../../apps/cli/src/verbs/cluster/machines/machine.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
 import { describeWhere } from '../support/capability.ts';
 
@@ -34,6 +35,10 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     expect(await lab.sh(replace('3 10.0.0.4 --dry-run'))).toContain(lab.local('Member 4 on 10.0.0.4 replaces member 3'));
     const refusals = { '9 10.0.0.4': 'has no member 9', '3 10.0.0.2': 'machine of member 2', '3 10.0.0.3': 'with its data' };
     for (const [words, reason] of Object.entries(refusals)) await expect(lab.sh(replace(words))).rejects.toThrow(reason);
+    const otherJob = await Machine.connect(lab.machine(1).host, 'root', lab.env);
+    const { stderr } = await lab.run(replace('3 10.0.0.4'));
+    await otherJob.close();
+    expect(stderr).toContain('another job works on');
     await lab.machine(3).sh('mkdir /etc/env-cli.bak; echo own >/etc/env-cli/own.txt');
     await expect(lab.sh(replace('3 10.0.0.4'))).rejects.toThrow('would lack: own.txt');
     await lab.machine(3).sh('mv /etc/env-cli/own.txt /etc/env-cli.bak/');

@@ -91,7 +91,7 @@ function variableOf(option: string): string {
 }
 
 function variablesOf(option: string, value: unknown): [string, string][] {
-  if (typeof value !== 'object' || Array.isArray(value))
-    return [[variableOf(option), String(value as string | number | boolean | string[])]];
+  if (Array.isArray(value)) return [[variableOf(option), value.join()]];
+  if (typeof value !== 'object') return [[variableOf(option), typeof value === 'string' ? value : JSON.stringify(value)]];
   return Object.entries(value!).flatMap(([name, inner]) => variablesOf(`${option}.${name}`, inner));
 }
