@@ -22,8 +22,9 @@ const flags = [
 const optimizeCallsMin = 600;
 const optimizeCallsMax = 12_000;
 
-/** A member is busy if it uses this many cores. */
-const busyCoresMin = 0.25;
+/** A member is busy if it uses this many cores. With few writes, a larger heap would fill with garbage for an hour and save nothing. */
+const busyCoresMin = { manyWrites: 0.25, fewWrites: 0.75 } as const;
+const manyWritesPerSecondMin = 100;
 const intervalMs = 1000;
 
 /**
@@ -43,7 +44,8 @@ export interface Load {
 /** The flags of V8 that depend on the load. */
 export function flagsOfLoad({ cores, writesPerSecond }: Load, heapLimitBytes: number): readonly string[] {
   const calls = Math.min(optimizeCallsMax, Math.max(optimizeCallsMin, Math.round(writesPerSecond)));
-  const growthPercent = cores >= busyCoresMin && heapLimitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
+  const isBusy = cores >= busyCoresMin[writesPerSecond >= manyWritesPerSecondMin ? 'manyWrites' : 'fewWrites'];
+  const growthPercent = isBusy && heapLimitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
   return [`--invocation-count-for-turbofan=${calls}`, `--heap-growing-percent=${growthPercent}`];
 }
 
