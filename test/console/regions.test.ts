@@ -51,7 +51,7 @@ describeWhere('the console of a federation', chromiumMissing, () => {
     await visitor.visit('/?tab=checks');
     await visitor.sees(/The check is incomplete .*payments\//);
     await visitor.visit('/regions?tab=placements');
-    await visitor.page.getByRole('row', { name: 'identity/ At eu no limit none home copy' }).waitFor();
+    await visitor.page.getByRole('row', { name: 'identity/ At eu manual no limit none home copy' }).waitFor();
     await visitor.inspect('placements');
     federation.cut('us');
     await federation
