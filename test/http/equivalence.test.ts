@@ -84,7 +84,7 @@ async function grpcCall({ session }: HttpUser, path: string, { output }: DescMet
 }
 
 function comparable(key: string, value: unknown): unknown {
-  if (/^(time|\w+Time|token|id|cpuSeconds|memoryShare)$/.test(key)) return typeof value;
+  if (/^(time|\w+Time|token|id|cpuSeconds|memoryShare|diskFreeBytes)$/.test(key)) return typeof value;
   if (key === 'address') return String(value).replace(/:\d+$/, '');
   if (key === 'object') return String(value).replace(/ with the id \S+/, '');
   // Their order follows their random ids.
