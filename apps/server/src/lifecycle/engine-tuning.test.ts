@@ -1,22 +1,28 @@
 import { expect, test } from '@jest/globals';
 
-import { flagsOfLoad } from './engine-tuning.ts';
+import { averageOf, flagsOfLoad, noLoad } from './engine-tuning.ts';
 
 const gib = 2 ** 30;
 
 test.each([
-  // member, cores, writes per second, heap limit, calls until optimization, heap growth in percent
-  ['an idle member', 0.02, 0, 4 * gib, 600, 0],
-  ['a leader with a hundred calls per second', 0.3, 4, 4 * gib, 600, 0],
-  ['a follower with many writes', 0.3, 500, 4 * gib, 600, 300],
-  ['a member with many reads', 0.9, 0, 4 * gib, 600, 300],
-  ['a member with one write at a time', 0.6, 500, 4 * gib, 600, 300],
-  ['a member with many gRPC writes', 1, 6_400.4, 4 * gib, 6_400, 300],
-  ['a member that has installed a snapshot', 1, 5e9, 4 * gib, 12_000, 300],
-  ['a busy member in a small container', 1, 25_000, gib, 12_000, 0],
-])('%s gets flags of V8 for its load', (_member, cores, writesPerSecond, heapLimitBytes, calls, growthPercent) => {
-  expect(flagsOfLoad({ cores, writesPerSecond }, heapLimitBytes)).toEqual([
+  // member, seconds, cores, cores of the API thread, writes per second, heap limit, calls until optimization, heap growth in percent
+  ['an idle member', 60, 0.02, 0.01, 0, 4 * gib, 600, 0],
+  ['a leader with a hundred calls per second', 60, 0.3, 0.2, 4, 4 * gib, 600, 0],
+  ['a leader that writes a backup', 60, 1.3, 0.3, 4, 4 * gib, 600, 0],
+  ['a leader that loads the SDK of a cloud', 2, 1.2, 1, 4, 4 * gib, 600, 0],
+  ['a member that catches up after a restart', 1, 1.5, 0.3, 300, 4 * gib, 600, 0],
+  ['a follower with many writes', 10, 0.3, 0.02, 500, 4 * gib, 600, 300],
+  ['a member with many reads', 4, 0.9, 0.9, 0, 4 * gib, 600, 300],
+  ['a member with one write at a time', 3, 0.6, 0.2, 500, 4 * gib, 600, 300],
+  ['a member with many gRPC writes', 2, 1, 0.6, 6_400.4, 4 * gib, 6_400, 300],
+  ['a member that has installed a snapshot', 1, 1, 0, 5e9, 4 * gib, 12_000, 0],
+  ['a busy member in a small container', 60, 1, 0.6, 25_000, gib, 12_000, 0],
+])('%s gets flags of V8 for its load', (_member, seconds, cores, apiCores, writesPerSecond, heapLimitBytes, calls, percent) => {
+  const load = { cores, apiCores, writesPerSecond };
+  let average = noLoad;
+  for (let second = 0; second < seconds; second++) average = averageOf(average, load);
+  expect(flagsOfLoad(load, average, heapLimitBytes)).toEqual([
     `--invocation-count-for-turbofan=${calls}`,
-    `--heap-growing-percent=${growthPercent}`,
+    `--heap-growing-percent=${percent}`,
   ]);
 });

@@ -22,9 +22,15 @@ const flags = [
 const optimizeCallsMin = 600;
 const optimizeCallsMax = 12_000;
 
-/** A member is busy if it uses this many cores. With few writes, a larger heap would fill with garbage for an hour and save nothing. */
-const busyCoresMin = { manyWrites: 0.25, fewWrites: 0.75 } as const;
+/**
+ * A member is busy if it has had many writes for seconds, or much work on its API thread. A backup or a short catch-up must not count:
+ * a heap keeps its limit until the next full collection, so that a quiet member would fill it with garbage for an hour.
+ */
+const busyWriteCoresMin = 0.25;
 const manyWritesPerSecondMin = 100;
+const busyApiCoresMin = 0.5;
+/** The weight of the last interval in the moving average of the load. */
+const lastIntervalWeight = 0.2;
 const intervalMs = 1000;
 
 /**
@@ -35,16 +41,25 @@ const busyGrowthPercent = 300;
 /** A member with a lower heap limit, as in a small container, always uses the default. */
 const heapLimitBytesMin = 2 * 2 ** 30;
 
-/** The load of a member in the last interval. */
+/** The load of a member in an interval. `cores` is the use of all threads. */
 export interface Load {
   readonly cores: number;
+  readonly apiCores: number;
   readonly writesPerSecond: number;
 }
 
+export const noLoad: Load = { cores: 0, apiCores: 0, writesPerSecond: 0 };
+
+/** Adds the last interval to the moving average. */
+export function averageOf(average: Load, last: Load): Load {
+  return combine(average, last, (before, now) => before + (now - before) * lastIntervalWeight);
+}
+
 /** The flags of V8 that depend on the load. */
-export function flagsOfLoad({ cores, writesPerSecond }: Load, heapLimitBytes: number): readonly string[] {
-  const calls = Math.min(optimizeCallsMax, Math.max(optimizeCallsMin, Math.round(writesPerSecond)));
-  const isBusy = cores >= busyCoresMin[writesPerSecond >= manyWritesPerSecondMin ? 'manyWrites' : 'fewWrites'];
+export function flagsOfLoad(last: Load, average: Load, heapLimitBytes: number): readonly string[] {
+  const calls = Math.min(optimizeCallsMax, Math.max(optimizeCallsMin, Math.round(last.writesPerSecond)));
+  const hasManyWrites = average.writesPerSecond >= manyWritesPerSecondMin && average.cores >= busyWriteCoresMin;
+  const isBusy = hasManyWrites || average.apiCores >= busyApiCoresMin;
   const growthPercent = isBusy && heapLimitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
   return [`--invocation-count-for-turbofan=${calls}`, `--heap-growing-percent=${growthPercent}`];
 }
@@ -57,17 +72,19 @@ export function tuneEngine(revision: () => number): void {
   if (!process.versions.v8.startsWith(testedVersion)) return;
   for (const flag of flags) setFlagsFromString(flag);
   const heapLimitBytes = getHeapStatistics().heap_size_limit;
-  const sample = () => ({ usedUs: processorUs(), revision: revision() });
-  let last = sample();
+  const count = (): Load => ({
+    cores: secondsOf(process.cpuUsage()),
+    apiCores: secondsOf(process.threadCpuUsage()),
+    writesPerSecond: revision(),
+  });
+  let [totals, average] = [count(), noLoad];
   let current: readonly string[] = [];
   const adapt = (): void => {
-    const before = last;
-    last = sample();
-    const cores = (last.usedUs - before.usedUs) / (intervalMs * 1000);
-    const wanted = flagsOfLoad(
-      { cores, writesPerSecond: ((last.revision - before.revision) * 1000) / intervalMs },
-      heapLimitBytes,
-    );
+    const earlier = totals;
+    totals = count();
+    const last = combine(earlier, totals, (before, now) => ((now - before) * 1000) / intervalMs);
+    average = averageOf(average, last);
+    const wanted = flagsOfLoad(last, average, heapLimitBytes);
     for (const flag of wanted) if (!current.includes(flag)) setFlagsFromString(flag);
     current = wanted;
   };
@@ -75,7 +92,14 @@ export function tuneEngine(revision: () => number): void {
   setInterval(adapt, intervalMs).unref();
 }
 
-function processorUs(): number {
-  const { user, system } = process.cpuUsage();
-  return user + system;
+function combine(before: Load, now: Load, join: (before: number, now: number) => number): Load {
+  return {
+    cores: join(before.cores, now.cores),
+    apiCores: join(before.apiCores, now.apiCores),
+    writesPerSecond: join(before.writesPerSecond, now.writesPerSecond),
+  };
+}
+
+function secondsOf({ user, system }: NodeJS.CpuUsage): number {
+  return (user + system) / 1e6;
 }
