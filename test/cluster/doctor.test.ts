@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { correctionsLevel } from '@env-cli/environments';
 import { Regions } from '@env-cli/wire';
@@ -80,6 +82,25 @@ test.each([
   const report = { ...health.report(), diskFreeBytes: free << 20n, diskBytes: total << 20n };
   jest.spyOn(health, 'report').mockReturnValueOnce(report);
   expect((await examine(env)).found['disks']).toBe(id);
+});
+
+test('doctor finds a leader that delivers to no mirror, and keeps the endpoint in a command about the mirror certs', async () => {
+  const { address, modules } = regions.get('us').server;
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-doctor-'));
+  const health = modules.get(MemberHealth);
+  const report = { ...health.report(), mirrorsDisabled: true };
+  const spy = jest.spyOn(health, 'report').mockReturnValue(report);
+  try {
+    expect((await examine(env)).ok).toContain('mirrors');
+    await run(['mirror', 'create', 'certs', '--file', folder], { env });
+    await run(['mirror', 'pause', 'certs'], { env });
+    const { found, findings } = await examine({}, '--endpoint', address, '--timeout', '30s');
+    expect(found['mirrors']).toBe('mirrors-off mirror-paused');
+    expect(findings.map(({ next }) => next)).toContain(`env-cli mirror resume certs --endpoint ${address}`);
+  } finally {
+    spy.mockRestore();
+    rmSync(folder, { recursive: true });
+  }
 });
 
 test('doctor blames this machine if only its clock differs', async () => {

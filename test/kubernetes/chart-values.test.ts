@@ -45,6 +45,8 @@ describeKubernetes('the values of the chart', {}, () => {
   });
 
   const autoscaling = { enabled: true, min_replicas: 3, target_cpu_utilization: 62.5 };
+  const url = 's3://acme/prod?endpoint=https://s3.example:9000&region=eu-1';
+  const objectStore = { backup: { url }, restoreFrom: { url } };
   const tracing = 'http://jaeger:14268/api/traces';
   test.each<[string, object, Record<string, unknown>]>([
     [
@@ -69,6 +71,7 @@ describeKubernetes('the values of the chart', {}, () => {
       { options: { a: '1000000', b: 'false', c: '1h' } },
     ],
     ['a switch that is off', { store: { backup: { enabled: false } } }, { backup: { enabled: false } }],
+    ['the URLs of backups', { store: objectStore }, objectStore],
     ['autoscaling', { autoscaling }, { autoscaling }],
     [
       'the address for traces',
@@ -107,6 +110,8 @@ describeKubernetes('the values of the chart', {}, () => {
     ['min_replicas', { autoscaling: { min_replicas: 5, max_replicas: 4 } }],
     ['store.readers', { autoscaling, store: { readers: { replicas: 1 } } }],
     ['store.restoreFrom', { store: { restoreFrom: { file: 'latest', memberClaim: 'a' } } }],
+    ['store.restoreFrom', { store: { restoreFrom: { file: 'latest', url } } }],
+    ['url', { store: { backup: { url: 's3://key:secret@acme/prod' } } }],
   ])('Helm refuses a wrong %s and names it', async (key, values) => await expect(renderChart(values)).rejects.toThrow(key));
 
   test('monitors and alerts fit the schemas of the Prometheus Operator, and alerts and dashboards equal their files', async () => {

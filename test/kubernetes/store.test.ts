@@ -67,6 +67,8 @@ describeKubernetes('a Store of three members', { nodes: true }, () => {
     [{ members: 2 }, 'spec.members'],
     [{ autoscaling: { min_replicas: 5, max_replicas: 3 } }, 'min_replicas must not exceed'],
     [{ restoreFrom: {} }, 'either file or memberClaim'],
+    [{ restoreFrom: { file: 'latest', url: 's3://acme/prod' } }, 'either file or memberClaim or url'],
+    [{ backup: { url: 's3://key:secret@acme/prod' } }, 'spec.backup.url'],
     [{ restoreFrom: { file: '../other' } }, 'spec.restoreFrom.file'],
     [{ external: { endpoint: 'main-api.env-cli.svc:7371', tlsSecretName: 'main-admin' } }, 'external cannot be added'],
   ])('refuses %j', async (spec, message) => {

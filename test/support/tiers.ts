@@ -42,7 +42,7 @@ const patterns = {
     'test/deploy/{cloud-member,container,git-url,mesh-proxies,release}',
     'test/gitops/{apply,controllers,sealed}',
     'test/import/{import,limits,moving-programs,real-readers}',
-    'test/kubernetes/{chart-release,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions}}',
+    'test/kubernetes/{chart-release,environment{,-links,-outage,-scale},injection,lease,rolling-update,store{,-changes,-recovery,-regions,-uploads}}',
     'test/kubernetes/real-node/*',
     'test/machines/*',
     'test/metrics/metrics',

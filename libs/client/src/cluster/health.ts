@@ -18,6 +18,8 @@ export interface MemberHealth {
   }[];
   /** Why the member could not get the master key at its next start. Empty if it knows no reason. */
   readonly masterKeyProblem: string;
+  /** Whether the member delivers to no mirror while it is the leader. */
+  readonly mirrorsDisabled: boolean;
   /** Certificates that end within 30 days, and backups that fail or are overdue. */
   readonly warnings: readonly { readonly kind: string; readonly description: string; readonly command: string }[];
 }
@@ -34,6 +36,7 @@ export function healthOf(health: WireHealth): MemberHealth {
       problem,
     })),
     masterKeyProblem: health.masterKeyProblem,
+    mirrorsDisabled: health.mirrorsDisabled,
     warnings: health.warnings.map(({ kind, description, command }) => ({ kind, description, command })),
   };
 }

@@ -70,7 +70,7 @@ export class Probe {
   }
 
   async #readOnly(environments: readonly string[]): Promise<void> {
-    if (environments.length === 0) return this.#steps.skip('read', 'the mirror selects no environment');
+    if (environments.length === 0) return this.#steps.skip('read', 'the mirror has no environment to deliver in this region');
     const missing = new Set<string>();
     const read = async () => {
       for (const environment of environments) {

@@ -29,8 +29,13 @@ export function writeCrdt(writer: ByteWriter, { seen, writes }: CrdtEnvironment,
   return writer;
 }
 
+/** Returns the value that a row has left out. */
+export interface ShownValues {
+  get(key: string): VariableCursor | null | undefined;
+}
+
 /** Reads what {@link writeCrdt} wrote with the same `shown`. */
-export function readCrdt(reader: ByteReader, shown: RegisterValues = new Map()): CrdtEnvironment {
+export function readCrdt(reader: ByteReader, shown: ShownValues = new Map()): CrdtEnvironment {
   const readId = (): WriteId => ({ writer: reader.text(), counter: reader.varint() });
   const readWrite = (): SharedWrite => ({
     ...readId(),
@@ -51,7 +56,7 @@ export function readEach<T>(reader: ByteReader, read: () => T): T[] {
   return items;
 }
 
-function readRegister(reader: ByteReader, shown: RegisterValues): [string, VariableCursor | null] {
+function readRegister(reader: ByteReader, shown: ShownValues): [string, VariableCursor | null] {
   const code = reader.u8();
   if (code === valueCode) {
     const value = cursorOn(reader.bytes());

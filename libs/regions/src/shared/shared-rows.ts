@@ -13,7 +13,7 @@ import { ByteReader, ByteWriter, decodeUtf8, MalformedBytes } from '@env-cli/sup
 import type { Scope } from '../placement.ts';
 import { type KeyOrder, storedJson } from '../stored-json.ts';
 import type { MergeUnit } from './conflict-resolver.ts';
-import { readCrdt, writeCrdt } from './crdt-codec.ts';
+import { readCrdt, type ShownValues, writeCrdt } from './crdt-codec.ts';
 import type { CrdtEnvironment } from './crdt-environment.ts';
 import { type RegisterValues, valuesOf } from './register-values.ts';
 import { unionOf, type VersionVector } from './version-vector.ts';
@@ -92,7 +92,7 @@ export function encodeSharedRow({ unit, sequence, lastNumber, state }: SharedRow
   return writeCrdt(writer.varint(sequence).varint(lastNumber), state, shown).take();
 }
 
-export function decodeSharedRow(bytes: Uint8Array, shown: RegisterValues): SharedRow {
+export function decodeSharedRow(bytes: Uint8Array, shown: ShownValues): SharedRow {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== format) throw new MalformedBytes('a shared environment of an unknown format');
   const unit = reader.u8() === 0 ? 'variable' : 'environment';

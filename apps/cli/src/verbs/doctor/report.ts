@@ -63,7 +63,7 @@ export function reportOf(facts: Facts, { ignore = [], strict = false }: DoctorFl
     for (; !step.done; step = steps.next()) {
       const { id: findingId, state, next } = step.value;
       // These commands need no connection, or take it from their folder.
-      const flags = / (?:FOLDER|--help|certs)\b/.test(next) ? '' : facts.connectionFlags;
+      const flags = /^env-cli (?:certs |(?:cluster|backup) \S+ FOLDER)| --help$/.test(next) ? '' : facts.connectionFlags;
       findings.push({ ...step.value, state: ignore.includes(findingId) ? 'ignored' : state, next: next + flags });
     }
     findings.sort((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state));

@@ -126,11 +126,11 @@ describe('mirror test', () => {
     expect([exitCode, json.exitCode]).toEqual([1, 1]);
   });
 
-  test('mirror test says if writing was not checked', async () => {
-    fakeMember.handlers['Mirrors.Test'] = () => ({ passed: true, steps: [{ action: 'create', result: 'not-checked' }] });
-    expect(await run('mirror', 'test', 'ecs')).toMatchObject({
-      exitCode: 0,
-      stderr: expect.stringContaining('Writing was not checked'),
-    });
+  test.each([
+    ['ok', /passed the test .* Writing was not checked/],
+    ['not-checked', /is incomplete. Reading and writing were not checked/],
+  ])('mirror test without a probe says what was not checked if the read is %s', async (result, summary) => {
+    fakeMember.handlers['Mirrors.Test'] = () => ({ passed: true, steps: [{ action: 'read', result }] });
+    expect(await run('mirror', 'test', 'ecs')).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(summary) });
   });
 });

@@ -48,6 +48,9 @@ async function printReport(invocation: Invocation, name: string, response: Mirro
   await printData(io, formatTable(columns, rows, invocation));
   for (const { key, state } of remaining) await printMessage(io, `The probe ${cell(key)} ${remainingTexts[state]}.`);
   if (!passed) return;
+  const place = `on member ${header.memberId}`;
+  if (!steps.some(({ action, result }) => action === 'read' && result === 'ok'))
+    return await printMessage(io, `The test of mirror ${name} ${place} is incomplete. Reading and writing were not checked.`);
   const scope = probe === '' ? '. Writing was not checked' : `, with the probe ${cell(probe)}`;
-  await printMessage(io, `Mirror ${name} passed the test on member ${header.memberId}${scope}.`);
+  await printMessage(io, `Mirror ${name} passed the test ${place}${scope}.`);
 }

@@ -1,6 +1,7 @@
 import { durationMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type Alarm, alarmKinds, featureLevelMax, limitsOf, positionOf, readIntegrity } from '@env-cli/environments';
 import { metaKeys, type ReadTables, type Revision, revisionAtTime, tableNames, toRevision } from '@env-cli/keyspace';
+import { type LossScope, survivalOf } from '@env-cli/operating';
 import { hexOf } from '@env-cli/support';
 import {
   AlarmKind as WireAlarmKind,
@@ -54,7 +55,6 @@ import { confirmedRead } from './confirmed-read.ts';
 import { MemberHealth } from './health/member-health.ts';
 import { alarmSentences } from './integrity/alarm-messages.ts';
 import { KeyRotation, keysResponse } from './key-rotation.ts';
-import { type LossScope, survivalOf } from './locations/survival.ts';
 import { memberReports } from './member-reports.ts';
 import { roles } from './member-roles.ts';
 import { quotaBytesMaxFor } from './quota-capacity.ts';

@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { bytesOfBinaryString } from '@env-cli/keyspace';
+import { encodeSharedRow, registerValueOf, sharedKeys } from '@env-cli/regions';
 import { afterAll, expect, test } from '@jest/globals';
 
 import { proposeKeyringCommand } from '../../calls/secrets/keyring-proposals.ts';
@@ -26,4 +28,39 @@ test('a backup is refused while an environment or its history has a secret in pl
   await checkWith('public', false);
   await expect(checkWith('hush', true)).rejects.toThrow('not encrypted yet');
   await expect(checkWith('replaced', false)).rejects.toThrow('the history contains');
+});
+
+test('a backup is refused while a value that lost a conflict is a secret in plain text', async () => {
+  const member = FakeMember.alone();
+  await proposeKeyringCommand(member, {
+    kind: 'write',
+    conditions: [],
+    operations: [{ kind: 'set', environment: 'app', createIfAbsent: true, variables: [] }],
+  });
+  const value = { kind: 'plain', bytes: Buffer.from('hush') } as const;
+  const lost = registerValueOf({
+    name: 'KEY',
+    value,
+    secret: true,
+    hash: new Uint8Array(16),
+    type: null,
+    comment: new Uint8Array(),
+  });
+  const id = { writer: 'us', counter: 1 };
+  const write = {
+    ...id,
+    stamp: 1,
+    number: 1,
+    origin: { region: 2, revision: 1, regionName: 'us', timeMs: 1 },
+    principal: '',
+    reason: '',
+    registers: new Map([['KEY', lost]]),
+  };
+  const row = encodeSharedRow(
+    { unit: 'variable', sequence: 1, lastNumber: 1, state: { seen: [id], writes: [write] } },
+    new Map(),
+  );
+  member.tables.put('shared', bytesOfBinaryString(sharedKeys.row('default', 'app')), row);
+  await member.backUp(join(folder, 'conflict'));
+  await expect(refusePlainSecrets(join(folder, 'conflict'))).rejects.toThrow('a conflict contains');
 });

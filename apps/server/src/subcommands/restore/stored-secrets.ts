@@ -1,20 +1,8 @@
 import { type Cipher, openValue, originOf } from '@env-cli/encryption';
-import {
-  ChangeReader,
-  EnvironmentReader,
-  keyAfter,
-  nameOfKey,
-  namespaceOfKey,
-  partsOf,
-  readLive,
-  type ReadTables,
-  type Row,
-  type TableName,
-  toRevision,
-  type VariableCursor,
-} from '@env-cli/keyspace';
-import { decodeConflict, isSameValue, readSharedEnvironment, sharedKeys, valuesOf } from '@env-cli/regions';
+import { keyAfter, partsOf, type ReadTables, type Row, type TableName } from '@env-cli/keyspace';
 import { BackupRefused } from '@env-cli/snapshot-file';
+
+import { type StoredVariables, storedVariablesOf, tablesWithValues } from '../../member/backup/stored-variables.ts';
 
 /** Numbers of encrypted values. The history counts each stored copy of a value. */
 export interface OpenedValues {
@@ -23,16 +11,8 @@ export interface OpenedValues {
   conflicts: number;
 }
 
-interface StoredVariables {
-  readonly place: keyof OpenedValues;
-  readonly namespace: string;
-  readonly name: string;
-  readonly variables: Iterable<VariableCursor | null>;
-}
-
 /** A row can have megabytes. */
 const rowsPerRead = 16;
-const anyPosition = { revision: toRevision(0), ordinal: 0 };
 const placeNames = {
   present: 'the present value',
   history: 'a value in the history',
@@ -57,42 +37,11 @@ export function openStoredSecrets(path: string, tables: ReadTables, ciphers: Rea
 }
 
 function* storedVariables(tables: ReadTables): Generator<StoredVariables> {
-  for (const { key, value } of rowsOf(tables, 'environments')) {
-    const [namespace, name] = [namespaceOfKey(key), nameOfKey(key)];
-    yield { place: 'present', namespace, name, variables: variablesOf(readLive(namespace, name, value)) };
-  }
-  for (const { value } of rowsOf(tables, 'changes')) {
-    const change = new ChangeReader(anyPosition, value);
-    yield { place: 'history', namespace: change.namespace, name: change.name, variables: variablesOfChange(change) };
-  }
-  for (const { value } of rowsOf(tables, 'conflicts')) {
-    const { namespace, name, environment } = decodeConflict(value);
-    yield { place: 'conflicts', namespace, name, variables: variablesOf(environment) };
-  }
-  const rowLetter = sharedKeys.row('', '').codePointAt(0);
-  for (const { key } of rowsOf(tables, 'shared')) {
-    if (key[0] !== rowLetter) continue;
-    const [namespace, name] = [namespaceOfKey(key.subarray(1)), nameOfKey(key.subarray(1))];
-    yield { place: 'conflicts', namespace, name, variables: lostValuesOf(tables, namespace, name) };
-  }
-}
-
-function* variablesOf(environment: EnvironmentReader | null): Generator<VariableCursor> {
-  for (const cursor = environment?.variables(); cursor?.next();) yield cursor;
-}
-
-function* variablesOfChange(change: ChangeReader): Generator<VariableCursor | null> {
-  const { namespace, name, propertiesAfter, keyframeContent } = change;
-  for (const { before, after } of change.variableChanges()) yield* [before, after];
-  if (keyframeContent !== null) yield* variablesOf(new EnvironmentReader(namespace, name, propertiesAfter, keyframeContent));
-}
-
-/** The values of concurrent writes that a shared environment keeps and does not show. */
-function* lostValuesOf(tables: ReadTables, namespace: string, name: string): Generator<VariableCursor | null> {
-  const { row, live } = readSharedEnvironment(tables, namespace, name);
-  const shown = valuesOf(live);
-  for (const write of row?.state.writes ?? [])
-    for (const [key, value] of write.registers) if (!isSameValue(value, shown.get(key))) yield value;
+  for (const table of tablesWithValues)
+    for (const row of rowsOf(tables, table)) {
+      const stored = storedVariablesOf(table, row);
+      if (stored !== null) yield stored;
+    }
 }
 
 function* rowsOf(tables: ReadTables, table: TableName): Generator<Row> {

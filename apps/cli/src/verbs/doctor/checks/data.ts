@@ -1,8 +1,10 @@
 import { shellWord } from '@env-cli/support';
 
 import { formatCount } from '../../../output/text.ts';
+import { formatMembers } from '../../cluster/member-warnings.ts';
 import type { Facts, Scan } from '../facts.ts';
 import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from '../finding.ts';
+import { statusesOf } from './seen-members.ts';
 
 /** The cluster silently omits what the caller cannot read. */
 function gapsOf({ readsAll }: Facts, scan: Scan<unknown>): Finding[] {
@@ -15,6 +17,13 @@ function gapsOf({ readsAll }: Facts, scan: Scan<unknown>): Finding[] {
 
 export function* mirrors(facts: Facts): Check {
   yield* gapsOf(facts, facts.mirrors);
+  const idle = statusesOf(facts).filter(({ role, health }) => role !== 'learner' && health?.mirrorsDisabled === true);
+  if (idle.length > 0 && facts.mirrors.items.length > 0)
+    yield (idle.some(({ role }) => role === 'leader') ? problem : warning)(
+      'mirrors-off',
+      `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option.`,
+      'env-cli cluster apply FOLDER',
+    );
   for (const mirror of facts.mirrors.items) {
     const { name, namespace, failedCount, missingRight, abandonedCount } = mirror;
     const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
@@ -52,7 +61,7 @@ export function* environments(facts: Facts): Check {
     const next = `env-cli check ${shellWord(environment)}${namespaceFlag(facts, namespace)}`;
     if (rule) yield rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next);
   }
-  return `None ${facts.federation.value === null ? '' : 'with its home here '}is frozen, invalid or expired.`;
+  return `No environment ${facts.federation.value === null ? '' : 'of this region '}is frozen, invalid or expired.`;
 }
 
 export function* regions({ federation: { value, gap } }: Facts): Check {

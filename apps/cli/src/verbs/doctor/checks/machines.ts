@@ -55,7 +55,9 @@ export function* disks(facts: Facts): Check {
 function reportedBy({ members }: Facts, prefix: string): Finding[] {
   return warningsOf(members.value?.reports ?? [])
     .filter(({ kind }) => kind.startsWith(prefix))
-    .map(({ kind, message, command }) => (kind === 'certificate-ends' ? warning : problem)(kind, message, command));
+    .map(({ kind, message, command }) =>
+      (['certificate-ends', 'backup-not-deleted'].includes(kind) ? warning : problem)(kind, message, command),
+    );
 }
 
 export function* certificates(facts: Facts): Check {
@@ -76,7 +78,9 @@ export function* keys(facts: Facts): Check {
   if (keyHolders.length > 0) return 'Each member names a key service that holds the master key.';
   if (masterKeysHere.slice(0, -1).includes(masterKey) && masterKeysHere.at(-1) !== masterKey)
     yield warning('master-key-unused', 'A newer master key is installed, but not in use.', 'env-cli cluster keys list');
-  return masterKey === '' ? 'Each member has a command for the master key.' : `Each member has the master key ${masterKey}.`;
+  return masterKey === ''
+    ? 'Each member has a command for the master key.'
+    : `Each member has loaded the master key ${masterKey}.`;
 }
 
 export function* backups(facts: Facts): Check {

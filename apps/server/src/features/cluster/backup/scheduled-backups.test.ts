@@ -170,20 +170,23 @@ describe('the store of scheduled backups', () => {
   });
 
   test.each([
-    ['add', [old]],
-    ['remove', [old, fresh]],
-  ])('a store that fails to %s keeps older backups, and is reported until it works again', async (method, kept) => {
-    const store = Object.assign(new DirectoryStore(folder), { [method]: () => Promise.reject(new Error('denied')) });
-    const { made, pass, waits } = scheduled({ store, keepCount: 1 });
-    member.reportLeadership({ term: 1 });
-    await pass();
-    await waits();
-    expect([names(), made.state().problem]).toEqual([kept, expect.stringContaining('denied')]);
-    Reflect.deleteProperty(store, method);
-    await pass();
-    await waits();
-    expect([names().length, names().includes(old), made.state().problem]).toEqual([1, false, '']);
-  });
+    ['add', [old], 'problem'],
+    ['remove', [old, fresh], 'retentionProblem'],
+  ] as const)(
+    'a store that fails to %s keeps older backups, and is reported until it works again',
+    async (method, kept, field) => {
+      const store = Object.assign(new DirectoryStore(folder), { [method]: () => Promise.reject(new Error('denied')) });
+      const { made, pass, waits } = scheduled({ store, keepCount: 1 });
+      member.reportLeadership({ term: 1 });
+      await pass();
+      await waits();
+      expect([names(), made.state()[field]]).toEqual([kept, expect.stringContaining('denied')]);
+      Reflect.deleteProperty(store, method);
+      await pass();
+      await waits();
+      expect([names().length, names().includes(old), made.state()[field]]).toEqual([1, false, '']);
+    },
+  );
 
   test('foreign files and backups from the future neither delay a backup nor count for the retention', async () => {
     const others = [
@@ -205,10 +208,10 @@ describe('the store of scheduled backups', () => {
     for (const name of [locked, backupName(cluster, 0, 0)]) writeFileSync(join(folder, name), '');
     const store = new DirectoryStore(folder);
     store.remove = async (name) => (name === locked ? Promise.reject(new Error('locked')) : rmSync(join(folder, name)));
-    const { waits } = scheduled({ store, keepCount: 1 });
+    const { made, waits } = scheduled({ store, keepCount: 1 });
     member.reportLeadership({ term: 1 });
     await waits();
-    expect([names(), errors]).toEqual([[locked, fresh], ['warning']]);
+    expect([names(), errors, made.state().problem]).toEqual([[locked, fresh], ['warning'], '']);
   });
 
   test('the first backup after a jump of the clock does not expire the others', async () => {
@@ -219,13 +222,33 @@ describe('the store of scheduled backups', () => {
     expect(names()).toEqual([old, backupName(cluster, nowMs, 0)]);
   });
 
-  test('a backup of a state that a restore has discarded causes a new one at once, which deletes none', async () => {
-    const discarded = backupName(cluster, begin - 1_000, 2 ** 32);
-    writeFileSync(join(folder, discarded), '');
-    const { waits } = scheduled({ keepCount: 1 });
+  test.each([0.1, 1.5])(
+    'the first backup after a restore and %d hours without one is taken at once, and deletes none',
+    async (hours) => {
+      const discarded = backupName(cluster, begin - hours * hour, 2 ** 32);
+      writeFileSync(join(folder, discarded), '');
+      const { waits } = scheduled({ keepCount: 1 });
+      member.reportLeadership({ term: 1 });
+      await waits();
+      expect(names()).toEqual([old, discarded, fresh]);
+    },
+  );
+
+  test('a restored cluster that writes to the same store causes no extra backup and no deletion, until it has stopped', async () => {
+    const { made, pass, waits } = scheduled({ intervalMs: 2 * hour, keepCount: 2 });
     member.reportLeadership({ term: 1 });
     await waits();
-    expect(names()).toEqual([old, discarded, fresh]);
+    const ofRival = backupName(cluster, begin + hour / 2, 2 ** 32);
+    writeFileSync(join(folder, ofRival), '');
+    const afterChecks = async (count: number): Promise<unknown> => {
+      for (let at = 0; at < count; at++) await pass();
+      await waits();
+      return [made.state().hasRival, names()];
+    };
+    const own = (hours: number): string => backupName(cluster, begin + hours * hour, 0);
+    expect(await afterChecks(1)).toEqual([true, [old, fresh, ofRival]]);
+    expect(await afterChecks(3)).toEqual([true, [old, fresh, ofRival, own(2), own(4)]]);
+    expect(await afterChecks(2)).toEqual([false, [own(4), own(6)]]);
   });
 
   test('an obstacle is logged once, and also stops a backup if it appears during the copy', async () => {

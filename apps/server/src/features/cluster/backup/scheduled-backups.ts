@@ -42,6 +42,10 @@ export interface ScheduleState {
   readonly futureName?: string | undefined;
   /** Why the last check failed; empty if it succeeded. */
   readonly problem: string;
+  /** Why an expired backup remains; empty if none does. */
+  readonly retentionProblem?: string;
+  /** Whether another cluster with the same id stores its backups in the same place. */
+  readonly hasRival?: boolean;
   /** Null on a follower, whose other fields are stale. */
   readonly leadingSinceMs: number | null;
 }
@@ -84,6 +88,11 @@ export class ScheduledBackups {
   #newestMs: number | null = null;
   #futureName: string | undefined;
   #problem = '';
+  #retentionProblem = '';
+  /** Time of the newest known backup of this cluster's own history. Null until the first one. */
+  #ownMs: number | null = null;
+  /** Time of the last list in which another cluster had the newest backup. */
+  #rivalSeenMs = -Infinity;
   #cancel: (() => void) | null = null;
   #running: Promise<void> | null = null;
   /** True from a stored backup until the expired ones are deleted. */
@@ -115,6 +124,8 @@ export class ScheduledBackups {
       newestMs: this.#newestMs,
       futureName: this.#futureName,
       problem: this.#problem,
+      retentionProblem: this.#retentionProblem,
+      hasRival: this.#hasRival(),
       leadingSinceMs: this.#leadingSinceMs,
     };
   }
@@ -160,14 +171,18 @@ export class ScheduledBackups {
       if (await this.#isBlocked()) return stateWaitMs;
       await this.#prepareFolder();
       const [newest] = await this.#list();
-      const waitMs = newest === undefined ? 0 : newest.takenAtMs + intervalMs - nowMs();
-      const isDue = waitMs <= 0 || (await this.#isRestoredSince(newest!));
-      if (isDue) await this.#take();
-      // The early backup after a restore deletes none, because the operator may need another attempt.
-      this.#isRetentionDue ||= waitMs <= 0;
-      this.#problem = this.#isRetentionDue ? await this.#removeExpired() : '';
-      this.#isRetentionDue = this.#problem !== '';
-      return Math.min(isDue ? intervalMs : waitMs, this.#isRetentionDue ? retryMsMax : Infinity);
+      const isForeign = newest !== undefined && (await this.#isOfOtherHistory(newest));
+      // Before the first own backup, another history is that of the cluster before its restore.
+      if (!isForeign) this.#ownMs = newest?.takenAtMs ?? null;
+      else if (this.#ownMs !== null) this.#rivalSeenMs = nowMs();
+      const waitMs = this.#ownMs === null ? 0 : this.#ownMs + intervalMs - nowMs();
+      if (waitMs <= 0) await this.#take();
+      this.#problem = '';
+      // The first backup after a restore deletes none, because the operator may need another attempt.
+      this.#isRetentionDue = (this.#isRetentionDue || waitMs <= 0) && !isForeign && !this.#hasRival();
+      this.#retentionProblem = this.#isRetentionDue ? await this.#removeExpired() : '';
+      this.#isRetentionDue = this.#retentionProblem !== '';
+      return Math.min(waitMs <= 0 ? intervalMs : waitMs, this.#isRetentionDue ? retryMsMax : Infinity);
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
       this.#failed++;
@@ -183,8 +198,13 @@ export class ScheduledBackups {
     }
   }
 
+  /** The two clusters take turns, so a single list proves no end. */
+  #hasRival(): boolean {
+    return this.#options.nowMs() - this.#rivalSeenMs < 2 * this.#options.intervalMs;
+  }
+
   /** A restore raises the revision by a large step. A further restore of an earlier backup lowers it. */
-  async #isRestoredSince(backup: NamedBackup): Promise<boolean> {
+  async #isOfOtherHistory(backup: NamedBackup): Promise<boolean> {
     const growth = (kind: 'any' | 'strong'): Promise<number> =>
       this.#member.read({ ...localReadNeed(), freshness: { kind } }, (tables) => readProgress(tables).revision - backup.revision);
     const local = await growth('any');
@@ -232,6 +252,7 @@ export class ScheduledBackups {
       const name = backupName(this.#clusterId, takenAtMs, revision);
       await store.add(name, temporary, signal);
       this.#newestMs = takenAtMs;
+      this.#ownMs = takenAtMs;
       this.#taken++;
       this.#lastTakenMs = takenAtMs;
       this.#lastBytes = bytes;
@@ -256,7 +277,7 @@ export class ScheduledBackups {
         files.push(name);
       } catch (error) {
         this.#stop.signal.throwIfAborted();
-        problems.push(`the new backup is stored, but ${name} cannot be deleted: ${(error as Error).message}`);
+        problems.push(`${name} cannot be deleted: ${(error as Error).message}`);
         if (problems.length === failedDeletionsMax) break;
       }
     }

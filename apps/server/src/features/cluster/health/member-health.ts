@@ -48,6 +48,7 @@ export class MemberHealth {
         ...(leadingSinceMs !== null && { problem, ...(newestMs ? { newestTime: timestampFromMs(newestMs) } : {}) }),
       })),
       masterKeyProblem: this.keyring === null ? '' : masterKeyProblemOf(this.keyring),
+      mirrorsDisabled: !this.options['mirrors.enabled'],
       warnings: [
         ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs)),
         ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),

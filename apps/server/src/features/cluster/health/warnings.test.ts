@@ -20,6 +20,8 @@ test.each([
   ['a recent backup', { newestMs: ago(1.9) }, []],
   ['an old backup', {}, ['backup-overdue']],
   ['a backup from a wrong clock', { newestMs: ago(1), futureName: 'later' }, ['backup-in-future']],
+  ['the backups of a restored copy', { newestMs: ago(1), hasRival: true }, ['backup-conflict']],
+  ['a locked backup', { newestMs: ago(1), retentionProblem: 'locked' }, ['backup-not-deleted']],
   ['no backup', { newestMs: 0 }, ['backup-overdue']],
   ['a listing that never ends', { newestMs: null }, ['backup-overdue']],
   ['a listing that fails', { newestMs: null, problem: 'denied' }, ['backup-failed']],

@@ -2,7 +2,7 @@ import type { ScheduleState } from '../backup/scheduled-backups.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
 interface Warning {
-  readonly kind: 'certificate-ends' | 'certificate-ended' | 'backup-overdue' | 'backup-failed' | 'backup-in-future';
+  readonly kind: `certificate-${'ends' | 'ended'}` | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
   readonly description: string;
   readonly command: string;
 }
@@ -35,7 +35,7 @@ export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: numbe
 }
 
 export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
-  const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName } = schedule;
+  const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName, hasRival, retentionProblem = '' } = schedule;
   if (leadingSinceMs === null) return [];
   const isShared = destination.includes('://');
   const overdueMs = overdueIntervals * intervalMs;
@@ -45,19 +45,27 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
   // A listing that fails says nothing about the age. One that never ends is a schedule that hangs.
   const isStuck = isAgeKnown && newestMs === null && problem === '';
   const command = isShared ? 'env-cli backup list FOLDER' : 'env-cli backup FILE';
-  const cause = `${problem.replace(`${destination}: `, '').replace(/\.$/, '')}.`;
+  const causeOf = (text: string): string => `${text.replace(`${destination}: `, '').replace(/\.$/, '')}.`;
   if (isOverdue || isStuck) {
     const newest = newestMs ? `the newest is from ${timeOf(newestMs)}` : 'none is known';
-    const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${cause}`}`;
+    const description = `The backup to ${destination} is overdue: ${newest}.${problem && ` The last attempt failed: ${causeOf(problem)}`}`;
     return [{ kind: 'backup-overdue', description, command }];
   }
-  if (problem === '' && futureName !== undefined) {
-    const description = `The backup ${futureName} in ${destination} has a time in the future. Check the clocks, or move it away.`;
-    return [{ kind: 'backup-in-future', description, command }];
-  }
-  return problem === ''
+  const warn = (kind: Warning['kind'], description: string): Warning[] => [{ kind, description, command }];
+  if (problem !== '') return warn('backup-failed', `The last backup to ${destination} failed: ${causeOf(problem)}`);
+  if (hasRival === true)
+    return warn(
+      'backup-conflict',
+      `This cluster and a restored copy of it both write to ${destination}. Stop one, and move its backups away.`,
+    );
+  if (futureName !== undefined)
+    return warn(
+      'backup-in-future',
+      `The backup ${futureName} in ${destination} has a time in the future. Check the clocks, or move it away.`,
+    );
+  return retentionProblem === ''
     ? []
-    : [{ kind: 'backup-failed', description: `The last backup to ${destination} failed: ${cause}`, command }];
+    : warn('backup-not-deleted', `Expired backups remain in ${destination}: ${causeOf(retentionProblem)}`);
 }
 
 function timeOf(ms: number): string {
