@@ -9,6 +9,7 @@ import {
   etc,
   hashOf,
   installedPath,
+  isPublic,
   mustRun,
   opt,
   recordName,
@@ -38,11 +39,10 @@ export async function stageFiles(files, removed, digest) {
   for (const [name, bytes] of Object.entries(files)) {
     const path = `${next}/${name}`;
     const isKey = bytes.includes('PRIVATE KEY');
-    const isPublic = name === 'member.toml' || (!isKey && bytes.includes('BEGIN CERTIFICATE'));
     // An existing file keeps its owner and its mode. The target of a link belongs to the running set.
     if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) remove(path);
     if (isKey && existsSync(path)) chmodSync(path, lstatSync(path).mode & 0o770);
-    writeFileSync(path, bytes, { mode: isPublic ? 0o644 : 0o600 });
+    writeFileSync(path, bytes, { mode: isPublic(name, bytes) ? 0o644 : 0o600 });
   }
   const hashes = Object.fromEntries(Object.entries(files).map(([name, bytes]) => [name, hashOf(bytes)]));
   await writeRecord(next, { hashes, digest });

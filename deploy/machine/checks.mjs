@@ -1,11 +1,12 @@
 // Checks that change nothing. Each one throws the reason for a refusal.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 
 import { probe } from './service.mjs';
 import {
   dataDirOf,
   etc,
   filesIn,
+  isPublic,
   isSameMember,
   mustRun,
   opt,
@@ -56,6 +57,7 @@ export async function checkConfiguration(root, files, removed) {
     const dropIns = filesIn(`${unitPath}.d`).filter((name) => name.endsWith('.conf'));
     const unit = inTrial([files[unitName], ...dropIns.map((name) => textOf(`${unitPath}.d/${name}`))].join('\n'));
     copyCredentials(unit);
+    requireReadable(unit, files);
     const words = wordsOf(settingsOf(unit, 'ExecStart').join(' '));
     const server = words.findIndex((word) => /env-cli-server(\.js)?$/.test(word));
     const args = server < 0 ? ['--config', `${trial}/etc/member.toml`] : words.slice(server + 1);
@@ -64,6 +66,25 @@ export async function checkConfiguration(root, files, removed) {
     if (code !== 0) throw new Error(`the server refuses the files of the folder: ${withoutTrial(stderr.trim())}`);
   } finally {
     remove(trial);
+  }
+}
+
+/**
+ * The check of the server runs as root, and so cannot find a file that the user of the member cannot read.
+ * @param {string} unit
+ * @param {Record<string, Buffer>} files
+ */
+function requireReadable(unit, files) {
+  const user = settingsOf(unit, 'User').at(-1) ?? 'root';
+  if (user === 'root') return;
+  const options = [...inTrial(String(files['member.toml'])).matchAll(/^[^#\n]*?["']([^"'\n]+)["']/gm)].map(([, value]) => value);
+  const values = new Set([...options, ...Object.values(variablesOf(unit))]);
+  for (const [name, bytes] of Object.entries(files).filter(([each]) => values.has(`${trial}/etc/${each}`))) {
+    const found = statSync(`${etc}/${name}`, { throwIfNoEntry: false });
+    if (found === undefined ? isPublic(name, bytes) : found.uid !== 0 || (found.mode & 0o044) !== 0) continue;
+    throw new Error(
+      `only root can read ${etc}/${name}. Add LoadCredential=${name}:${etc}/${name} to ${unitName} in the folder, and use the path /run/credentials/${unitName}/${name}`,
+    );
   }
 }
 

@@ -94,3 +94,13 @@ export function dataDirOf(configuration) {
   const [path = privateData] = optionsIn(configuration, 'data_dir');
   return path === '/var/lib/env-cli' && !existsSync(path) ? privateData : path;
 }
+
+/**
+ * Whether all users may read a new file. A file of another type can have credentials beside a certificate.
+ * @param {string} name
+ * @param {Buffer} bytes
+ */
+export function isPublic(name, bytes) {
+  if (name === 'member.toml') return true;
+  return /\.(pem|crt|cer)$/.test(name) && bytes.includes('BEGIN CERTIFICATE') && !bytes.includes('PRIVATE KEY');
+}

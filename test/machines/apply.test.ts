@@ -52,6 +52,12 @@ describeWhere('cluster apply', labMissing(), () => {
     ['an unknown option', 'echo "colour = 1" >>member-3/member.toml', /server refuses.*colour/],
     ['a wrong variable', 'echo ENV_CLI_SERVER_DRAIN_TIMEOUT=soon >member-3/member.env', /server refuses.*DRAIN_TIMEOUT/],
     ['a wrong master key', 'head -c 32 /dev/urandom | base64 >member-3/master.key', /lacks the master key/],
+    ['no master key', 'rm member-3/master.key; sed -i /master.key/d member-3/*.service', /still uses the master key/],
+    [
+      'a credential that only root can read',
+      'echo {} >member-3/gcs.json; echo GOOGLE_APPLICATION_CREDENTIALS=/etc/env-cli/gcs.json >member-3/member.env',
+      /only root can read .* LoadCredential=gcs.json:/,
+    ],
     ['the key of another certificate', 'cp member-1/member-key.pem member-3/', /does not belong to the certificate/],
     ['exchanged machines', String.raw`sed -i 's/\.1$/.x/; s/\.2$/.1/; s/\.x$/.2/' machines`, /belongs to another member/],
   ])('a folder with %s is refused before any change', async (_what, edit, reason) => {
@@ -62,10 +68,13 @@ describeWhere('cluster apply', labMissing(), () => {
   });
 
   test('an edit reaches each process with one restart, with a kill at each step', async () => {
-    await lab.sh('cp -a prod outdated; for n in 1 2 3; do echo CLOUD_SECRET=planted >prod/member-$n/member.env; done');
+    const variables = `CLOUD_SECRET=planted\nCA="${readFileSync(lab.path('prod/certs/ca.pem'), 'utf8')}"\n`;
+    await lab.sh('cp -a prod outdated');
+    for (const id of [1, 2, 3]) writeFileSync(lab.path(`prod/member-${id}/member.env`), variables);
     expect(await lab.killAtEachStep(apply, step, () => lab.sh('env-cli set shop/prod COLOR=red'))).toHaveLength(3);
     for (const machine of lab.machines) {
       expect(await machine.sh('cat /proc/$(systemctl show --value -p MainPID env-cli-server)/environ')).toContain('=planted');
+      expect(await machine.sh('cd /etc/env-cli; stat -c %a member.env ca.pem')).toBe('600\n644\n');
       expect((await machine.log()).match(/^Started /gm)).toHaveLength(2);
       expect(await machine.sh('journalctl -o cat')).not.toContain('planted');
     }

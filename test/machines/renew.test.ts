@@ -109,6 +109,7 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
       await killed('--new-ca', getWith('old', 'old'));
       await expectFolderInUse();
       await lab.sh(`${getWith('old', 'old')} && cp -a prod/certs both`);
+      expect(await lab.sh(`${renew} --new-ca --dry-run`)).toContain('no other one is created');
 
       await killed('--retire-old-ca', getWith('both', 'both'));
       await expectFolderInUse();

@@ -12,6 +12,8 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
   let lab: Lab;
   const folderState = () => lab.sh('find prod -type f ! -path "*/package/*" | sort | xargs sha256sum');
 
+  const state = async (): Promise<string> => (await folderState()).replace(/^.*sent-states\n/m, '');
+
   async function voters(): Promise<Record<number, string>> {
     const { members } = JSON.parse(await lab.sh('env-cli member list -o json')) as {
       members: { memberId: number; role: string; region: string }[];
@@ -35,6 +37,8 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     expect(await lab.sh(replace('3 10.0.0.4 --dry-run'))).toContain(lab.local('Member 4 on 10.0.0.4 replaces member 3'));
     const refusals = { '9 10.0.0.4': 'has no member 9', '3 10.0.0.2': 'machine of member 2', '3 10.0.0.3': 'with its data' };
     for (const [words, reason] of Object.entries(refusals)) await expect(lab.sh(replace(words))).rejects.toThrow(reason);
+    await expect(lab.sh(replace('3 10.0.0.4 --location site-1'))).rejects.toThrow('survive the loss of the region site-1');
+    await lab.sh(replace("3 10.0.0.4 --location site-1 --force 'lose redundancy' --dry-run"));
     const otherJob = await Machine.connect(lab.machine(1).host, 'root', lab.env);
     const { stderr } = await lab.run(replace('3 10.0.0.4'));
     await otherJob.close();
@@ -44,6 +48,19 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     await lab.machine(3).sh('mv /etc/env-cli/own.txt /etc/env-cli.bak/');
     expect(await folderState()).toBe(before);
     expect(await lab.machine(4).sh('ls /etc /opt')).not.toContain('env-cli');
+  });
+
+  test('the old host cancels a replacement whose new machine is blocked, with a kill at each step', async () => {
+    const before = await state();
+    await lab.run(replace('3 10.0.0.4'), { killsAt: (line) => line.includes('==> Starting') });
+    await lab.machine(4).sh('nft "table ip wall { chain in { type filter hook input priority 0; tcp dport 7381 reject; }; }"');
+    expect((await lab.run(replace('3 10.0.0.4'))).stderr).toMatch(/==> Replacing member 3.*7381/s);
+    expect(await lab.killAtEachStep(replace('3 10.0.0.3'), /==> \w+/)).toEqual(['==> Stopping']);
+    expect([await state(), await voters()]).toEqual([before, { 1: 'site-1', 2: 'site-2', 3: 'site-3' }]);
+    expect(await lab.machine(4).sh('nft delete table ip wall; ls -A /etc/env-cli')).toBe('member.toml\n');
+    expect((await lab.sh('env-cli cluster apply prod --dry-run')).match(/: no change/g)).toHaveLength(3);
+    await lab.machine(4).destroy();
+    await lab.machine(4).powerOn();
   });
 
   test('the replacement of the running leader ends although it is killed at each step', async () => {
@@ -68,11 +85,11 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     await lab.sh(`echo '${marker}' >prod/unfinished-job.json`);
     await lab.run(replace('2 10.0.0.2'), { killsAt: (line) => line.includes('==> Replacing') });
     await lab.machine(2).destroy();
-    expect(await lab.run(replace('2 10.0.0.3 --location site-9'))).toMatchObject({
+    expect(await lab.run(replace("2 10.0.0.3 --location site-1 --force 'lose redundancy'"))).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining('may still have the keys of member 2'),
     });
-    expect(await voters()).toEqual({ 1: 'site-1', 4: 'site-3', 6: 'site-9' });
+    expect(await voters()).toEqual({ 1: 'site-1', 4: 'site-3', 6: 'site-1' });
     expect(await lab.sh('cat prod/unfinished-job.json; rm prod/unfinished-job.json')).toContain(marker);
   });
 
@@ -89,7 +106,7 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
       exitCode: 0,
       stderr: expect.stringContaining('need no change'),
     });
-    expect(await voters()).toEqual({ 4: 'site-3', 6: 'site-9', 7: 'site-1' });
+    expect(await voters()).toEqual({ 4: 'site-3', 6: 'site-1', 7: 'site-1' });
     expect((await lab.sh('env-cli cluster apply prod --dry-run')).match(/: no change/g)).toHaveLength(3);
   });
 });

@@ -70,6 +70,30 @@ describeWhere('cluster upgrade', labMissing(), () => {
     expect(await versions()).toEqual([own, own, own]);
   });
 
+  test('an upgrade names a member that the folder lacks', async () => {
+    const { stderr } = await lab.run(`cp -a prod short; sed -i 3d short/machines; ${upgrade.replace('prod', 'short')}`);
+    expect(stderr).toMatch(/The members of the folder run .*\nWarning: member 3 is not in the folder/);
+  });
+
+  test('a copy of the folder from before the upgrade replaces a machine with the version of this program', async () => {
+    await lab.machine(3).destroy();
+    await lab.machine(3).powerOn();
+    const plan = await lab.sh(`cp -a outdated copy; env-cli cluster replace copy 3 10.0.0.3 --overwrite ${flags}`);
+    expect([plan, await versions()]).toEqual([expect.stringContaining(`The folder gets version ${own}`), [own, own, own]]);
+  });
+
+  test('a copy of the folder from before the upgrade restores a newer backup, with another administrator', async () => {
+    await lab.sh('env-cli backup newer.backup; env-cli certs user bob --directory outdated/certs');
+    await Promise.all(lab.machines.map((machine) => machine.destroy().then(() => machine.powerOn())));
+    await lab.sh(`env-cli cluster restore outdated --from newer.backup --access-admin bob ${flags}`);
+    const asBob = '--cert outdated/certs/user-bob.pem --key outdated/certs/user-bob-key.pem';
+    expect(await lab.sh(`env-cli get shop/prod ${asBob}`)).toContain('blue');
+    expect((await lab.run('env-cli get shop/prod')).stderr).toContain('alice');
+    expect(await lab.machine(1).sh('env-cli-server --version; systemctl cat env-cli-server')).toMatch(
+      new RegExp(`${own}.*member\\.env`, 's'),
+    );
+  });
+
   test('the commands of docs/upgrading.md restore the earlier version from the backup of the upgrade', async () => {
     await Promise.all(lab.machines.map((machine) => machine.destroy().then(() => machine.powerOn())));
     const [commands] = /^for member .*\n.*/m.exec(readFileSync('docs/upgrading.md', 'utf8'))!;

@@ -5,3 +5,12 @@ export type { ClaimFacts, ClusterFacts, Intent, Observation, PodFacts, SetFacts 
 export { byId, idsOf, type MemberKind, type Plan, type PlannedMember, type PodRole, roleOf, votersAvailableMin } from './plan.ts';
 export { quotaDecision } from './quota.ts';
 export { restartObstacle, type RollMember, rollOrder } from './roll-order.ts';
+export {
+  endedSurvival,
+  type LocatedMember,
+  loseRedundancyConfirmation,
+  type LossScope,
+  survivalFigures,
+  survivalOf,
+  zoneName,
+} from './survival.ts';

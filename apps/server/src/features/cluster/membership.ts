@@ -1,5 +1,6 @@
 import { type CommandBody, memberIdStepMax, membersMax } from '@env-cli/environments';
 import { type MemberIdentity, readRoster, type Roster } from '@env-cli/keyspace';
+import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
 import type { MemberId, MembershipChange } from '@env-cli/raft';
 import type { MemberLocation } from '@env-cli/replica';
 import { equalBytes, unreachable } from '@env-cli/support';
@@ -17,7 +18,6 @@ import { MEMBER, type Member, MemberUnavailable, type MemberView } from '../../m
 import { loseQuorumConfirmation } from '../../member/membership/change-check.ts';
 import type { MemberReply, MemberRequestRefusal } from '../../member/membership/member-requests.ts';
 import { confirmedRead, noLeaderMessage } from './confirmed-read.ts';
-import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from './locations/survival.ts';
 import { OPTIONS, type OptionValues } from '../../base/options/table.ts';
 
 /** A member to add. */

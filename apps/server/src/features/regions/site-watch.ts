@@ -1,6 +1,5 @@
 import { siteProblemLengthMax, type SiteRisk } from '@env-cli/federation';
-
-import { type LocatedMember, survivalOf } from '../cluster/locations/survival.ts';
+import { type LocatedMember, survivalOf } from '@env-cli/operating';
 
 /** A voter can be away for this time before that counts as more than a restart. */
 export const restartMsMax = 60_000;

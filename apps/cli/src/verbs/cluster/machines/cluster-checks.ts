@@ -44,7 +44,7 @@ export async function checkCluster(job: JobConnections, members: readonly Member
   let seen = scope.outage || size === 0 ? [] : await observer.survey();
   if (scope.outage || (canBeDown && seen.length === 0)) {
     if (job.flags.overwrite !== true) requireSameMasterKeys(old);
-    return { members, isOutage: true, interruptsService: size === 1 && restarted.length > 0, notes: [] };
+    return { members, isOutage: true, interruptsService: size === 1 && restarted.length > 0, omitted: [] };
   }
   checkCertificates(members, serving);
   const deadlineMs = performance.now() + Math.min(recoveryMsMax, rollLimitsOf(job.flags).waitMs);
@@ -66,14 +66,14 @@ export async function checkCluster(job: JobConnections, members: readonly Member
     requireMembership(old, seen);
     await requireMasterKey(job, folder, members);
   } else if (job.flags.overwrite !== true) requireSameMasterKeys(old);
-  const notes = seen
+  const omitted = seen
     .filter(({ memberId }) => newMembers.length === 0 && !folder.members.some(({ id }) => id === memberId))
-    .map(({ memberId }) => `member ${memberId}: not in the folder, so it gets no change`);
+    .map(({ memberId }) => memberId);
   return {
     members,
     isOutage: false,
     interruptsService: restarted.length > 0 && seen.filter(({ role }) => role !== 'learner').length < 3,
-    notes,
+    omitted,
   };
 }
 
@@ -104,9 +104,14 @@ function requireMembership(members: readonly MemberPlan[], seen: readonly RollMe
 
 async function requireMasterKey(job: JobConnections, folder: ClusterFolder, members: readonly MemberPlan[]): Promise<void> {
   const withKey = members.filter(({ wanted }) => 'master.key' in wanted.files);
-  if (withKey.length === 0) return;
+  const losing = job.flags.overwrite === true ? undefined : members.find(({ removed }) => removed.includes('master.key'));
+  if (withKey.length === 0 && losing === undefined) return;
   const { masterKey, keyHolders } = await (await job.client({ folder })).cluster.keys();
   if (masterKey === '' || keyHolders.length > 0) return;
+  if (losing !== undefined)
+    throw refusedError(
+      `${losing.wanted.member.name} has no master.key, but the cluster still uses the master key ${masterKey}. Put the file back. If a command now returns that key, add --overwrite, which keeps a copy on the machine`,
+    );
   for (const { wanted } of withKey) {
     const bytes = wanted.files['master.key']!;
     const lines = bytes.length === keyBytes ? [bytes.toString('base64')] : String(bytes).split('\n');

@@ -15,11 +15,14 @@ export interface JobFlags extends ConfirmFlags {
 }
 
 /** Adds the options of all verbs that change machines. */
-export function addJobOptions(command: Command): Command {
+export function addJobOptions(
+  command: Command,
+  overwriteHelp = 'replace files that were changed on a machine, and keep a copy there',
+): Command {
   return addYesOption(addDryRunOption(command))
     .option('--ssh-user <name>', 'user on the machines; needs sudo without a password (default: root)')
     .option('--admin <name>', 'administrator with a certificate in the folder (default: the first one)')
-    .option('--overwrite', 'replace files that were changed on a machine, and keep a copy there')
+    .option('--overwrite', overwriteHelp)
     .option('--wait <duration>', 'time limit for each member (default: 10m)', durationArgument)
     .option('--settle <duration>', 'time for which a member must stay healthy (default: 10s)', (text) =>
       text === '0s' ? 0 : durationArgument(text),

@@ -61,7 +61,7 @@ test.each([
 test('the plan and the error about a configuration show no value', () => {
   const configuration = parseConfiguration(`${toml}token = "planted"`, '');
   const members = planMembers([compared({ configuration, hashes: other }, {})], rules);
-  expect(planLines({ members, notes: [] })).toEqual([
+  expect(planLines({ members, omitted: [] })).toEqual([
     'member 1 on one: restart',
     '  send: member.toml',
     '  options: server.token',

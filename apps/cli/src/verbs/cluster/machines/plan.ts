@@ -45,7 +45,8 @@ export interface Plan {
   readonly isOutage: boolean;
   /** A restart stops the service, because the cluster has fewer than three voters. */
   readonly interruptsService: boolean;
-  readonly notes: readonly string[];
+  /** The members of the cluster that the folder lacks. */
+  readonly omitted: readonly number[];
 }
 
 export interface PlanRules {
@@ -151,7 +152,7 @@ function requireRepair({ wanted, found }: Comparison, { overwrites, folderPath }
 }
 
 /** Names files and options, and never their contents. */
-export function planLines({ members, notes }: Pick<Plan, 'members' | 'notes'>): string[] {
+export function planLines({ members, omitted }: Pick<Plan, 'members' | 'omitted'>): string[] {
   const lines = members.flatMap(({ wanted, found, action, sent, removed, kept, options, changesPackage }) => {
     const before = found.package === null ? '' : `${found.package.version} -> `;
     const details = {
@@ -170,5 +171,13 @@ export function planLines({ members, notes }: Pick<Plan, 'members' | 'notes'>): 
       ),
     ];
   });
-  return [...lines, ...notes];
+  return [...lines, ...omitted.map((id) => `member ${id}: not in the folder, so it gets no change`)];
+}
+
+/** For the end of a job that all members need. */
+export function omissionWarnings({ omitted }: Plan): string[] {
+  return omitted.map(
+    (id) =>
+      `Warning: member ${id} is not in the folder, and was not changed. Add it as in docs/maintenance.md, and repeat the command.`,
+  );
 }

@@ -1,9 +1,10 @@
+import { survivalFigures } from '@env-cli/operating';
+
 import type { Log } from '../../../base/observability/log.ts';
 import { every } from '../../../base/services.ts';
 import { acceptsConnections } from '../../../calls/secrets/leadership-transfer.ts';
 import type { Member } from '../../../member/member.ts';
 import { LeaderPreference, type LeaderPreferenceOptions, type Successor } from './leader-preference.ts';
-import { survivalFigures } from './survival.ts';
 
 export interface LocationWatchOptions extends LeaderPreferenceOptions {
   /** The interval of heartbeats in milliseconds. */

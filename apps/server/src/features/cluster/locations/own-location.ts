@@ -1,3 +1,4 @@
+import { zoneName } from '@env-cli/operating';
 import { leaderRankLast, type MemberLocation } from '@env-cli/replica';
 
 import type { OptionValues } from '../../../base/options/table.ts';
@@ -10,9 +11,4 @@ export function ownLocation(options: OptionValues): MemberLocation {
   const { 'location.region': region, 'location.zone': zone, 'location.leader_preference': preference } = options;
   const rank = preference.findIndex((preferred) => preferred === region || preferred === zoneName({ region, zone }));
   return { region, zone, leaderRank: rank < 0 ? leaderRankLast : rank };
-}
-
-/** The name of a zone with its region, because regions can have zones of the same name. Empty without a zone. */
-export function zoneName({ region, zone }: Pick<MemberLocation, 'region' | 'zone'>): string {
-  return region === '' || zone === '' ? zone : `${region}/${zone}`;
 }

@@ -22,7 +22,7 @@ function textOf(folder: ClusterFolder, file: string): string {
 }
 
 /** Gives the new member all files of the old one that it lacks, including the package. Can be repeated. */
-export function moveInheritedFiles(folder: ClusterFolder, { leaving, joining }: Replacement): void {
+export function moveInheritedFiles(folder: ClusterFolder, { leaving, joining }: Pick<Replacement, 'leaving' | 'joining'>): void {
   const from = leaving.at(-1)!.name;
   for (const name of existsSync(folder.pathOf(from)) ? readdirSync(folder.pathOf(from)) : []) {
     const file = `${joining.name}/${name}`;
@@ -33,7 +33,7 @@ export function moveInheritedFiles(folder: ClusterFolder, { leaving, joining }: 
 }
 
 /** Deletes the rest. */
-export function leftoverEdits({ leaving }: Replacement): FolderEdits {
+export function leftoverEdits({ leaving }: Pick<Replacement, 'leaving'>): FolderEdits {
   const files = leaving.flatMap(({ name }) => [name, `certs/${name}.pem`, `certs/${name}-key.pem`]);
   return Object.fromEntries(files.map((file) => [file, null]));
 }

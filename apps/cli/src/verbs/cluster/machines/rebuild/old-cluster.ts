@@ -2,15 +2,13 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 
 import { CliError, exitCodes } from '../../../../errors/cli-error.ts';
-import type { ClusterFolder } from '../cluster-folder.ts';
 import { hostIn, portIn } from './moved-member.ts';
 
 const handshakeMsMax = 5000;
 
-/** Refuses if a member of this cluster runs at one of the addresses. A handshake proves that without a leader and without rights. */
-export async function requireStopped(folder: ClusterFolder, addresses: readonly string[]): Promise<void> {
-  const ca = folder.read('certs/ca.pem');
-  const results = await Promise.all(addresses.map((address) => responds(address, ca)));
+/** Refuses if a member runs at one of the addresses. A handshake shows that without a leader and without rights. */
+export async function requireStopped(addresses: readonly string[]): Promise<void> {
+  const results = await Promise.all(addresses.map(hasMember));
   const running = addresses.filter((_, at) => results[at]);
   if (running.length === 0) return;
   throw new CliError(
@@ -20,11 +18,12 @@ export async function requireStopped(folder: ClusterFolder, addresses: readonly 
   );
 }
 
-async function responds(address: string, ca: string): Promise<boolean> {
-  const socket = connect({ host: hostIn(address), port: portIn(address), ca, ALPNProtocols: ['h2'] });
+async function hasMember(address: string): Promise<boolean> {
+  // An old copy of the folder can lack the present CA. Nothing is sent over this connection.
+  const socket = connect({ host: hostIn(address), port: portIn(address), rejectUnauthorized: false, ALPNProtocols: ['h2'] });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(handshakeMsMax) });
-    return true;
+    return socket.getPeerCertificate().subjectaltname?.includes('URI:env-cli://member/') === true;
   } catch {
     return false;
   } finally {

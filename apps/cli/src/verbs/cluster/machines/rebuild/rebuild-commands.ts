@@ -20,9 +20,9 @@ export function addReplaceVerb(cluster: Command, state: ProgramState): void {
     .option('--location <location>', 'REGION or REGION/ZONE of the machine (default: that of the old member)')
     .option('--force <words>', "'lose redundancy' accepts a location that ends the survival of a site");
   addExamples(
-    addJobOptions(replace),
+    addJobOptions(replace, 'give up files that were changed on the old machine'),
     ['env-cli cluster replace prod 3 10.0.0.4'],
-    'The old machine can be running or lost. After an interruption, run the command again.',
+    'The old machine can be running or lost. After an interruption, run the command again. To cancel, name the old host.',
   );
   setAction<ReplaceFlags>(replace, state, async (invocation, { one }, flags) => {
     await (await import('./replace.ts')).replace(invocation, one(0), Number(one(1)), one(2), flags);

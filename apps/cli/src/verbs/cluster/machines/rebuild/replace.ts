@@ -8,11 +8,13 @@ import { locationsOf } from '../../init/locations.ts';
 import { type ClusterFolder, type FolderEdits, type FolderMember, markerEdit } from '../cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
+import { cancel, isCancellation } from './cancel-replacement.ts';
 import { updateClients } from './client-addresses.ts';
 import { withOptions } from './edited-configuration.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import { checkedHost, machinesEdit } from './moved-member.ts';
-import { lockReachable, requireCompleteFolder, requireMasterKey } from './replacement-checks.ts';
+import { packageUpdateFor } from './outdated-package.ts';
+import { hasVote, lockReachable, requireCompleteFolder, requireMasterKey, requireSurvival } from './replacement-checks.ts';
 import { begunReplacement, locationChanges, planReplacement, type Replacement } from './replacement-plan.ts';
 import { retireMachine } from './retire-machine.ts';
 import { hasInstallationOf, uninstall } from './reused-machine.ts';
@@ -49,6 +51,7 @@ export async function replace(
     const there = folder.members.find(({ host }) => host === request.host);
     if (begun === null && !isMember(id) && !folder.has(`member-${id}`) && there !== undefined && there.id > id)
       return await printMessage(invocation.io, `Member ${id} is already removed, and ${there.host} has member ${there.id}.`);
+    if (begun !== null && isCancellation(begun, known, request)) return await cancel(job, client, begun);
 
     const { replacement, edits } = await planOf(folder, known, request);
     const selection = { only: [replacement.joining.id], newMembers: [replacement.joining.id] };
@@ -58,10 +61,14 @@ export async function replace(
     const view = withInheritedFiles(folder.with(edits), replacement);
     if (begun === null && flags.overwrite !== true) requireCompleteFolder(folder, reached, id);
     if (uninstalls) await requireMasterKey(view, replacement.joining, client);
-    const plan = installs && !uninstalls ? await job.check({ ...selection, folder: view }) : null;
-    if (!(await job.confirm(plan, planLines(replacement)))) return undefined;
+    if (installs) requireSurvival(known, replacement, flags);
+    const update = installs ? packageUpdateFor(folder, known.level) : null;
+    const scope = { ...selection, folder: view, ...(update && { package: update.package }) };
+    const plan = installs && !uninstalls ? await job.check(scope) : null;
+    if (!(await job.confirm(plan, [...planLines(replacement), ...(update ? [update.line] : [])]))) return undefined;
 
     if (begun !== null) moveInheritedFiles(folder, begun);
+    update?.write();
     if (Object.keys(edits).length > 0) {
       await job.step(`Writing ${replacement.joining.name} into the folder`);
       folder.write(edits);
@@ -74,10 +81,6 @@ export async function replace(
   });
 }
 
-function hasVote({ members }: MemberListAnswer, { id }: FolderMember): boolean {
-  return members.some(({ memberId, role }) => memberId === id && role !== 'learner');
-}
-
 /** The old member can be the only one that serves. */
 function withOldMember(folder: ClusterFolder, old: FolderMember | undefined): ClusterFolder {
   const { members } = folder;
@@ -86,15 +89,18 @@ function withOldMember(folder: ClusterFolder, old: FolderMember | undefined): Cl
     : folder.with(machinesEdit([...members, old]));
 }
 
-async function membersAtLeader({ clusterId, path }: ClusterFolder, { cluster }: Client): Promise<MemberListAnswer> {
+async function membersAtLeader(
+  { clusterId, path }: ClusterFolder,
+  { cluster }: Client,
+): Promise<MemberListAnswer & { readonly level: number }> {
   const status = await cluster.status();
   if (status.clusterId !== clusterId)
     throw refusedError(
       `the machines of ${path} run the cluster ${status.clusterId}, not ${clusterId}. Use the folder of that cluster`,
     );
   // Only a leader returns the level, so this call also refuses a cluster that has lost its majority.
-  const { members } = await cluster.level();
-  return { ...(await cluster.members()), members };
+  const { members, level } = await cluster.level();
+  return { ...(await cluster.members()), members, level };
 }
 
 async function planOf(

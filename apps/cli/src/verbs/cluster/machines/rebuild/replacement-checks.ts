@@ -1,4 +1,5 @@
-import type { Client } from '@env-cli/client';
+import type { Client, MembersAnswer } from '@env-cli/client';
+import { endedSurvival, type LocatedMember, loseRedundancyConfirmation } from '@env-cli/operating';
 
 import { CliError, exitCodes, refusedError } from '../../../../errors/cli-error.ts';
 import { oneLine } from '../../../../output/text.ts';
@@ -7,6 +8,7 @@ import type { Job } from '../job.ts';
 import { idOfKey } from '../master-keys.ts';
 import type { MachineState } from '../plan.ts';
 import { packagePathOf, readPackage, wantedStateOf } from '../wanted-state.ts';
+import type { Replacement } from './replacement-plan.ts';
 
 interface Reached {
   readonly member: FolderMember;
@@ -41,7 +43,7 @@ export function requireCompleteFolder(folder: ClusterFolder, reached: readonly R
     if (member.id === id && edited.length > 0)
       throw new CliError(
         exitCodes.conflict,
-        `${member.host} has edits that the new member would lack: ${oneLine(edited.join(', '))}. Copy these files into ${folder.pathOf(member.name)}, or add --overwrite`,
+        `${member.host} has edits that the new member would lack: ${oneLine(edited.join(', '))}. Copy these files into ${folder.pathOf(member.name)}, or add --overwrite to give them up`,
       );
   }
 }
@@ -55,5 +57,34 @@ export async function requireMasterKey(folder: ClusterFolder, { name }: FolderMe
     return;
   throw refusedError(
     `${folder.path} lacks the master key ${masterKey} of the cluster. Nothing was changed. Copy /etc/env-cli/master.key from a running member into the folder of each member`,
+  );
+}
+
+export function hasVote({ members }: MembersAnswer, { id }: FolderMember): boolean {
+  return members.some(({ memberId, role }) => memberId === id && role !== 'learner');
+}
+
+/** The leader has the same rule, but can apply it only after the new member is installed. */
+export function requireSurvival(
+  { members }: MembersAnswer,
+  { leaving, joining }: Replacement,
+  { location, force }: { readonly location?: string; readonly force?: string },
+): void {
+  if (location === undefined || force === loseRedundancyConfirmation) return;
+  const voter = { voter: true, isJoining: false, replaces: null, connected: true };
+  const before: LocatedMember[] = members
+    .filter(({ role }) => role !== 'learner')
+    .map(({ memberId, connected, region, zone }) => ({
+      ...voter,
+      memberId,
+      location: connected || region + zone !== '' ? { region, zone } : null,
+    }));
+  const [region = '', zone = ''] = location.split('/');
+  const after = [...before, { ...voter, memberId: joining.id, replaces: leaving[0]!.id, location: { region, zone } }];
+  const ended = endedSurvival({ before, after });
+  if (ended === null) return;
+  const lost = ended.needed.length === 0 ? `a ${ended.scope}` : `the ${ended.scope} ${oneLine(ended.needed.join(' or '))}`;
+  throw refusedError(
+    `with a member in ${location}, the cluster would no longer survive the loss of ${lost}. Nothing was changed. Name another location, or add --force '${loseRedundancyConfirmation}'`,
   );
 }

@@ -17,6 +17,7 @@ import { apiAddressesOf, updateClients } from './client-addresses.ts';
 import { leftoverEdits, moveInheritedFiles, withInheritedFiles } from './inherited-files.ts';
 import type { Move } from './moved-member.ts';
 import { requireStopped } from './old-cluster.ts';
+import { packageUpdateFor } from './outdated-package.ts';
 import { begunReplacement } from './replacement-plan.ts';
 import { restoreMachine } from './restore-machine.ts';
 import { expiredCertificateEdits, masterKeyEdits, movesOf, restoredMemberEdits } from './restore-plan.ts';
@@ -75,7 +76,7 @@ async function begin(job: Job, request: Request): Promise<boolean> {
   const earlierAddresses = [
     ...new Set([...((replacement ?? begunRestore(folder))?.earlierAddresses ?? []), ...apiAddressesOf(folder)]),
   ];
-  await requireStopped(folder, earlierAddresses);
+  await requireStopped(earlierAddresses);
   for (const move of moves) await requireEmpty(job, move);
   const backups = new FolderBackups(folder);
   return await withBackupFile(job.invocation, source, backups.sourceOptions(), async (file, origin) => {
@@ -89,10 +90,16 @@ async function begin(job: Job, request: Request): Promise<boolean> {
       ...(await restoredMemberEdits(folder, moves)),
       ...markerEdit({ verb: 'restore', words, data: { restore: JSON.stringify(begun) } }),
     };
-    const plan = await job.check({ folder: folder.with(edits), newMembers: idsOf(request) });
-    if (!(await job.confirm(plan, planLines(origin, backup.facts, request)))) return false;
+    const update = packageUpdateFor(job.folder, backup.facts.featureLevel);
+    const plan = await job.check({
+      folder: folder.with(edits),
+      newMembers: idsOf(request),
+      ...(update && { package: update.package }),
+    });
+    if (!(await job.confirm(plan, [...planLines(origin, backup.facts, request), ...(update ? [update.line] : [])]))) return false;
     await job.step('Writing the machines and their certificates into the folder');
     if (replacement !== null) moveInheritedFiles(job.folder, replacement);
+    update?.write();
     job.folder.write({ ...edits, ...(replacement && leftoverEdits(replacement)) });
     await install(job, request, file);
     return true;
@@ -102,10 +109,7 @@ async function begin(job: Job, request: Request): Promise<boolean> {
 /** Returns false for a dry run. */
 async function resume(job: Job, request: Request, { origin, digest, earlierAddresses, isWritten }: Restore): Promise<boolean> {
   const { folder } = job;
-  await requireStopped(
-    folder,
-    earlierAddresses.filter((address) => !apiAddressesOf(folder).includes(address)),
-  );
+  await requireStopped(earlierAddresses.filter((address) => !apiAddressesOf(folder).includes(address)));
   if (isWritten) await requireData(job);
   const newMembers = idsOf(request);
   if (!(await job.confirm(await job.check({ newMembers }), [`The restore of ${oneLine(origin)} continues.`]))) return false;

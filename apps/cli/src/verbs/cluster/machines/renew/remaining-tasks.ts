@@ -31,7 +31,9 @@ function authorityTasks(folder: ClusterFolder, renewal: Renewal): readonly strin
       `Then run '${command} --retire-old-ca'. The old CA ends on ${endDayOf(certificate)}.`,
     ];
   if (!endsFirst(certificate, renewal)) return [];
-  return [`Warning: the CA ends on ${endDayOf(certificate)}, and all certificates with it. Run '${command} --new-ca' before.`];
+  return [
+    `Warning: the CA ends on ${endDayOf(certificate)}, and all certificates with it. Run '${command} --new-ca' before that day.`,
+  ];
 }
 
 /** Other users get no certificate without a request, because some may have left. */

@@ -4,10 +4,12 @@ import { refusedError } from '../../../../errors/cli-error.ts';
 import type { Invocation } from '../../../../invocation.ts';
 import { printMessage } from '../../../../output/io.ts';
 import { replaceContextFiles } from '../../../../settings/context-files.ts';
+import { nextAuthorityName } from '../../../program/certificate-folder.ts';
 import { requireAllMembers } from '../all-members.ts';
 import { ClusterFolder, markerEdit } from '../cluster-folder.ts';
 import { type Job, runJob } from '../job.ts';
 import type { JobFlags } from '../job-options.ts';
+import { omissionWarnings } from '../plan.ts';
 import { endMsOf } from './authorities.ts';
 import type { Renewal } from './certificate-edits.ts';
 import { lostMembers } from './lost-members.ts';
@@ -24,9 +26,11 @@ export interface RenewFlags extends JobFlags {
 
 const verb = 'renew';
 
-const summaries: Readonly<Record<RenewalKind | 'expired-ca', string>> = {
+const summaries: Readonly<Record<RenewalKind | 'expired-ca' | 'kept-ca', string>> = {
   'same-ca': 'The members and the administrator get new keys and certificates with the same names.',
   'new-ca': 'The members will also trust a new CA. They present certificates of the old CA, so all clients keep working.',
+  'kept-ca':
+    'The members already trust a new CA, so no other one is created. If its key has leaked, finish with --retire-old-ca, and replace the CA again.',
   'retire-old-ca':
     'Each member restarts twice. Clients that lack the new CA, or have a certificate of the old CA, lose their access.',
   'expired-ca': 'The CA has expired, so a new CA replaces it at once. All clients need the new certs/ca.pem.',
@@ -55,7 +59,9 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
     const planned = folder.with(stages[0]!.edits);
     const plan = await job.check({ ...scope, folder: planned });
     if (kind !== 'same-ca' && !plan.isOutage) await requireAllMembers(job, planned);
-    if (!(await job.confirm(plan, [summaries[scope.outage ? 'expired-ca' : kind], ...lockedOut, ...leftOut]))) return;
+    const keepsNextCa = kind === 'new-ca' && folder.marker === null && folder.has(`certs/${nextAuthorityName}.pem`);
+    const summary = summaries[scope.outage ? 'expired-ca' : keepsNextCa ? 'kept-ca' : kind];
+    if (!(await job.confirm(plan, [summary, ...lockedOut, ...leftOut]))) return;
 
     for (const stage of stages) {
       retired = stage.retired ?? retired;
@@ -77,6 +83,7 @@ export async function renew(invocation: Invocation, path: string, flags: RenewFl
         ? []
         : [`The old CA is retired. Clients trust it until they get the new ${folder.pathOf('certs/ca.pem')}.`]),
       ...leftOut,
+      ...omissionWarnings(plan),
       ...remainingTasks(folder, renewal),
     ];
     for (const line of lines) await printMessage(invocation.io, line);

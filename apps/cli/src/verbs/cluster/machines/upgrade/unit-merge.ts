@@ -1,3 +1,6 @@
+import type { ClusterFolder, FolderEdits } from '../cluster-folder.ts';
+import { type Package, unitName } from '../wanted-state.ts';
+
 export interface MergedUnit {
   readonly text: string;
   /** The settings that both the user and the other version have changed. They keep the value of the user. */
@@ -24,4 +27,24 @@ export function mergeUnit(own: string, from: string, to: string): MergedUnit {
     else lines.splice(place++, 0, line);
   }
   return { text: lines.join('\n'), conflicts };
+}
+
+export function unitOf({ files }: Package): string {
+  return String(files[`deploy/${unitName}`]);
+}
+
+/** The units of all members for another package. `from` is the unit of the version from which they come. */
+export function unitEdits(folder: ClusterFolder, from: string, wanted: Package): { edits: FolderEdits; notes: string[] } {
+  const edits: Record<string, string> = {};
+  const notes: string[] = [];
+  for (const { name } of folder.members) {
+    const file = `${name}/${unitName}`;
+    // After a rollback, the member still needs its variables.
+    const origin = folder.has(`${name}/member.env`) ? from.replace(/^EnvironmentFile=.*\n/m, '') : from;
+    const { text, conflicts } = mergeUnit(folder.read(file), origin, unitOf(wanted));
+    edits[file] = text;
+    if (conflicts.length > 0)
+      notes.push(`${file} keeps your ${conflicts.join(', ')}. Version ${wanted.version} has other values.`);
+  }
+  return { edits, notes };
 }

@@ -6,10 +6,10 @@ import { printMessage } from '../../../../output/io.ts';
 import { type ClusterFolder, type FolderEdits, markerEdit } from '../cluster-folder.ts';
 import type { JobFlags } from '../job-options.ts';
 import { type Job, runJob } from '../job.ts';
-import type { Plan } from '../plan.ts';
-import { isSamePackage, type Package, packagePathOf, readPackage, unitName } from '../wanted-state.ts';
+import { omissionWarnings, type Plan } from '../plan.ts';
+import { isSamePackage, type Package, packagePathOf, readPackage } from '../wanted-state.ts';
 import { readOwnPackage, writeMemberPackages, writePackage } from './folder-packages.ts';
-import { mergeUnit } from './unit-merge.ts';
+import { unitEdits, unitOf } from './unit-merge.ts';
 import { requireWayBack, takeBackup, wayBackText } from './way-back.ts';
 
 export interface UpgradeFlags extends JobFlags {
@@ -61,7 +61,7 @@ async function moveForward(job: Job, path: string): Promise<void> {
       throw new CliError(error.exitCode, `${error.message}\nTo return to the earlier version, add --rollback`);
     });
   }
-  await say(`All members run version ${own.version}, and are healthy.`);
+  await reportVersion(job, own, plan);
   if (folder.has(previousDirectory))
     await say(
       wayBackText(path, readPackage(folder.pathOf(previousDirectory)).version, await (await job.client()).cluster.level()),
@@ -86,7 +86,13 @@ async function rollBack(job: Job): Promise<void> {
   await checkLevel();
   await job.step(`Writing version ${previous.version} to the folder.`);
   await changeTo(job, previous, edits);
-  await printMessage(job.invocation.io, `All members run version ${previous.version}, and are healthy.`);
+  await reportVersion(job, previous, plan);
+}
+
+async function reportVersion({ invocation }: Job, { version }: Package, plan: Plan): Promise<void> {
+  const members = plan.omitted.length === 0 ? 'All members' : 'The members of the folder';
+  for (const line of [`${members} run version ${version}, and are healthy.`, ...omissionWarnings(plan)])
+    await printMessage(invocation.io, line);
 }
 
 async function changeTo(job: Job, wanted: Package, edits: FolderEdits): Promise<void> {
@@ -104,25 +110,10 @@ function changesInstalledPackage({ members }: Plan): boolean {
   return members.some(({ action, changesPackage }) => changesPackage && action !== 'install');
 }
 
-function unitOf({ files }: Package): string {
-  return String(files[`deploy/${unitName}`]);
-}
-
 /** The marker names the origin of the units, because the packages of the folder change after them. */
 function editsFor(folder: ClusterFolder, wanted: Package, words: readonly string[]): { edits: FolderEdits; notes: string[] } {
-  const from = folder.marker?.data?.['unit'] ?? unitOf(presentPackage(folder));
-  const edits = { ...markerEdit({ verb, words, data: { unit: unitOf(wanted) } }) };
-  const notes: string[] = [];
-  for (const { name } of folder.members) {
-    const file = `${name}/${unitName}`;
-    // After a rollback, the member still needs its variables.
-    const origin = folder.has(`${name}/member.env`) ? from.replace(/^EnvironmentFile=.*\n/m, '') : from;
-    const { text, conflicts } = mergeUnit(folder.read(file), origin, unitOf(wanted));
-    edits[file] = text;
-    if (conflicts.length > 0)
-      notes.push(`${file} keeps your ${conflicts.join(', ')}. Version ${wanted.version} has other values.`);
-  }
-  return { edits, notes };
+  const { edits, notes } = unitEdits(folder, folder.marker?.data?.['unit'] ?? unitOf(presentPackage(folder)), wanted);
+  return { edits: { ...markerEdit({ verb, words, data: { unit: unitOf(wanted) } }), ...edits }, notes };
 }
 
 function requireNoNewer(own: Package, versions: readonly string[]): void {

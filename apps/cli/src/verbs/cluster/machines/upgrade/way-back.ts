@@ -45,7 +45,7 @@ export async function takeBackup(job: Job): Promise<string> {
 }
 
 /** The second number of a version is its highest feature level. */
-function levelOf(version: string): number {
+export function levelOf(version: string): number {
   return Number(version.split('.')[1]);
 }
 

@@ -1,21 +1,21 @@
 import { expect, test } from '@jest/globals';
 
-import { type Peer, peer } from '../../../testing/peer.ts';
-import { endedSurvival, survivalOf } from './survival.ts';
+import { endedSurvival, type LocatedMember, survivalOf } from './survival.ts';
 
 /** A word is `REGION[/ZONE]`, `-` for no location or `?` for an unknown one. It can end in `:down`, `:learner`, `:joining` or `:REPLACED_ID`. */
-function members(words: string): Peer[] {
+function members(words: string): LocatedMember[] {
   return words.split(' ').map((word, at) => {
     const [place = '', state = ''] = word.split(':');
     const [region = '', zone = ''] = place.replace('-', '').split('/');
     const replaces = Number(state) || null;
-    return peer(at + 1, {
-      location: place === '?' ? null : { region, zone, leaderRank: 0 },
+    return {
+      memberId: at + 1,
+      location: place === '?' ? null : { region, zone },
       voter: state === '' || state === 'down',
       isJoining: state === 'joining' || replaces !== null,
       connected: state !== 'down',
       replaces,
-    });
+    };
   });
 }
 

@@ -1,6 +1,3 @@
-import type { MemberView } from '../../../member/member.ts';
-import { zoneName } from './own-location.ts';
-
 /** The value of `force` that allows a change to end the survival of a zone or region. */
 export const loseRedundancyConfirmation = 'lose redundancy';
 
@@ -8,10 +5,23 @@ const lossScopes = ['member', 'zone', 'region'] as const;
 
 export type LossScope = (typeof lossScopes)[number];
 
-export type LocatedMember = Pick<
-  MemberView['members'][number],
-  'memberId' | 'voter' | 'isJoining' | 'replaces' | 'connected' | 'location'
->;
+/** An empty name is not set. */
+interface Site {
+  readonly region: string;
+  readonly zone: string;
+}
+
+export interface LocatedMember {
+  readonly memberId: number;
+  readonly voter: boolean;
+  /** A learner that becomes a voter when it has caught up. */
+  readonly isJoining: boolean;
+  /** The voter that is removed when this member becomes one. */
+  readonly replaces: number | null;
+  readonly connected: boolean;
+  /** Null until the member has reported it. */
+  readonly location: Site | null;
+}
 
 /** Whether a quorum remains after the loss of any one member, zone or region. */
 export interface Survival {
@@ -81,4 +91,9 @@ function nameIn(scope: LossScope, { memberId, location }: LocatedMember): string
   if (scope === 'member') return String(memberId);
   if (location === null) return '';
   return scope === 'region' ? location.region : zoneName(location);
+}
+
+/** The name of a zone with its region, because regions can have zones of the same name. Empty without a zone. */
+export function zoneName({ region, zone }: Site): string {
+  return region === '' || zone === '' ? zone : `${region}/${zone}`;
 }
