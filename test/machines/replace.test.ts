@@ -54,7 +54,9 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
     const before = await state();
     await lab.run(replace('3 10.0.0.4'), { killsAt: (line) => line.includes('==> Starting') });
     await lab.machine(4).sh('nft "table ip wall { chain in { type filter hook input priority 0; tcp dport 7381 reject; }; }"');
-    expect((await lab.run(replace('3 10.0.0.4'))).stderr).toMatch(/==> Replacing member 3.*7381/s);
+    expect((await lab.run(replace('3 10.0.0.4 --wait 10s'))).stderr).toMatch(
+      /==> Replacing member 3.*must reach it at \S+:7381/s,
+    );
     expect(await lab.killAtEachStep(replace('3 10.0.0.3'), /==> \w+/)).toEqual(['==> Stopping']);
     expect([await state(), await voters()]).toEqual([before, { 1: 'site-1', 2: 'site-2', 3: 'site-3' }]);
     expect(await lab.machine(4).sh('nft delete table ip wall; ls -A /etc/env-cli')).toBe('member.toml\n');

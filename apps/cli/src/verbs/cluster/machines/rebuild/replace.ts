@@ -181,7 +181,8 @@ async function changeMembers(
     await cluster.addMember({ memberId: joining.id, peerAddress }, { force });
   }
   const remaining = await job.client();
-  await waitFor(job, `member ${joining.id} has not become a voter in place of member ${oldId}`, async () => {
+  const failure = `member ${joining.id} has not become a voter in place of member ${oldId}. The leader must reach it at ${peerAddress}`;
+  await waitFor(job, failure, async () => {
     const roles = new Map((await remaining.cluster.level()).members.map(({ memberId, role }) => [memberId, role]));
     return !roles.has(oldId) && (roles.get(joining.id) ?? 'learner') !== 'learner';
   });
