@@ -34,7 +34,7 @@ describeWhere('cluster upgrade', labMissing(), () => {
     expect((await lab.run(upgrade)).stderr).toContain('/etc/env-cli/member.toml was edited');
     await lab.sh("echo '# by hand' >>prod/member-1/member.toml; sed -i s/=65536/=4096/ prod/member-2/*.service");
     const plan = await lab.sh(`env-cli cluster apply prod ${flags} --dry-run`);
-    expect(plan).toMatch(/restart\n.*start: member.toml\n.*restart\n {2}send: env-cli-server.service\n.*no change\n$/);
+    expect(plan).toMatch(/restart\n.*started: member.toml\n.*restart\n {2}send: env-cli-server.service\n.*no change\n$/);
   });
 
   test('other verbs name a half-finished upgrade, and a rollback ends it, with a kill at each step', async () => {
@@ -55,7 +55,9 @@ describeWhere('cluster upgrade', labMissing(), () => {
     expect(await lab.sh('env-cli get shop/prod')).toContain('blue');
     expect(await lab.machine(2).sh('systemctl cat env-cli-server')).toMatch(/member\.env.*LimitNOFILE=4096/s);
     const { stderr } = await lab.run(upgrade);
-    expect(stderr).toMatch(/^All members.*\n.*--rollback' returns to 0.4.0 until the feature level rises.*--hold/);
+    expect(stderr).toMatch(
+      /already has version.*\nAll members.*\n.*--rollback' returns to 0.4.0 until the feature level rises.*--hold/,
+    );
   });
 
   test('a copy of the folder from before the upgrade cannot undo it, even with --overwrite', async () => {
