@@ -11,7 +11,6 @@ const replace = (words: string): string => `env-cli cluster replace prod ${words
 describeWhere('cluster replace with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
   const folderState = () => lab.sh('find prod -type f ! -path "*/package/*" | sort | xargs sha256sum');
-
   const state = async (): Promise<string> => (await folderState()).replace(/^.*sent-states\n/m, '');
 
   async function voters(): Promise<Record<number, string>> {
@@ -53,10 +52,9 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
   test('the old host cancels a replacement whose new machine is blocked, with a kill at each step', async () => {
     const before = await state();
     await lab.run(replace('3 10.0.0.4'), { killsAt: (line) => line.includes('==> Starting') });
-    await lab.machine(4).sh('nft "table ip wall { chain in { type filter hook input priority 0; tcp dport 7381 reject; }; }"');
-    expect((await lab.run(replace('3 10.0.0.4 --wait 10s'))).stderr).toMatch(
-      /==> Replacing member 3.*must reach it at \S+:7381/s,
-    );
+    const chain = 'type filter hook input priority 0; iifname != lo tcp dport 7381 reject;';
+    await lab.machine(4).sh(`nft "table ip wall { chain in { ${chain} }; }"`);
+    expect((await lab.run(replace('3 10.0.0.4'))).stderr).toMatch(/==> Replacing member 3.*is not waiting at \S+:7381/s);
     expect(await lab.killAtEachStep(replace('3 10.0.0.3'), /==> \w+/)).toEqual(['==> Stopping']);
     expect([await state(), await voters()]).toEqual([before, { 1: 'site-1', 2: 'site-2', 3: 'site-3' }]);
     expect(await lab.machine(4).sh('nft delete table ip wall; ls -A /etc/env-cli')).toBe('member.toml\n');
