@@ -1,4 +1,5 @@
 import { describeWhere } from '../support/capability.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { chromiumMissing } from './browser.ts';
 import { editingJourneys } from './editing-journeys.ts';
 import { failureJourneys } from './failure-journeys.ts';
@@ -9,8 +10,10 @@ import { Stage } from './stage.ts';
 describeWhere('the console in Chromium', chromiumMissing, () => {
   const stage = new Stage();
   screenJourneys(stage);
-  editingJourneys(stage);
-  pointerJourneys(stage);
+  if (isFullRun) {
+    editingJourneys(stage);
+    pointerJourneys(stage);
+  }
   // These end with a cluster that has no leader.
   failureJourneys(stage);
 });

@@ -45,7 +45,7 @@ export function failureJourneys(stage: Stage): void {
     const { token } = await admin.identities.createToken('local');
     await admin.cluster.transferLeader(1);
     const command = spawn(process.execPath, ['dist/lib/env-cli.js', 'console'], {
-      env: { ...adminEnv, ENV_CLI_CERT: undefined, ENV_CLI_KEY: undefined, ENV_CLI_TOKEN: token },
+      env: { ...adminEnv, ENV_CLI_CERT: undefined, ENV_CLI_KEY: undefined, ENV_CLI_TOKEN: token, ENV_CLI_TIMEOUT: '30s' },
     });
     const ended = once(command, 'close');
     try {

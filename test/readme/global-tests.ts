@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { isFullRun } from '../support/full-run.ts';
 import type { GlobalPrefix } from './global-prefix.ts';
 import { installMsMax, type StartedCluster, version } from './installation.ts';
 import { allocatedBytes, filesBelow } from './package-size.ts';
@@ -25,9 +26,12 @@ export function describeGlobalPackages(packedFolder: () => string, newPrefix: ()
 
     beforeAll(() => {
       [full, slim] = [newPrefix(), newPrefix()];
-      full.install(join(packedFolder(), fullFile));
+      if (isFullRun) full.install(join(packedFolder(), fullFile));
       slim.install(join(packedFolder(), slimFile), '--offline');
     }, installMsMax);
+
+    describeSlimFiles(() => slim);
+    if (!isFullRun) return;
 
     test('a global installation of the full package runs the session of the README', async () => {
       expect(await full.session()).toBe(transcript);
@@ -41,7 +45,6 @@ export function describeGlobalPackages(packedFolder: () => string, newPrefix: ()
       expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(folder, '..', page)))).toEqual([]);
     });
 
-    describeSlimFiles(() => slim);
     describeSlimCalls(() => ({ slim, full }));
 
     test('the full package replaces the slim one', () => {
