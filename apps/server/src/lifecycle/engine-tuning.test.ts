@@ -21,8 +21,18 @@ test.each([
   const load = { cores, apiCores, writesPerSecond };
   let average = noLoad;
   for (let second = 0; second < seconds; second++) average = averageOf(average, load);
-  expect(flagsOfLoad(load, average, heapLimitBytes)).toEqual([
+  expect(flagsOfLoad(load, average, { limitBytes: heapLimitBytes, youngBytes: 0 })).toEqual([
     `--invocation-count-for-turbofan=${calls}`,
     `--heap-growing-percent=${percent}`,
+    '--semi-space-growth-factor=2',
   ]);
+});
+
+test.each([
+  ['quiet', 0.2, 1],
+  ['busy', 0.9, 2],
+])('a large young generation of a %s member has the right growth factor', (_member, apiCores, factor) => {
+  const load = { cores: apiCores, apiCores, writesPerSecond: 4 };
+  const heap = { limitBytes: 4 * gib, youngBytes: 32 * 2 ** 20 };
+  expect(flagsOfLoad(load, load, heap)).toContain(`--semi-space-growth-factor=${factor}`);
 });

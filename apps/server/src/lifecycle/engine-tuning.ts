@@ -1,4 +1,4 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** The version of V8 in Node.js 24. Flags are not a stable interface, so other versions keep their defaults. */
 const testedVersion = '13.6.';
@@ -41,6 +41,15 @@ const busyGrowthPercent = 300;
 /** A member with a lower heap limit, as in a small container, always uses the default. */
 const heapLimitBytesMin = 2 * 2 ** 30;
 
+/** V8 doubles the young generation again and again, also under a light load. From this size, only that of a busy member grows. */
+const quietYoungBytesMax = 24 * 2 ** 20;
+
+/** The heap of the API thread. */
+export interface Heap {
+  readonly limitBytes: number;
+  readonly youngBytes: number;
+}
+
 /** The load of a member in an interval. `cores` is the use of all threads. */
 export interface Load {
   readonly cores: number;
@@ -56,12 +65,16 @@ export function averageOf(average: Load, last: Load): Load {
 }
 
 /** The flags of V8 that depend on the load. */
-export function flagsOfLoad(last: Load, average: Load, heapLimitBytes: number): readonly string[] {
+export function flagsOfLoad(last: Load, average: Load, { limitBytes, youngBytes }: Heap): readonly string[] {
   const calls = Math.min(optimizeCallsMax, Math.max(optimizeCallsMin, Math.round(last.writesPerSecond)));
   const hasManyWrites = average.writesPerSecond >= manyWritesPerSecondMin && average.cores >= busyWriteCoresMin;
   const isBusy = hasManyWrites || average.apiCores >= busyApiCoresMin;
-  const growthPercent = isBusy && heapLimitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
-  return [`--invocation-count-for-turbofan=${calls}`, `--heap-growing-percent=${growthPercent}`];
+  const growthPercent = isBusy && limitBytes >= heapLimitBytesMin ? busyGrowthPercent : 0;
+  return [
+    `--invocation-count-for-turbofan=${calls}`,
+    `--heap-growing-percent=${growthPercent}`,
+    `--semi-space-growth-factor=${isBusy || youngBytes < quietYoungBytesMax ? 2 : 1}`,
+  ];
 }
 
 /**
@@ -71,7 +84,7 @@ export function flagsOfLoad(last: Load, average: Load, heapLimitBytes: number): 
 export function tuneEngine(revision: () => number): void {
   if (!process.versions.v8.startsWith(testedVersion)) return;
   for (const flag of flags) setFlagsFromString(flag);
-  const heapLimitBytes = getHeapStatistics().heap_size_limit;
+  const limitBytes = getHeapStatistics().heap_size_limit;
   const count = (): Load => ({
     cores: secondsOf(process.cpuUsage()),
     apiCores: secondsOf(process.threadCpuUsage()),
@@ -84,7 +97,8 @@ export function tuneEngine(revision: () => number): void {
     totals = count();
     const last = combine(earlier, totals, (before, now) => ((now - before) * 1000) / intervalMs);
     average = averageOf(average, last);
-    const wanted = flagsOfLoad(last, average, heapLimitBytes);
+    const youngBytes = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
+    const wanted = flagsOfLoad(last, average, { limitBytes, youngBytes });
     for (const flag of wanted) if (!current.includes(flag)) setFlagsFromString(flag);
     current = wanted;
   };
