@@ -85,16 +85,17 @@ export function tuneEngine(revision: () => number): void {
   if (!process.versions.v8.startsWith(testedVersion)) return;
   for (const flag of flags) setFlagsFromString(flag);
   const limitBytes = getHeapStatistics().heap_size_limit;
-  const count = (): Load => ({
+  // These are totals since the start. Their growth per second is the load.
+  const readTotals = (): Load => ({
     cores: secondsOf(process.cpuUsage()),
     apiCores: secondsOf(process.threadCpuUsage()),
     writesPerSecond: revision(),
   });
-  let [totals, average] = [count(), noLoad];
+  let [totals, average] = [readTotals(), noLoad];
   let current: readonly string[] = [];
   const adapt = (): void => {
     const earlier = totals;
-    totals = count();
+    totals = readTotals();
     const last = combine(earlier, totals, (before, now) => ((now - before) * 1000) / intervalMs);
     average = averageOf(average, last);
     const youngBytes = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
