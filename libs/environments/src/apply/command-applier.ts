@@ -6,6 +6,7 @@ import { hasMovedSince } from '@env-cli/regions';
 import { assert, unreachable } from '@env-cli/support';
 
 import { type AccessCommands, refusalOfOldCheck } from '../access/access-commands.ts';
+import type { ChangeGate } from '../changes/commit-changes.ts';
 import { ClusterCommands } from '../cluster/cluster-commands.ts';
 import type { Command } from '../commands/command.ts';
 import { IntegrityCommands } from '../integrity/integrity.ts';
@@ -43,10 +44,16 @@ export class CommandApplier {
   readonly #accessCommands: AccessCommands;
   readonly #regionCommands: RegionCommands;
 
-  constructor(transaction: StateTransaction, mirrors: MirrorState, caches: StateCaches, access: AccessCommands) {
+  constructor(
+    transaction: StateTransaction,
+    mirrors: MirrorState,
+    gate: ChangeGate,
+    caches: StateCaches,
+    access: AccessCommands,
+  ) {
     this.#transaction = transaction;
     this.#caches = caches;
-    this.#writer = new WriteApplier(transaction, mirrors);
+    this.#writer = new WriteApplier(transaction, gate);
     this.#mirrorCommands = new MirrorCommands(transaction, mirrors);
     this.#sessionCommands = new SessionCommands(transaction, caches);
     this.#clusterCommands = new ClusterCommands(transaction, caches);
@@ -54,7 +61,7 @@ export class CommandApplier {
     this.#memberCommands = new MemberCommands(transaction);
     this.#keyringCommands = new KeyringCommands(transaction, caches);
     this.#accessCommands = access;
-    this.#regionCommands = new RegionCommands(transaction, caches, this.#writer, mirrors);
+    this.#regionCommands = new RegionCommands(transaction, caches, gate, mirrors);
   }
 
   /** `bytes` is the length of the encoded command, `term` the term of its log entry. */
@@ -125,7 +132,7 @@ export class CommandApplier {
       const { hashKey, featureLevel } = identity;
       const settings = { limits, seals, hashKey, featureLevel, federation, policies, missingChecks };
       return body.kind === 'write'
-        ? this.#writer.write(command, body, settings, work)
+        ? this.#writer.write({ cause: 'write', author: command, body, settings, work })
         : this.#writer.resolve(body, settings, work);
     }
     work.spend(commandRows({ body, session: null }, 0));

@@ -4,6 +4,7 @@ import { MalformedBytes } from '@env-cli/support';
 
 import { AccessCommands } from '../access/access-commands.ts';
 import { sweepBackground } from './background-work.ts';
+import { ChangeGate } from '../changes/commit-changes.ts';
 import { decodeCommand, requestIdOf } from '../commands/command-codec.ts';
 import { CommandApplier } from './command-applier.ts';
 import { decodeSingleSet } from '../commands/single-set.ts';
@@ -32,8 +33,9 @@ export class EntryApplier {
     this.#caches = caches;
     this.#mirrors = new MirrorState(transaction, caches);
     this.#access = new AccessCommands(transaction, caches);
-    this.#commands = new CommandApplier(transaction, this.#mirrors, caches, this.#access);
-    this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, caches) : null;
+    const gate = new ChangeGate(transaction, this.#mirrors);
+    this.#commands = new CommandApplier(transaction, this.#mirrors, gate, caches, this.#access);
+    this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, gate, caches) : null;
     this.#space = new QuotaMonitor(transaction, caches);
   }
 

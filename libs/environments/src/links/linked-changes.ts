@@ -10,6 +10,8 @@ import {
 } from '@env-cli/keyspace';
 import { isHome, isSharedSoon, placedAt } from '@env-cli/regions';
 
+import type { ChangeCause, DependentCause, WriteCause } from '../changes/change-cause.ts';
+import { applies } from '../changes/change-rules.ts';
 import { correctionsLevel } from '../commands/feature-levels.ts';
 import { rowsOfBytes } from '../limits/work-meter.ts';
 import { SchemaCheck } from '../policies/schema-check.ts';
@@ -68,11 +70,11 @@ export class LinkedChanges {
   }
 
   /** Completes the draft of an environment that the write names. Without `resolves`, its variables stay as they are. */
-  named(draft: EnvironmentDraft, resolves: boolean): Attempt {
+  named(draft: EnvironmentDraft, cause: WriteCause, resolves: boolean): Attempt {
     // This attempt comes first and in any case, so that one preview finds the value checks of both.
-    const kept = resolves && this.#canStayFrozen(draft) ? this.#withoutSources(draft) : null;
+    const kept = resolves && this.#canStayFrozen(draft) ? this.#withoutSources(draft, cause) : null;
     const resolution = this.#resolutionOf(draft.name);
-    const attempt = this.#attempt(draft.name, () => {
+    const attempt = this.#attempt(draft.name, cause, () => {
       if (resolves) draft.properties = withFrozenMark(draft.properties, false);
       if (resolves && hasLinks(draft.properties)) this.#resolve(draft, resolution);
       if (isLinked(draft) && !isLinked(draft.row?.live)) this.#requireUnshared(draft.name);
@@ -86,10 +88,10 @@ export class LinkedChanges {
     return { ...kept, edits: this.#frozen(attempt.failure, resolution).edits };
   }
 
-  dependent(name: string, causes: readonly Cause[]): Attempt {
+  dependent(name: string, cause: DependentCause, causes: readonly Cause[]): Attempt {
     const { transaction, namespace, stamp, settings, rowsOf } = this.#command;
     const resolution = this.#resolutionOf(name);
-    const attempt = this.#attempt(name, () => {
+    const attempt = this.#attempt(name, cause, () => {
       // Only the home resolves. A copy gets the result with its feed.
       if (!this.#isAtHome(name)) return { change: null, edits: this.#thawed(name) };
       const draft = transaction.draft(namespace, name, stamp);
@@ -98,7 +100,7 @@ export class LinkedChanges {
       this.#setProperties(draft, causes, false);
       this.#resolve(draft, resolution);
       const net = draft.net();
-      const excess = net && excessOfChange(net, settings);
+      const excess = net !== null && applies('size', cause) ? excessOfChange(net, settings) : null;
       if (excess !== null) throw Unresolved.above(excess.limit, settings.limits[excess.limit]);
       const change = wasMarked || net?.after.variables.changeCount ? net : null;
       return { change, edits: this.index.editsOf(name, resolution.sources, null) };
@@ -142,9 +144,9 @@ export class LinkedChanges {
   }
 
   /** Applies a write to a frozen environment. Its templates get the new own values, and all values of sources stay. */
-  #withoutSources({ name, row }: EnvironmentDraft): Attempt {
+  #withoutSources({ name, row }: EnvironmentDraft, cause: WriteCause): Attempt {
     const { transaction, namespace, stamp } = this.#command;
-    return this.#attempt(name, () => {
+    return this.#attempt(name, cause, () => {
       const written = this.#written.get(name);
       if (!written) return { change: null, edits: [] };
       const definition = frozenDefinitionOf(this.#definitionOf(name)!, row!.live!);
@@ -175,7 +177,11 @@ export class LinkedChanges {
     return new Resolution(name, { sourceOf: (source) => this.#sourceOf(source, name), limits, budget: this.budget, keepsParts });
   }
 
-  #attempt(name: string, prepare: () => Omit<Attempt, 'failure'>): Attempt & { readonly reservedRows: number } {
+  #attempt(
+    name: string,
+    cause: ChangeCause,
+    prepare: () => Omit<Attempt, 'failure'>,
+  ): Attempt & { readonly reservedRows: number } {
     let reservedRows = 0;
     try {
       const { change, edits } = prepare();
@@ -184,7 +190,7 @@ export class LinkedChanges {
         // A violation keeps these rows. Otherwise apply would reach more dependents than the preview, and lack their value checks.
         reservedRows = this.#command.rowsOf(change);
         this.budget.reserveRows(reservedRows);
-        this.schemas.require(change);
+        if (applies('schema', cause)) this.schemas.require(change);
       }
       return { change, failure: null, edits, reservedRows };
     } catch (error) {

@@ -1,5 +1,7 @@
 import type { EnvironmentDraft, NetChange } from '@env-cli/keyspace';
 
+import type { WriteCause } from '../changes/change-cause.ts';
+import { refuses, ruleOfFailure } from '../changes/change-rules.ts';
 import type { WriteBody } from '../commands/command.ts';
 import type { WorkMeter } from '../limits/work-meter.ts';
 import type { Refusal } from '../results/command-refusal.ts';
@@ -47,12 +49,12 @@ export class Propagation {
   }
 
   /** Resolves the environments of a write, and then as many of their dependents as fit. */
-  prepareWrite({ operations, options }: WriteBody, work: WorkMeter): Refusal | null {
+  prepareWrite({ operations, options }: WriteBody, cause: WriteCause, work: WorkMeter): Refusal | null {
     // A revocation must always succeed, also on a frozen source, and whatever it does to the dependents.
     const resolved = new Set(operations.filter(({ kind }) => kind !== 'link-grants').map(({ environment }) => environment));
-    const freezes = options?.freezes === true || resolved.size === 0;
+    const dependentCause = options?.freezes === true || resolved.size === 0 ? 'propagation' : 'dependent';
     for (const draft of this.#drafts) {
-      const attempt = this.#linked.named(draft, resolved.has(draft.name));
+      const attempt = this.#linked.named(draft, cause, resolved.has(draft.name));
       if (this.#linked.budget.isExceeded && this.#drafts.length > 1) return work.refusalOf(work.rowsLeftAlone + 1);
       if (attempt.failure !== null) return this.#linked.schemas.refusal ?? attempt.failure;
       this.#accept(draft.name, attempt);
@@ -70,9 +72,10 @@ export class Propagation {
       const causes: Cause[] = [];
       for (const [environment, dependents] of lists)
         if (dependents.has(name)) causes.push({ environment, revision: stamp.revision });
-      const attempt = this.#linked.dependent(name, causes);
+      const attempt = this.#linked.dependent(name, dependentCause, causes);
       if (budget.isExceeded) break;
-      if (attempt.failure !== null && !freezes && !index.isFrozen(name)) return this.#linked.schemas.refusal ?? attempt.failure;
+      if (attempt.failure !== null && refuses(ruleOfFailure(attempt.failure), dependentCause) && !index.isFrozen(name))
+        return this.#linked.schemas.refusal ?? attempt.failure;
       this.#acceptDependent(name, attempt);
       after = name;
     }
@@ -93,7 +96,8 @@ export class Propagation {
     const names = index.names(list, due.after, dependentsMax + 1);
     let done = 0;
     for (const name of names.slice(0, dependentsMax)) {
-      const attempt = this.#linked.dependent(name, source === null ? [] : [{ environment: source, revision: due.revision }]);
+      const causes = source === null ? [] : [{ environment: source, revision: due.revision }];
+      const attempt = this.#linked.dependent(name, 'propagation', causes);
       // An environment that does not fit into a command alone is frozen.
       if (budget.isExceeded && done > 0) break;
       this.#raisesAlarm ||= attempt.failure !== null && !index.isFrozen(name);

@@ -16,7 +16,7 @@ import type { Command, SetPolicyBody } from '../commands/command.ts';
 import { correctionsLevel } from '../commands/feature-levels.ts';
 import { setPolicy } from '../policies/set-policy.ts';
 import type { CommandResult } from '../results/command-result.ts';
-import type { WriteApplier } from '../writes/write-applier.ts';
+import type { ChangeGate } from '../changes/commit-changes.ts';
 import { keyOrderAt } from './key-order.ts';
 import { resolveAfterMoves } from './placed-links.ts';
 import { PlacedPolicies } from './placed-policies.ts';
@@ -31,14 +31,14 @@ import { takeChanges } from './take-changes.ts';
 export class RegionCommands {
   readonly #transaction: StateTransaction;
   readonly #caches: StateCaches;
-  readonly #writer: WriteApplier;
+  readonly #gate: ChangeGate;
   readonly #mirrors: MirrorState;
   readonly #policies: PlacedPolicies;
 
-  constructor(transaction: StateTransaction, caches: StateCaches, writer: WriteApplier, mirrors: MirrorState) {
+  constructor(transaction: StateTransaction, caches: StateCaches, gate: ChangeGate, mirrors: MirrorState) {
     this.#transaction = transaction;
     this.#caches = caches;
-    this.#writer = writer;
+    this.#gate = gate;
     this.#mirrors = mirrors;
     this.#policies = new PlacedPolicies(transaction, caches);
   }
@@ -90,7 +90,7 @@ export class RegionCommands {
       if (plain !== undefined)
         return { kind: 'refused', refusal: { code: 'secret-not-sealed', environment, variable: plain.name } };
     }
-    const context = { transaction: this.#transaction, writer: this.#writer, isCorrected: this.#isCorrected };
+    const context = { transaction: this.#transaction, gate: this.#gate, isCorrected: this.#isCorrected };
     return this.#store(federation && takeChanges({ ...context, federation }, body));
   }
 
@@ -102,7 +102,7 @@ export class RegionCommands {
       if (plain) return { kind: 'refused', refusal: { code: 'secret-not-sealed', environment, variable: plain.name } };
     }
     const context = this.#sharedContext();
-    return this.#store(context && applySharedStep(context, this.#writer, body));
+    return this.#store(context && applySharedStep(context, this.#gate, body));
   }
 
   #dismiss(command: Command, ids: readonly ConflictId[]): CommandResult {

@@ -3,14 +3,14 @@ import { type Federation, type KnownPlacement, type Origin, originOf, withOrigin
 
 import { LinkIndex } from '../links/link-index.ts';
 import { hasLinks, isMarkedFrozen } from '../links/link-properties.ts';
-import type { WriteApplier } from '../writes/write-applier.ts';
+import type { ChangeGate } from '../changes/commit-changes.ts';
 import { sourcesOfCopy } from './copied-sources.ts';
 import { withLinks } from './placed-links.ts';
 import type { TakenChange } from './region-bodies.ts';
 
 export interface TakeContext {
   readonly transaction: StateTransaction;
-  readonly writer: WriteApplier;
+  readonly gate: ChangeGate;
   readonly federation: Federation;
   /** Whether the cluster has feature level 5. */
   readonly isCorrected: boolean;
@@ -61,8 +61,8 @@ export function netOf(draft: EnvironmentDraft, origin: Origin): NetChange | null
 }
 
 /** Gives one revision to changes of another region, and adds their links to the index. */
-export function commitTaken({ transaction, writer }: TakeContext, changes: readonly NetChange[]): void {
-  writer.commit(changes);
+export function commitTaken({ transaction, gate }: TakeContext, changes: readonly NetChange[]): void {
+  gate.commitUnchecked('copy', changes);
   for (const { namespace, name, before, propertiesAfter } of changes) {
     if (!hasLinks(propertiesAfter) && (before === null || !hasLinks(before.properties))) continue;
     const index = new LinkIndex(transaction, namespace);

@@ -4,6 +4,8 @@ import { hasMovedSince } from '@env-cli/regions';
 import { decodeName } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
+import { isUnderPolicy } from '../changes/change-rules.ts';
+import { type ChangeGate, noOutboxRows } from '../changes/commit-changes.ts';
 import { levelOfInput } from '../commands/feature-levels.ts';
 import type { SingleSet } from '../commands/single-set.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
@@ -15,8 +17,6 @@ import { directLevelMax } from './direct-path-scope.ts';
 import { problemOfInput, variableAfter } from './variable-rules.ts';
 import { isPlainWrite } from '../regions/region-rules.ts';
 
-const noOutboxRows: readonly OutboxChange[] = [];
-
 /**
  * Applies a {@link SingleSet} directly, if it changes an existing environment (docs/decisions/0072-direct-writes.md).
  *
@@ -26,11 +26,13 @@ const noOutboxRows: readonly OutboxChange[] = [];
 export class SingleSetApplier {
   readonly #transaction: StateTransaction;
   readonly #mirrors: MirrorState;
+  readonly #gate: ChangeGate;
   readonly #caches: StateCaches;
 
-  constructor(transaction: StateTransaction, mirrors: MirrorState, caches: StateCaches) {
+  constructor(transaction: StateTransaction, mirrors: MirrorState, gate: ChangeGate, caches: StateCaches) {
     this.#transaction = transaction;
     this.#mirrors = mirrors;
+    this.#gate = gate;
     this.#caches = caches;
   }
 
@@ -51,8 +53,7 @@ export class SingleSetApplier {
         : this.#transaction.sessions.use(session, set.principal, this.#caches.limits, fingerprintOfSingleSet(set, this.#caches));
     if (verdict !== null && (verdict.kind !== 'fresh' || this.#isFromBeforeMove(set))) return null;
     work.spend(rows);
-    const revision = this.#transaction.commitVariable(draft);
-    this.#mirrors.enqueueAll(outboxRows, revision);
+    const revision = this.#gate.commitVariable(draft, outboxRows);
     const result = { kind: 'applied', revision } as const;
     verdict?.record(storedResultOf(result, revision));
     return result;
@@ -72,7 +73,7 @@ export class SingleSetApplier {
     if (set.level > directLevelMax || set.level < levelOfInput(set.input)) return false;
     if (set.authorisationRevision < accessFloor || stateBytes >= limits.quotaBytes || !isValidSingleSet(set, limits))
       return false;
-    if (!policies.isEmpty && policies.covering(set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)).length > 0)
+    if (!policies.isEmpty && isUnderPolicy(policies, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd)))
       return false;
     return federation === null || isPlainWrite(federation, set.namespace, decodeName(set.bytes, set.nameStart, set.nameEnd));
   }

@@ -1,5 +1,4 @@
 import {
-  decodeLabels,
   type EnvironmentDraft,
   type NetChange,
   type PropertySection,
@@ -7,8 +6,10 @@ import {
   type StateTransaction,
   type WriteStamp,
 } from '@env-cli/keyspace';
-import type { OutboxChange, MirrorState } from '@env-cli/mirroring';
 
+import type { WriteCause } from '../changes/change-cause.ts';
+import { applies, isUnderPolicy } from '../changes/change-rules.ts';
+import type { ChangeGate } from '../changes/commit-changes.ts';
 import type { Command, ResolveBody, WriteBody } from '../commands/command.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { hasLinkGrants, hasLinks } from '../links/link-properties.ts';
@@ -27,47 +28,51 @@ import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import { excessOfChange, ownChangeOf } from './own-change.ts';
 import type { WriteSettings } from './write-settings.ts';
 
+/** A write with its author, and what its rules need. */
+export interface Write {
+  readonly cause: WriteCause;
+  readonly author: Pick<Command, 'namespace' | 'principal' | 'reason'>;
+  readonly body: WriteBody;
+  readonly settings: WriteSettings;
+  readonly work: WorkMeter;
+}
+
 /** Applies writes. Each write is applied completely at one revision, or not at all. */
 export class WriteApplier {
   readonly #transaction: StateTransaction;
-  readonly #mirrors: MirrorState;
+  readonly #gate: ChangeGate;
 
-  constructor(transaction: StateTransaction, mirrors: MirrorState) {
+  constructor(transaction: StateTransaction, gate: ChangeGate) {
     this.#transaction = transaction;
-    this.#mirrors = mirrors;
+    this.#gate = gate;
   }
 
-  write(command: Command, body: WriteBody, settings: WriteSettings, work: WorkMeter): CommandResult {
+  write(write: Write): CommandResult {
+    const { author, body, settings, work } = write;
     const drafts: EnvironmentDraft[] = [];
     const earlyRefusal =
-      failedCondition(this.#transaction, command.namespace, body.conditions, work, settings.hashKey) ??
-      this.#applyOperations(drafts, command, body, settings, work);
+      failedCondition(this.#transaction, author.namespace, body.conditions, work, settings.hashKey) ??
+      this.#applyOperations(drafts, write);
     if (earlyRefusal !== null) return { kind: 'refused', refusal: earlyRefusal };
-    for (const draft of drafts)
-      if (needsPropagation(draft, settings)) return this.#writeLinked(drafts, command, body, settings, work);
+    for (const draft of drafts) if (needsPropagation(draft, settings)) return this.#writeLinked(drafts, write);
     const changed: NetChange[] = [];
     for (const draft of drafts) {
       const net = ownChangeOf(draft);
       if (net !== null) changed.push(net);
     }
-    return this.#commitWrite(changed, command, body, settings, work);
+    return this.#commitWrite(changed, write);
   }
 
-  #writeLinked(
-    drafts: readonly EnvironmentDraft[],
-    command: Command,
-    body: WriteBody,
-    settings: WriteSettings,
-    work: WorkMeter,
-  ): CommandResult {
-    const read = (name: string): EnvironmentDraft => this.#transaction.draft(command.namespace, name, this.#stampOf(command));
+  #writeLinked(drafts: readonly EnvironmentDraft[], write: Write): CommandResult {
+    const { cause, author, body, settings, work } = write;
+    const read = (name: string): EnvironmentDraft => this.#transaction.draft(author.namespace, name, this.#stampOf(author));
     const limitRefusal = markOverrides(drafts, body.operations, { read, work });
     if (limitRefusal !== null) return { kind: 'refused', refusal: limitRefusal };
-    const propagation = new Propagation(this.#linkedCommand(command, body.options?.checks ?? [], settings, work), drafts);
-    const refusal = propagation.prepareWrite(body, work) ?? work.refusalOf(propagation.rows);
+    const propagation = new Propagation(this.#linkedCommand(author, body.options?.checks ?? [], settings, work), drafts);
+    const refusal = propagation.prepareWrite(body, cause, work) ?? work.refusalOf(propagation.rows);
     work.spendRest(propagation.rows);
     if (refusal !== null) return { kind: 'refused', refusal };
-    const result = this.#commitWrite(propagation.changes, command, body, settings, work);
+    const result = this.#commitWrite(propagation.changes, write);
     if (result.kind !== 'refused') propagation.store();
     const { dependents } = propagation;
     return result.kind === 'applied' && dependents !== undefined ? { ...result, dependents } : result;
@@ -85,7 +90,7 @@ export class WriteApplier {
     work.spend(work.rowsLeftAlone);
     if (refusal !== null) return { kind: 'refused', refusal };
     const { changes, dependents } = propagation;
-    if (changes.length > 0) this.commit(changes);
+    if (changes.length > 0) this.#gate.commitChecked(changes);
     propagation.store();
     return { kind: 'applied', revision: progress.revision, ...(dependents && { dependents }) };
   }
@@ -103,7 +108,7 @@ export class WriteApplier {
       settings,
       checks,
       rows: work.rowsLeftAlone,
-      rowsOf: (net) => rowsOfBytes(net.contentBytes) + (this.#mirrors.isEmpty ? 0 : this.#outboxRowsOf(net).length),
+      rowsOf: (net) => rowsOfBytes(net.contentBytes) + this.#gate.outboxRowsOf([net]).length,
     };
   }
 
@@ -112,47 +117,28 @@ export class WriteApplier {
     return { revision: (revision + 1) as Revision, timeMs, principal, reason };
   }
 
-  #commitWrite(
-    changed: readonly NetChange[],
-    command: Command,
-    body: WriteBody,
-    settings: WriteSettings,
-    work: WorkMeter,
-  ): CommandResult {
+  #commitWrite(changed: readonly NetChange[], { cause, author, body, settings, work }: Write): CommandResult {
     const { progress } = this.#transaction;
     const { federation, hashKey, featureLevel } = settings;
     const shared = federation && new SharedWrites({ transaction: this.#transaction, federation, hashKey, featureLevel });
-    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
+    const outboxRows = this.#gate.outboxRowsOf(changed);
     const refusal =
-      refusalOfGrowth(body, changed, settings) ??
-      shared?.prepare(command, body, changed) ??
+      (applies('size', cause) ? refusalOfGrowth(body, changed, settings) : null) ??
+      shared?.prepare(author, body, changed) ??
       work.charge(rowsOf(changed) + outboxRows.length + (shared?.rows ?? 0));
     if (refusal !== null) return { kind: 'refused', refusal };
-    if (changed.length > 0) {
-      this.#transaction.commit(changed);
-      this.#mirrors.enqueueAll(outboxRows, progress.revision);
-    }
+    if (changed.length > 0) this.#gate.commitChecked(changed, outboxRows);
     shared?.store();
     return { kind: changed.length > 0 ? 'applied' : 'unchanged', revision: progress.revision };
-  }
-
-  /** Gives the next revision to changes that cannot be refused: those of a propagation, or from another region. */
-  commit(changed: readonly NetChange[]): void {
-    const outboxRows = this.#mirrors.isEmpty ? noOutboxRows : changed.flatMap((net) => this.#outboxRowsOf(net));
-    this.#transaction.commit(changed);
-    this.#mirrors.enqueueAll(outboxRows, this.#transaction.progress.revision);
   }
 
   /** Adds a draft for each environment to `drafts`, in the order of the operations. */
   #applyOperations(
     drafts: EnvironmentDraft[],
-    command: Command,
-    { operations }: WriteBody,
-    { limits, seals }: WriteSettings,
-    work: WorkMeter,
+    { author, body: { operations }, settings: { limits, seals }, work }: Write,
   ): Refusal | null {
     const transaction = this.#transaction;
-    const stamp = this.#stampOf(command);
+    const stamp = this.#stampOf(author);
     // Most writes have one operation, and a map costs more than their other objects.
     const byName = operations.length === 1 ? null : new Map<string, EnvironmentDraft>();
     transaction.beginWrite();
@@ -160,7 +146,7 @@ export class WriteApplier {
       const operation = operations[index]!;
       let draft = byName?.get(operation.environment);
       if (draft === undefined) {
-        draft = transaction.draft(command.namespace, operation.environment, stamp);
+        draft = transaction.draft(author.namespace, operation.environment, stamp);
         const limitRefusal = work.charge(rowsOfBytes(draft.row?.live?.lengthBytes ?? 0));
         if (limitRefusal !== null) return limitRefusal;
         drafts.push(draft);
@@ -171,25 +157,12 @@ export class WriteApplier {
     }
     return null;
   }
-
-  #outboxRowsOf({ kind, namespace, name, before, after }: NetChange): readonly OutboxChange[] {
-    return this.#mirrors.affected(
-      namespace,
-      name,
-      () => before?.labels() ?? null,
-      () => (kind === 'deleted' ? null : decodeLabels(after.labels)),
-    );
-  }
 }
-
-const noOutboxRows: readonly OutboxChange[] = [];
 
 /** Whether a draft has links, can have dependents, or is under a policy. */
 function needsPropagation({ namespace, name, row, properties }: EnvironmentDraft, { policies }: WriteSettings): boolean {
   return (
-    hasLinksOrGrants(properties) ||
-    (row !== null && hasLinksOrGrants(row.properties)) ||
-    (!policies.isEmpty && policies.covering(namespace, name).length > 0)
+    hasLinksOrGrants(properties) || (row !== null && hasLinksOrGrants(row.properties)) || isUnderPolicy(policies, namespace, name)
   );
 }
 

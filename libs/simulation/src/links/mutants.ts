@@ -23,8 +23,8 @@ export const linkMutants: readonly LinkMutant[] = [
   bug(
     'a schema refuses a write that may freeze',
     'Propagation.prepareWrite',
-    '!freezes',
-    "!freezes || attempt.failure.code === 'schema-violation'",
+    'refuses(ruleOfFailure(attempt.failure), dependentCause)',
+    "dependentCause === 'dependent' || attempt.failure.code === 'schema-violation'",
   ),
   bug('the position of a `resolve` is not compared', 'WriteApplier.resolve', 'due.after !== after', 'false'),
   bug('a secret mark does not spread', 'Resolution.#resolved', 'part.secret', 'false'),

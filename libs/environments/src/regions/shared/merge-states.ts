@@ -19,7 +19,7 @@ import {
 } from '@env-cli/regions';
 import { encodeUtf8 } from '@env-cli/support';
 
-import type { WriteApplier } from '../../writes/write-applier.ts';
+import type { ChangeGate } from '../../changes/commit-changes.ts';
 import type { SharedState } from '../region-bodies.ts';
 import { editDraft, netOf } from '../taken-environment.ts';
 import type { Loaded, SharedPlacement } from './shared-placement.ts';
@@ -30,7 +30,7 @@ type Cause = Pick<WriteHead, 'origin' | 'principal' | 'reason'>;
 /** Merges a batch of another region. Returns null, and changes nothing, if the batch is outdated. */
 export function mergeStates(
   shared: SharedPlacement,
-  applier: WriteApplier,
+  gate: ChangeGate,
   { source, writer, afterToken, token, position, swept, reached }: Extract<SharedStep, { kind: 'merge' }>,
   states: readonly SharedState[],
 ): Sharing | null {
@@ -53,7 +53,7 @@ export function mergeStates(
   const added = [...new Set(states.map(({ sequence }) => sequence))].flatMap((sequence) =>
     mergeTogether(
       shared,
-      applier,
+      gate,
       states.filter((state) => state.sequence === sequence),
       fallback,
     ),
@@ -86,12 +86,7 @@ export function mergeStates(
 }
 
 /** Gives one revision to the environments of one write, so that watchers see it as a whole. Returns the new writes. */
-function mergeTogether(
-  shared: SharedPlacement,
-  applier: WriteApplier,
-  states: readonly SharedState[],
-  fallback: Cause,
-): WriteHead[] {
+function mergeTogether(shared: SharedPlacement, gate: ChangeGate, states: readonly SharedState[], fallback: Cause): WriteHead[] {
   const added: WriteHead[] = [];
   const changed: Loaded[] = [];
   const nets: NetChange[] = [];
@@ -106,7 +101,7 @@ function mergeTogether(
     changed.push({ ...before, state });
     for (const write of unseen) added.push(write);
   }
-  if (nets.length > 0) applier.commit(nets);
+  if (nets.length > 0) gate.commitUnchecked('merge', nets);
   shared.store(changed);
   return added;
 }

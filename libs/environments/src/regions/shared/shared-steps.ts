@@ -19,13 +19,13 @@ import {
 } from '@env-cli/regions';
 import { unreachable } from '@env-cli/support';
 
-import type { WriteApplier } from '../../writes/write-applier.ts';
+import type { ChangeGate } from '../../changes/commit-changes.ts';
 import type { MergeSharedBody } from '../region-bodies.ts';
 import { changeTo, mergeStates } from './merge-states.ts';
 import { type Loaded, type SharedContext, SharedPlacement } from './shared-placement.ts';
 
 /** Applies the command `merge-shared`. Returns null, and changes nothing, if it is outdated. */
-export function applySharedStep(context: SharedContext, applier: WriteApplier, body: MergeSharedBody): Federation | null {
+export function applySharedStep(context: SharedContext, gate: ChangeGate, body: MergeSharedBody): Federation | null {
   const { federation, transaction } = context;
   const placed = placedById(federation, body.placement);
   if (placed?.holding.kind !== 'shared' || placed.holding.writer !== body.writer || federation.restoredRevision !== null)
@@ -35,7 +35,7 @@ export function applySharedStep(context: SharedContext, applier: WriteApplier, b
   if (!names.every((name) => name.startsWith(placement.prefix))) return null;
 
   const shared = new SharedPlacement(context, placement, holding);
-  const after = holdingAfter(shared, applier, body);
+  const after = holdingAfter(shared, gate, body);
   if (after === null) return null;
   if (after.kind === 'shared') shared.save();
   else transaction.shared.remove(sharedKeys.progress(placement.id));
@@ -45,12 +45,12 @@ export function applySharedStep(context: SharedContext, applier: WriteApplier, b
   return isSamePhase ? changed : settle(changed, { revision, timeMs });
 }
 
-function holdingAfter(shared: SharedPlacement, applier: WriteApplier, { step, states }: MergeSharedBody): Holding | null {
+function holdingAfter(shared: SharedPlacement, gate: ChangeGate, { step, states }: MergeSharedBody): Holding | null {
   const { holding } = shared;
   if (isMerging(holding) === (step.kind === 'release')) return null;
   switch (step.kind) {
     case 'merge':
-      return mergeStates(shared, applier, step, states);
+      return mergeStates(shared, gate, step, states);
     case 'stop': {
       const revision = holding.sources.find(({ region }) => region === step.source)?.revision ?? 0;
       const others = holding.sources.filter(({ region }) => region !== step.source);
@@ -63,7 +63,7 @@ function holdingAfter(shared: SharedPlacement, applier: WriteApplier, { step, st
       for (const name of step.names) forget(shared, shared.load(name));
       return holding;
     case 'release':
-      for (const name of step.names) release(shared, applier, shared.load(name));
+      for (const name of step.names) release(shared, gate, shared.load(name));
       if (!step.isLast) return holding;
       // Environments without registers can be left. Their deletion lists them as conflicts.
       return holding.phase === 'ending'
@@ -89,7 +89,7 @@ function forget(shared: SharedPlacement, loaded: Loaded): void {
 }
 
 /** The home keeps the environment and its conflicts. Another region deletes it, and keeps as conflicts what the home may lack. */
-function release(shared: SharedPlacement, applier: WriteApplier, loaded: Loaded): void {
+function release(shared: SharedPlacement, gate: ChangeGate, loaded: Loaded): void {
   const { name, row, state } = loaded;
   if (row === null) return;
   const { context, placement, holding, progress } = shared;
@@ -122,7 +122,7 @@ function release(shared: SharedPlacement, applier: WriteApplier, loaded: Loaded)
     principal: `region ${federation.name}`,
     reason: 'this region no longer has a copy',
   });
-  if (net !== null) applier.commit([net]);
+  if (net !== null) gate.commitUnchecked('merge', [net]);
 }
 
 /** One conflict for each writer limits the work, because each has the size of the environment. A deletion would hide the values. */

@@ -51,7 +51,11 @@ export class SharedWrites {
   }
 
   /** Call it before the environments change. It stores nothing. */
-  prepare({ namespace, principal, reason }: Command, { operations }: WriteBody, changes: readonly NetChange[]): Refusal | null {
+  prepare(
+    { namespace, principal, reason }: Pick<Command, 'namespace' | 'principal' | 'reason'>,
+    { operations }: WriteBody,
+    changes: readonly NetChange[],
+  ): Refusal | null {
     const { federation, transaction } = this.#context;
     const revision = transaction.progress.revision + Number(changes.length > 0);
     for (const name of new Set(operations.map(({ environment }) => environment))) {
