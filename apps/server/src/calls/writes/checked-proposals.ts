@@ -17,34 +17,19 @@ import { type Applied, type Member, MemberUnavailable, type Proposal } from '../
 import { resolvedTextOf, type Secrets } from '../secrets/secrets.ts';
 import { matchesPattern } from './patterns.ts';
 
-/** Attempts for a command whose values or schemas change between its preview and its log entry. */
+/** Attempts for a preview whose values or schemas change while its values are checked. */
 export const checkAttemptsMax = 8;
 
 /** Value checks let other calls run after this time. */
 const turnMsMax = 4;
 
-interface CheckServices {
+export interface CheckServices {
   readonly member: Member;
   readonly secrets: Secrets;
 }
 
-export function lacksChecks({ result }: Applied, { body }: Proposal): boolean {
-  return (
-    result.kind === 'refused' && result.refusal.code === 'check-missing' && (body.kind === 'write' || body.kind === 'resolve')
-  );
-}
-
-/** Proposes a command, and again with the value checks that apply asks for. Returns the last attempt. */
-export async function proposeChecked(
-  services: CheckServices,
-  first: Proposal,
-  deadline: number,
-): Promise<Applied & { readonly proposal: Proposal }> {
-  for (let [proposal, attempt] = [first, 1]; ; attempt++) {
-    const applied = await services.member.propose(proposal, deadline);
-    if (attempt === checkAttemptsMax || !lacksChecks(applied, proposal)) return { ...applied, proposal };
-    proposal = await withMissingChecks(services, proposal, applied, deadline);
-  }
+export function takesChecks({ kind }: CommandBody): boolean {
+  return kind === 'write' || kind === 'resolve';
 }
 
 /** Adds the value checks that a command needs in the state that refused it, or in a newer one. */

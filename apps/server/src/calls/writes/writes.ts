@@ -11,13 +11,12 @@ import {
   type SessionUse,
   undeclaredLevel,
   type ValueCheck,
-  wholeEntryRows,
 } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { assert, encodeUtf8 } from '@env-cli/support';
 import type { WriteRequest } from '@env-cli/wire';
 
-import type { Applied, Member, Proposal, ReadNeed } from '../../member/member.ts';
+import type { Member, Proposal, ReadNeed } from '../../member/member.ts';
 import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
 import { Refused } from '../errors/refusal.ts';
@@ -31,12 +30,13 @@ import { demandsOfWrite } from '../rights/environment-demands.ts';
 import { shownRefusal } from '../rights/shown-refusal.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import { withBlindInputs } from './blind-inputs.ts';
-import { lacksChecks, previewOf, withChecks, withMissingChecks } from './checked-proposals.ts';
+import { type CheckServices, previewOf, withChecks } from './checked-proposals.ts';
 import { CurrentVariables } from './current-variables.ts';
 import { keepsValues, KeptInputs } from './kept-inputs.ts';
 import { MarkedInputs } from './marked-inputs.ts';
 import { type ProposalResult, proposalResultOf } from './proposal-result.ts';
 import { checkProposal } from './proposal-rules.ts';
+import { propose } from './proposer.ts';
 import { demandsOfRestores, restores } from './restored-secrets.ts';
 import { skippedChecksOf } from './skipped-checks.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
@@ -55,16 +55,12 @@ export interface WriteCallbacks {
   readonly failed: (at: number, error: unknown) => void;
 }
 
-/** Number of attempts for a write that does not fit into its log entry, or lacks value checks. */
-const attemptsMax = 8;
-/** Later attempts reserve a whole entry. */
-const sharingAttemptsMax = 2;
-
 /** Proposes commands and returns their results. */
 export class Writes {
   readonly #member: Member;
   readonly #secrets: Secrets;
   readonly #access: AccessControl;
+  readonly #services: CheckServices;
   readonly #secretHistory = new SecretHistory();
   #settings: ClusterSettings | undefined;
 
@@ -72,6 +68,7 @@ export class Writes {
     this.#access = access;
     this.#member = member;
     this.#secrets = secrets;
+    this.#services = { member, secrets };
   }
 
   write(context: CallContext, request: WriteRequest): Promise<ProposalResult> {
@@ -162,7 +159,7 @@ export class Writes {
     requireProof(context, this.#access.rules.version);
     const proposal = proposalOf(context, body, metadata, this.#checkedVersion(context, demands));
     checkProposal(proposal, settings.limits);
-    return this.#attempt(context, proposal, demands, 1);
+    return this.#propose(context, proposal, demands);
   }
 
   /** Tries a write on a state. Throws its refusal, unless value checks are missing. The caller must have reserved the encryptions. */
@@ -244,7 +241,7 @@ export class Writes {
       // Check the values before they are hashed and encrypted.
       checkProposal(proposal, settings.limits);
       const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
-      this.#attempt(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands, 1).then(
+      this.#propose(context, sealed === body ? proposal : { ...proposal, body: sealed }, demands).then(
         (done) => callbacks.done(at, done),
         (error: unknown) => callbacks.failed(at, error),
       );
@@ -263,34 +260,27 @@ export class Writes {
     return rights.version;
   }
 
-  #attempt(context: CallContext, proposal: Proposal, demands: Demands, attempt: number): Promise<ProposalResult> {
-    return this.#member.propose(proposal, context.deadline).then((applied) => {
-      context.applied = applied;
-      if (attempt < attemptsMax && isEntryFull(applied)) {
-        // Only apply can count the rows of dependents, so a busy leader would never leave enough of them.
-        const next = attempt < sharingAttemptsMax ? proposal : { ...proposal, rows: wholeEntryRows };
-        return this.#attempt(context, next, demands, attempt + 1);
-      }
-      if (attempt < attemptsMax && lacksChecks(applied, proposal))
-        return withMissingChecks({ member: this.#member, secrets: this.#secrets }, proposal, applied, context.deadline).then(
-          (checked) => this.#attempt(context, checked, demands, attempt + 1),
+  #propose(context: CallContext, proposal: Proposal, demands: Demands): Promise<ProposalResult> {
+    return propose(this.#services, proposal, {
+      deadline: context.deadline,
+      checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex),
+      resultOf: (applied) => {
+        context.applied = applied;
+        return proposalResultOf(applied, proposal.session?.sequence ?? 0, (refusal) =>
+          shownRefusal(refusal, proposal, this.#access.rightsOf(context.identity), this.#access.mirrors),
         );
-      if (wasCheckedTooEarly(applied)) return this.#checkAgain(context, proposal, demands, applied.appliedIndex);
-      return proposalResultOf(applied, proposal.session?.sequence ?? 0, (refusal) =>
-        shownRefusal(refusal, proposal, this.#access.rightsOf(context.identity), this.#access.mirrors),
-      );
+      },
     });
   }
 
-  /** Proposes again by the newest rules, until the deadline. The cluster did not execute the command. */
-  async #checkAgain(context: CallContext, proposal: Proposal, demands: Demands, appliedIndex: number): Promise<ProposalResult> {
+  async #checkAgain(context: CallContext, demands: Demands, appliedIndex: number): Promise<number> {
     await this.#access.refresh('any', appliedIndex);
     // The change can also have blocked the caller.
     const refused = context.refusalOfProof();
     if (refused !== null) throw refused;
     const rights = this.#access.rightsOf(context.identity);
     rights.require(demands);
-    return this.#attempt(context, { ...proposal, authorisationRevision: rights.version }, demands, 1);
+    return rights.version;
   }
 
   #read<T>(context: CallContext, freshness: ReadNeed['freshness'], work: (tables: ReadTables) => T): Promise<T> {
@@ -337,16 +327,6 @@ function proposalOf(context: CallContext, body: CommandBody, metadata: CommandMe
     reason: encodeUtf8(metadata.reason),
     body,
   };
-}
-
-/** Whether the command did not fit into its log entry. It was not executed, and its session has not stored a result. */
-function isEntryFull({ result }: Applied): boolean {
-  return result.kind === 'refused' && result.refusal.code === 'entry-full';
-}
-
-/** Whether a right was removed after the request was checked. */
-function wasCheckedTooEarly({ result }: Applied): boolean {
-  return result.kind === 'refused' && result.refusal.code === 'rights-changed';
 }
 
 const noVariables: KnownVariables = { of: () => null };

@@ -6,7 +6,7 @@ import type { Log } from '../../base/observability/log.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
-import { proposeChecked } from '../../calls/writes/checked-proposals.ts';
+import { propose } from '../../calls/writes/proposer.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
 
 /** Time between two searches for a propagation. A notice from apply would cost time in each write. */
@@ -84,7 +84,10 @@ export class DueWorker {
     const subject = subjectOfList(body.list);
     try {
       const first = internalProposal(body, { principal: 'due worker', namespace: subject.namespace });
-      const { result, appliedIndex, proposal } = await proposeChecked(this.#services, first, performance.now() + commandMsMax);
+      const { result, appliedIndex, proposal } = await propose(this.#services, first, {
+        deadline: performance.now() + commandMsMax,
+        resultOf: (applied, last) => ({ ...applied, proposal: last }),
+      });
       if (result.kind === 'refused' && result.refusal.code !== 'entry-full') throw new Refused(result.refusal);
       this.#checks = (proposal.body as ResolveBody).checks.slice(-carriedChecksMax);
       const { changed = 0, frozen = [] } = (result.kind === 'applied' && result.dependents) || {};

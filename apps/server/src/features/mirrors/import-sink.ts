@@ -22,8 +22,8 @@ import { rpcStatusOf } from '../../calls/errors/status.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
 import { plaintextOf, type Secrets } from '../../calls/secrets/secrets.ts';
-import { proposeChecked } from '../../calls/writes/checked-proposals.ts';
 import { checkProposal } from '../../calls/writes/proposal-rules.ts';
+import { propose } from '../../calls/writes/proposer.ts';
 import { sealedBody } from '../../calls/writes/write-body.ts';
 import type { Member } from '../../member/member.ts';
 import { OwnerRights } from './owner-rights.ts';
@@ -77,10 +77,10 @@ export class MemberImportSink implements ImportSink {
     checkProposal(proposal, made.limits);
     await this.#secrets.ensureSeals(made.inputs.filter(({ hash }) => hash !== null).length);
     const sealed = sealedBody(body, made.namespace, this.#secrets, made.hashKey);
-    const { result } = await proposeChecked(
+    const result = await propose(
       { member: this.#member, secrets: this.#secrets },
       { ...proposal, body: sealed },
-      deadline,
+      { deadline, resultOf: (applied) => applied.result },
     );
     if (result.kind !== 'refused') return { kind: 'written' };
     if (conflicts.has(result.refusal.code)) return { kind: 'conflict' };
