@@ -58,6 +58,7 @@ export {
   ciphersLevel,
   linksLevel,
   regionsLevel,
+  requestsLevel,
   undeclaredLevel,
   writeBufferLevel,
 } from './commands/feature-levels.ts';
@@ -113,11 +114,26 @@ export {
 } from './links/link-properties.ts';
 export { linkLists, nextDue, readDue, readFrozen, readLinkList, readSources, subjectOfList } from './links/link-rows.ts';
 export { filledTemplate, parseTemplate, templateText } from './links/template-syntax.ts';
-export type { Policy, ValueRule, VariableRule } from './policies/policy.ts';
+export type { Policy, SchemaPolicy, ValueRule, VariableRule } from './policies/policy.ts';
 export { refusalOfPolicy } from './policies/policy-rules.ts';
-export { PolicySet } from './policies/policy-set.ts';
+export { isSchemaHead, PolicySet } from './policies/policy-set.ts';
 export { problemOfViolation, type SchemaViolation, violationOfPresence, violationOfValue } from './policies/schema-violation.ts';
 export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from './policies/value-check.ts';
 export { refillReason } from './secrets/history-gaps.ts';
 export { type IsLaterSecret, type LaterSecrets, laterSecretsAt, noLaterSecrets, SecretHistory } from './secrets/later-secrets.ts';
 export { deliveryFactsOf } from './mirrors/delivery-facts.ts';
+export { isListed, type Person, type Protection, strengthOf } from './protections/protection.ts';
+export type { ChangeRequest, NeededRight, Obstacle } from './change-requests/change-request.ts';
+export { readNumber, requestKeys } from './change-requests/request-keys.ts';
+export { requestLimits } from './change-requests/request-limits.ts';
+export { dueRequests, findRequest, findSubmission, requestsAfter, writeOfRequest } from './change-requests/request-rows.ts';
+export {
+  expireMsOf,
+  lackingApprovals,
+  movedTargetOf,
+  obstacleOf,
+  protectionsOfRequest,
+  refusalOfApproval,
+  type RequestState,
+} from './change-requests/request-status.ts';
+export { dueReverts, revertsIn } from './temporary/revert-rows.ts';

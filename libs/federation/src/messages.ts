@@ -1,4 +1,4 @@
-import { defaultLimits, linkLimits, takenKinds } from '@env-cli/environments';
+import { defaultLimits, linkLimits, requestLimits, takenKinds } from '@env-cli/environments';
 import { labelLengthMax, type Template, type VariableDetails, variableTypes } from '@env-cli/keyspace';
 import {
   boundShape,
@@ -101,13 +101,26 @@ const ruleShape = object({
   allowed: list(policyText, linkLimits.allowedValuesMax),
 });
 
-const policyShape = object({
-  kind: oneOf('schema'),
-  name: boundShape,
-  scope: boundShape,
-  partial: list(boundShape, linkLimits.partialScopesMax),
-  closed: flag,
-  variables: list(ruleShape, linkLimits.schemaRulesMax),
+const subjects = list(text(defaultLimits.principalBytesMax), requestLimits.protectionNamesMax);
+
+/** A region below feature level 5 rejects a protection, and then lacks the policies of the placement. */
+const policyShape = shape.variants({
+  schema: {
+    name: boundShape,
+    scope: boundShape,
+    partial: list(boundShape, linkLimits.partialScopesMax),
+    closed: flag,
+    variables: list(ruleShape, linkLimits.schemaRulesMax),
+  },
+  protection: {
+    name: oneOf(''),
+    scope: boundShape,
+    approvals: natural,
+    isSelfApproved: flag,
+    approvers: subjects,
+    authors: subjects,
+    exempt: subjects,
+  },
 });
 
 const changeShape = object({

@@ -15,7 +15,17 @@ export function sizeOfRow(table: TableName, key: Uint8Array, value: Uint8Array):
   return key.length + (table === 'environments' ? contentBytesOf(value) : value.length);
 }
 
-const countedTables = ['environments', 'changes', 'outbox', 'deliveries', 'conflicts', 'shared', 'links', 'policies'] as const;
+const countedTables = [
+  'environments',
+  'changes',
+  'outbox',
+  'deliveries',
+  'conflicts',
+  'shared',
+  'links',
+  'policies',
+  'requests',
+] as const;
 const rowsAtOnce = 256;
 
 /** Computes the size of a state from its rows, for states from a version that did not record it. */

@@ -39,6 +39,7 @@ export class StateTransaction {
   readonly shared: CachedTable;
   readonly links: CachedTable;
   readonly policies: CachedTable;
+  readonly requests: CachedTable;
   /** The clock of the leader for the present entry. Unlike `peopleTimeMs`, it returns from a jump. */
   entryStampMs = 0;
   /** True if the transaction changed the rows `members` or `cluster`. */
@@ -71,6 +72,7 @@ export class StateTransaction {
     this.shared = new CachedTable(this.#hashed, 'shared', progress);
     this.links = new CachedTable(this.#hashed, 'links', progress);
     this.policies = new CachedTable(this.#hashed, 'policies', progress);
+    this.requests = new CachedTable(this.#hashed, 'requests', progress);
     this.sessions = new Sessions(this.#hashed, this.progress, sessionCache);
   }
 
@@ -185,6 +187,7 @@ export class StateTransaction {
     this.shared.flush();
     this.links.flush();
     this.policies.flush();
+    this.requests.flush();
     this.sessions.flush();
   }
 

@@ -15,6 +15,7 @@ export const tableNames = [
   'shared',
   'links',
   'policies',
+  'requests',
 ] as const;
 
 export type TableName = (typeof tableNames)[number];

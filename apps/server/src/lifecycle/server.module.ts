@@ -3,6 +3,7 @@ import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { CallsModule } from '../calls/calls.module.ts';
 import { AccessModule } from '../features/access/access.module.ts';
 import { AuditModule } from '../features/audit/audit.module.ts';
+import { ChangeRequestsModule } from '../features/change-requests/change-requests.module.ts';
 import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
 import { LinksModule } from '../features/links/links.module.ts';
@@ -24,6 +25,7 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
     EnvironmentsModule,
     LinksModule,
     PoliciesModule,
+    ChangeRequestsModule,
     MirrorsModule,
     ClusterModule,
     AccessModule,

@@ -1,5 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { linkLists, type Policy, readLinkList, type VariableRule } from '@env-cli/environments';
+import { linkLists, type SchemaPolicy, readLinkList, type VariableRule } from '@env-cli/environments';
 import {
   type Environment,
   Environments,
@@ -86,11 +86,19 @@ export class LinkedApi {
     return Object.fromEntries((await this.get(name, View.FULL, revision)).variables.map((each) => [each.name, each.value]));
   }
 
-  async schema(rules: Readonly<Record<string, Partial<VariableRule>>>, others: Partial<Policy> = {}): Promise<void> {
+  async schema(rules: Readonly<Record<string, Partial<VariableRule>>>, others: Partial<SchemaPolicy> = {}): Promise<void> {
     const variables = Object.keys(rules)
       .toSorted()
       .map((name) => ({ ...anyValue, required: false, secret: false, local: false, name, ...rules[name] }));
-    const policy: Policy = { kind: 'schema', name: 'rules', scope: 'app/', partial: [], closed: false, variables, ...others };
+    const policy: SchemaPolicy = {
+      kind: 'schema',
+      name: 'rules',
+      scope: 'app/',
+      partial: [],
+      closed: false,
+      variables,
+      ...others,
+    };
     const proposal = internalProposal(
       { kind: 'set-policy', name: policy.name, policy, scopeBefore: null },
       { principal: 'root' },

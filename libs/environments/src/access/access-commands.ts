@@ -15,6 +15,13 @@ export const isCausedByCalls = {
   write: true,
   resolve: false,
   'set-policy': true,
+  'set-protections': true,
+  'submit-request': true,
+  'approve-request': true,
+  'close-request': true,
+  // The leader checks the rights of the author and of the approvers.
+  'run-request': true,
+  revert: false,
   'open-session': true,
   'keep-session': false,
   'close-session': false,

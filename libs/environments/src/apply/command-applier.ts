@@ -3,9 +3,11 @@ import type { StateTransaction } from '@env-cli/keyspace';
 import { anchorAudit } from '../audit/audit-anchors.ts';
 import type { MirrorState } from '@env-cli/mirroring';
 import { hasMovedSince } from '@env-cli/regions';
-import { assert, unreachable } from '@env-cli/support';
+import { unreachable } from '@env-cli/support';
 
 import { type AccessCommands, refusalOfOldCheck } from '../access/access-commands.ts';
+import type { RequestBody } from '../change-requests/request-bodies.ts';
+import { RequestCommands } from '../change-requests/request-commands.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
 import { ClusterCommands } from '../cluster/cluster-commands.ts';
 import type { Command } from '../commands/command.ts';
@@ -22,7 +24,9 @@ import { SessionCommands } from '../sessions/session-commands.ts';
 import type { StateCaches } from './state-caches.ts';
 import { refusalOfCommand } from '../validation/command-rules.ts';
 import { commandRows, type WorkMeter } from '../limits/work-meter.ts';
-import { WriteApplier } from '../writes/write-applier.ts';
+import { TemporaryValues } from '../temporary/temporary-values.ts';
+import { type Write, WriteApplier } from '../writes/write-applier.ts';
+import { writeSettingsOf } from '../writes/write-settings.ts';
 import { fingerprintOf } from '../sessions/write-fingerprint.ts';
 import { RegionCommands } from '../regions/region-commands.ts';
 import { refusalOfHomes } from '../regions/region-rules.ts';
@@ -35,6 +39,7 @@ export class CommandApplier {
   readonly #transaction: StateTransaction;
   readonly #caches: StateCaches;
   readonly #writer: WriteApplier;
+  readonly #temporary: TemporaryValues;
   readonly #mirrorCommands: MirrorCommands;
   readonly #sessionCommands: SessionCommands;
   readonly #clusterCommands: ClusterCommands;
@@ -54,6 +59,7 @@ export class CommandApplier {
     this.#transaction = transaction;
     this.#caches = caches;
     this.#writer = new WriteApplier(transaction, gate);
+    this.#temporary = new TemporaryValues(transaction, this.#writer);
     this.#mirrorCommands = new MirrorCommands(transaction, mirrors);
     this.#sessionCommands = new SessionCommands(transaction, caches);
     this.#clusterCommands = new ClusterCommands(transaction, caches);
@@ -122,19 +128,23 @@ export class CommandApplier {
 
   #execute(command: Command, term: number, work: WorkMeter): CommandResult {
     const { body } = command;
-    const { identity, limits, seals, federation, policies, missingChecks } = this.#caches;
+    const { identity, limits, federation } = this.#caches;
     const elsewhere = federation !== null && body.kind === 'write' ? refusalOfHomes(federation, command.namespace, body) : null;
     if (elsewhere !== null) return refused(elsewhere);
     const full = refusalOfQuota(body, this.#transaction.progress.stateBytes, limits);
     if (full !== null) return refused(full);
-    if (body.kind === 'write' || body.kind === 'resolve') {
-      assert(identity !== null, 'writes are applied after the bootstrap');
-      const { hashKey, featureLevel } = identity;
-      const settings = { limits, seals, hashKey, featureLevel, federation, policies, missingChecks };
-      return body.kind === 'write'
-        ? this.#writer.write({ cause: 'write', author: command, body, settings, work })
-        : this.#writer.resolve(body, settings, work);
-    }
+    if (body.kind === 'write')
+      return this.#write({
+        cause: body.options?.cause ?? 'write',
+        author: command,
+        body,
+        settings: writeSettingsOf(this.#caches),
+        work,
+      });
+    // These commands count their rows themselves.
+    if (body.kind === 'resolve') return this.#writer.resolve(body, writeSettingsOf(this.#caches), work);
+    if (body.kind === 'revert') return this.#temporary.end(command.namespace, body, writeSettingsOf(this.#caches), work);
+    if (body.kind === 'run-request') return this.#applyToRequest(command, body, work);
     work.spend(commandRows({ body, session: null }, 0));
     switch (body.kind) {
       case 'open-session':
@@ -167,6 +177,12 @@ export class CommandApplier {
         return this.#keyringCommands.apply(body);
       case 'set-policy':
         return this.#regionCommands.setPolicy(command, body);
+      case 'set-protections':
+        return this.#regionCommands.setProtections(command, body);
+      case 'submit-request':
+      case 'approve-request':
+      case 'close-request':
+        return this.#applyToRequest(command, body, work);
       case 'reseal':
         return reseal(this.#transaction, command.namespace, body);
       case 'add-member':
@@ -202,6 +218,15 @@ export class CommandApplier {
       default:
         return unreachable(body);
     }
+  }
+
+  #write(write: Write): CommandResult {
+    const temporaryMs = write.body.options?.temporaryMs;
+    return temporaryMs === undefined ? this.#writer.write(write) : this.#temporary.start(write, temporaryMs);
+  }
+
+  #applyToRequest(command: Command, body: RequestBody, work: WorkMeter): CommandResult {
+    return new RequestCommands(this.#transaction, this.#caches, (write) => this.#write(write)).apply(command, body, work);
   }
 }
 

@@ -2,19 +2,24 @@ import type { LinkFailure } from '../links/link-failure.ts';
 import type { PolicySet } from '../policies/policy-set.ts';
 import type { ChangeCause } from './change-cause.ts';
 
-export type ChangeRule = 'size' | 'links' | 'schema';
+export type ChangeRule = 'size' | 'links' | 'schema' | 'protection';
 
 /** What happens to a change that breaks a rule. A frozen environment keeps its values, and the rest of the command succeeds. */
 type Treatment = 'refuse' | 'freeze' | 'exempt';
 
 /** The rules for all changes of environments. A new rule or cause does not compile until it has all treatments. */
 const treatments = {
-  write: { size: 'refuse', links: 'refuse', schema: 'refuse' },
-  dependent: { size: 'refuse', links: 'refuse', schema: 'refuse' },
-  propagation: { size: 'freeze', links: 'freeze', schema: 'freeze' },
+  write: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'refuse' },
+  import: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'refuse' },
+  emergency: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'exempt' },
+  request: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'exempt' },
+  revert: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'exempt' },
+  // The rule for links lets a protected environment have only sources that need as many approvals.
+  dependent: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'exempt' },
+  propagation: { size: 'freeze', links: 'freeze', schema: 'freeze', protection: 'exempt' },
   // The region that accepted the write has applied its rules. A refusal would block all later changes from that region.
-  copy: { size: 'exempt', links: 'exempt', schema: 'exempt' },
-  merge: { size: 'exempt', links: 'exempt', schema: 'exempt' },
+  copy: { size: 'exempt', links: 'exempt', schema: 'exempt', protection: 'exempt' },
+  merge: { size: 'exempt', links: 'exempt', schema: 'exempt', protection: 'exempt' },
 } as const satisfies Readonly<Record<ChangeCause, Readonly<Record<ChangeRule, Treatment>>>>;
 
 /** The causes that are exempt from all rules. */

@@ -1,11 +1,12 @@
 import { decodeLabels, type NetChange, type Revision, type StateTransaction, type VariableDraft } from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
+import { cancelReverts } from '../temporary/cancel-reverts.ts';
 import type { UncheckedCause } from './change-rules.ts';
 
 export const noOutboxRows: readonly OutboxChange[] = [];
 
-/** The only place that gives a revision to changes of environments. It also fills the outbox. */
+/** The only place that gives a revision to changes of environments. It also fills the outbox, and cancels outdated reverts. */
 export class ChangeGate {
   readonly #transaction: StateTransaction;
   readonly #mirrors: MirrorState;
@@ -29,6 +30,7 @@ export class ChangeGate {
 
   /** Commits changes that have passed the rules of their cause. */
   commitChecked(changed: readonly NetChange[], outboxRows = this.outboxRowsOf(changed)): void {
+    cancelReverts(this.#transaction.requests, changed);
     this.#transaction.commit(changed);
     this.#mirrors.enqueueAll(outboxRows, this.#transaction.progress.revision);
   }
@@ -38,7 +40,7 @@ export class ChangeGate {
     this.commitChecked(changed);
   }
 
-  /** Commits a write of the direct path. */
+  /** Commits a write of the direct path, which takes no variable with an expiry. */
   commitVariable(draft: VariableDraft, outboxRows: readonly OutboxChange[]): Revision {
     const revision = this.#transaction.commitVariable(draft);
     this.#mirrors.enqueueAll(outboxRows, revision);

@@ -19,6 +19,7 @@ import { mirrorRowAfterRestore } from '@env-cli/mirroring';
 import { ByteWriter } from '@env-cli/support';
 
 import { isAuditAnchorKey } from '../audit/audit-anchors.ts';
+import { isChangeRequestKey } from '../change-requests/request-keys.ts';
 
 /**
  * A restore adds this to the revision. The cluster cannot have created that many revisions after the backup, so no lost revision
@@ -37,6 +38,7 @@ const droppedMeta: ReadonlySet<string> = new Set(
  * - Environments and their history do not change.
  * - Sessions are deleted, because their clients may have received results that the backup does not contain. The cluster refuses
  *   these sessions, and the clients open new ones.
+ * - Change requests are deleted. Temporary values still end.
  * - Mirrors deliver all environments again.
  * - The access rules stay, or a single administrator replaces them. The owners of mirrors always stay.
  * - Audit anchors are deleted, because the audit logs of the new members start at record 1.
@@ -69,7 +71,8 @@ export class RestoredState {
     // Without its rights, the owner of a mirror cannot send secrets to a target.
     const isRule = table === 'access' && !isMirrorOwnerKey(binaryString(key));
     const isAnchor = table === 'access' && isAuditAnchorKey(binaryString(key));
-    const isDropped = table === 'sessions' || isAnchor || (isRule && this.#admin !== null);
+    const isRequest = table === 'requests' && isChangeRequestKey(key);
+    const isDropped = table === 'sessions' || isRequest || isAnchor || (isRule && this.#admin !== null);
     const after = isDropped ? null : table === 'mirrors' ? mirrorRowAfterRestore(key, value) : value;
     if (after !== null) this.#stateBytes += sizeOfRow(table, key, after);
     if (after === value) return value;

@@ -13,15 +13,17 @@ import {
 import { readCustodyChange, readDefinition, writeCustodyChange, writeDefinition } from '@env-cli/mirroring';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
-import { readPolicy, writePolicy } from '../policies/policy.ts';
+import { readRequestBody, writeRequestBody } from '../change-requests/request-bodies.ts';
+import { readSchema, writePolicy } from '../policies/policy.ts';
 import { readChecks, writeChecks } from '../policies/value-check.ts';
-import type { CommandBody, DeliveryReport, ResealBody, ResealedValue, WriteBody } from './command.ts';
-import { readCondition, writeCondition } from './condition-codec.ts';
+import { readProtection, writeProtection } from '../protections/protection.ts';
+import type { CommandBody, DeliveryReport, ResealBody, ResealedValue } from './command.ts';
 import { alarmOfCode, codeOfAlarm } from '../integrity/integrity-row.ts';
 import { readHolders, writeHolders } from '../secrets/key-holders.ts';
 import { readWrappedKey, type WrappedKey, writeWrappedKey } from '../secrets/keyring-row.ts';
 import { readLimits, writeLimits } from '../limits/limits-codec.ts';
-import { readOperation, readValue, writeOperation, writeValue } from './operation-codec.ts';
+import { readStrings, readValue, writeStrings, writeValue } from './operation-codec.ts';
+import { readWrite, writeWrite } from './write-codec.ts';
 import { readRegionBody, writeRegionBody } from '../regions/region-codec.ts';
 
 /** Kinds in the order of their codes, from 1. Append new kinds, and add them to a feature level in `feature-levels.ts`. */
@@ -71,6 +73,12 @@ export const bodyKinds = [
   'set-policy',
   'take-policies',
   'change-custody',
+  'set-protections',
+  'submit-request',
+  'approve-request',
+  'close-request',
+  'run-request',
+  'revert',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -81,12 +89,19 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
   writer.u8(bodyKinds.indexOf(body.kind) + 1);
   switch (body.kind) {
     case 'write':
-      writer.varint(body.conditions.length);
-      for (const condition of body.conditions) writeCondition(writer, condition);
-      writer.varint(body.operations.length);
-      for (const operation of body.operations) writeOperation(writer, operation);
-      if (body.options !== undefined)
-        writeChecks(writer.u8(Number(body.options.isAtomic)).u8(Number(body.options.freezes)), body.options.checks);
+      writeWrite(writer, body);
+      return;
+    case 'set-protections':
+      writeStrings(body.put.reduce(writeProtection, writer.varint(body.put.length)), body.remove);
+      return;
+    case 'submit-request':
+    case 'approve-request':
+    case 'close-request':
+    case 'run-request':
+      writeRequestBody(writer, body);
+      return;
+    case 'revert':
+      writeChecks(writer.text(body.environment), body.checks);
       return;
     case 'resolve':
       writeChecks(writer.text(body.list).text(body.after), body.checks);
@@ -249,13 +264,22 @@ export function readBody(reader: ByteReader): CommandBody {
   switch (kind) {
     case 'write':
       return readWrite(reader);
+    case 'set-protections':
+      return { kind, put: reader.list(readProtection), remove: readStrings(reader) };
+    case 'submit-request':
+    case 'approve-request':
+    case 'close-request':
+    case 'run-request':
+      return readRequestBody(reader, kind);
+    case 'revert':
+      return { kind, environment: reader.text(), checks: readChecks(reader) };
     case 'resolve':
       return { kind, list: reader.text(), after: reader.text(), checks: readChecks(reader) };
     case 'set-policy':
       return {
         kind,
         name: reader.text(),
-        policy: reader.u8() === 0 ? null : readPolicy(reader),
+        policy: reader.u8() === 0 ? null : readSchema(reader),
         scopeBefore: reader.u8() === 0 ? null : reader.text(),
       };
     case 'open-session':
@@ -378,12 +402,6 @@ function onlyMember(members: readonly MemberIdentity[]): MemberIdentity {
   const [member] = members;
   if (member === undefined || members.length > 1) throw new MalformedBytes('a command that does not add exactly one member');
   return member;
-}
-
-function readWrite(reader: ByteReader): WriteBody {
-  const body = { kind: 'write', conditions: reader.list(readCondition), operations: reader.list(readOperation) } as const;
-  if (reader.remaining === 0) return body;
-  return { ...body, options: { isAtomic: reader.u8() === 1, freezes: reader.u8() === 1, checks: readChecks(reader) } };
 }
 
 function writeReport(writer: ByteWriter, report: DeliveryReport): void {

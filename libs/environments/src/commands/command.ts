@@ -2,9 +2,11 @@ import type { AccessEdit } from '@env-cli/access';
 import type { MemberIdentity, Revision, VariableValue } from '@env-cli/keyspace';
 import type { CustodyChange, MirrorDefinition } from '@env-cli/mirroring';
 
+import type { RequestBody } from '../change-requests/request-bodies.ts';
 import type { AlarmKind } from '../integrity/integrity-row.ts';
-import type { Policy } from '../policies/policy.ts';
+import type { SchemaPolicy } from '../policies/policy.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
+import type { Protection } from '../protections/protection.ts';
 import type { WrappedKey } from '../secrets/keyring-row.ts';
 import type { KeyHolder } from '../secrets/key-holders.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
@@ -70,6 +72,10 @@ export interface WriteOptions {
   /** Freezes dependents that cannot be resolved, and does not refuse the write. */
   readonly freezes: boolean;
   readonly checks: readonly ValueCheck[];
+  /** Defaults to `write`. Feature level 5. */
+  readonly cause?: 'import' | 'emergency';
+  /** The values end this long after the write. Feature level 5. */
+  readonly temporaryMs?: number;
 }
 
 /** Resolves the next environments of a propagation. Changes nothing unless `after` is its position. Feature level 4. */
@@ -86,9 +92,24 @@ export interface SetPolicyBody {
   readonly kind: 'set-policy';
   readonly name: string;
   /** Null deletes the policy. */
-  readonly policy: Policy | null;
+  readonly policy: SchemaPolicy | null;
   /** The present scope, for which the proposer has checked the rights. Null if the policy did not exist. */
   readonly scopeBefore: string | null;
+}
+
+/** Feature level 5. */
+export interface SetProtectionsBody {
+  readonly kind: 'set-protections';
+  readonly put: readonly Protection[];
+  /** Scopes. */
+  readonly remove: readonly string[];
+}
+
+/** Ends the temporary values of an environment that are due. Feature level 5. */
+export interface RevertBody {
+  readonly kind: 'revert';
+  readonly environment: string;
+  readonly checks: readonly ValueCheck[];
 }
 
 /** Result of one delivery to the target of a mirror. Apply ignores it if `term` is not the term of its log entry. */
@@ -212,6 +233,9 @@ export type CommandBody =
     }
   | ResolveBody
   | SetPolicyBody
+  | SetProtectionsBody
+  | RequestBody
+  | RevertBody
   | ResealBody
   | RegionBody
   /** A scan of all environments found no secret under a data key older than `id`. */

@@ -19,7 +19,7 @@ const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
   4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy', 'take-policies'],
-  5: ['change-custody'],
+  5: ['change-custody', 'set-protections', 'submit-request', 'approve-request', 'close-request', 'run-request', 'revert'],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
@@ -68,6 +68,9 @@ export const compressedCopyLevel = 4;
 /** From this level on, commands have the corrected results of version 0.5.0, which docs/upgrading.md lists. */
 export const correctionsLevel = 5;
 
+/** From this level on, a cluster can have protections, change requests and temporary values. */
+export const requestsLevel = 5;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -80,6 +83,8 @@ export function commandLevel(body: CommandBody): number {
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
   if ((body.kind === 'raise-alarm' || body.kind === 'clear-alarm') && alarmsOfLevel3.has(body.alarm)) return 3;
   if ('alarm' in body && body.alarm === 'frozen') return linksLevel;
+  if ('alarm' in body && (body.alarm === 'emergency-write' || body.alarm === 'protection-changed')) return requestsLevel;
+  if (body.kind === 'take-policies' && body.policies.some(({ kind }) => kind === 'protection')) return requestsLevel;
   if (body.kind === 'take-changes' && body.changes.some(({ links }) => links?.frozen)) return correctionsLevel;
   return levelOfKind.get(body.kind) ?? 1;
 }
@@ -101,7 +106,7 @@ function levelOfMirror({ provider, options, regions }: MirrorDefinition): number
 }
 
 function levelOfWrite({ conditions, operations, options }: WriteBody): number {
-  if (options !== undefined) return linksLevel;
+  if (options !== undefined) return options.cause === undefined && options.temporaryMs === undefined ? linksLevel : requestsLevel;
   let level = conditions.some(comparesText) ? undeclaredLevel : 1;
   for (const operation of operations) {
     if (operation.kind === 'set-parents' || operation.kind === 'link-grants' || 'isDefinition' in operation) return linksLevel;

@@ -1,9 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { env } from 'node:process';
 import { describe, expect, test } from '@jest/globals';
-import { PropertySection, type Revision } from '@env-cli/keyspace';
+import { binaryString, PropertySection, type Revision } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
+import { findRequest } from '../change-requests/request-rows.ts';
+import type { CommandBody, WriteOptions } from './command.ts';
 import { decodeCommand, encodeCommand } from './command-codec.ts';
 import { decodeEntryData, encodeEntryData } from './entry-data.ts';
 import { decodeIntegrity, encodeIntegrity, type Integrity } from '../integrity/integrity-row.ts';
@@ -14,7 +16,7 @@ import { encodeLimitsRow, limitsOf } from '../limits/limits-codec.ts';
 import { withFrozenMark } from '../links/link-properties.ts';
 import { decodeResult, encodeResult } from '../results/result-codec.ts';
 import type { CommandResult } from '../results/command-result.ts';
-import { commandOf } from '../testing/commands.ts';
+import { commandOf, input, setOf, writeOf } from '../testing/commands.ts';
 import { formatGolden, parseGolden } from '../testing/golden.ts';
 import { sampleBodies, sampleLimits } from '../testing/sample-bodies.ts';
 import { TestMember } from '../testing/test-member.ts';
@@ -79,6 +81,40 @@ function authorRowAt(featureLevel: number): Uint8Array {
   return member.tables.get('policies', encodeUtf8('h\0default\0shop\0shop/'))!;
 }
 
+/** A protection, an applied request with a temporary value, an open request, a closed one and a failed one. */
+function rowsOfRequests(): Record<string, Uint8Array> {
+  const member = TestMember.bootstrapped();
+  const submit = (number: number, name: string, options?: WriteOptions): CommandBody => ({
+    kind: 'submit-request',
+    submission: fill(16, number),
+    groups: ['corp/dev'],
+    rights: [{ verb: 'write', environment: 'a' }],
+    runMs: 0,
+    write: { kind: 'write', conditions: [], operations: [setOf('a', input(name, 'new'))], ...(options && { options }) },
+  });
+  const lists = { approvers: [], authors: [], exempt: [] };
+  const run = (number: number, denied: string[]): void => {
+    member.apply({ kind: 'approve-request', number, nonce: findRequest(member.tables, number)!.nonce, groups: [] });
+    member.apply({ kind: 'run-request', number, denied, checks: [] });
+  };
+  member.apply({ kind: 'raise-level', featureLevel: 5 });
+  member.apply(writeOf([setOf('a', input('A', 'old'))]));
+  member.apply({
+    kind: 'set-protections',
+    put: [{ kind: 'protection', name: '', scope: 'a', approvals: 1, isSelfApproved: true, ...lists }],
+    remove: [],
+  });
+  member.apply(submit(1, 'A', { isAtomic: false, freezes: false, checks: [], temporaryMs: 60_000 }));
+  for (const number of [2, 3, 4]) member.apply(submit(number, 'B'));
+  member.apply({ kind: 'close-request', number: 3 }, { reason: encodeUtf8('no') });
+  run(1, []);
+  run(4, ['alice']);
+  const rows = (['policies', 'requests'] as const).flatMap((table) => member.tables.range(table, { limit: 99 }));
+  return Object.fromEntries(
+    rows.map(({ key, value }) => [`row ${binaryString(key).replaceAll('\0', '|')} (request-keys.ts)`, value]),
+  );
+}
+
 const samples: Record<string, Uint8Array> = {};
 for (const [name, command] of Object.entries(commands)) samples[`command 1, ${name} (command-codec.ts)`] = encodeCommand(command);
 samples['entry data 1 (entry-data.ts)'] = encodeEntryData(entryData);
@@ -89,6 +125,7 @@ samples['integrity row (integrity-row.ts)'] = encodeIntegrity(integrity);
 for (const [name, result] of Object.entries(results)) samples[`result, ${name} (result-codec.ts)`] = encodeResult(result);
 for (const level of [4, 5]) samples[`author of a schema, level ${level} (set-policy.ts)`] = authorRowAt(level);
 samples['property frozen (link-properties.ts)'] = withFrozenMark(PropertySection.none, true).get('frozen')!;
+Object.assign(samples, rowsOfRequests());
 
 const file = new URL('./golden/commands-1.hex', import.meta.url);
 if (env['GOLDEN'] === 'write') writeFileSync(file, formatGolden(samples));

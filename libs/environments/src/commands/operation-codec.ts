@@ -139,7 +139,7 @@ function writeVariables(writer: ByteWriter, variables: readonly VariableInput[])
 }
 
 /** Name, flags, [type], [hash], [comment], [facts: types u8, revision], [value], [details: flags, [references], [expiry]]. */
-function writeVariableInput(
+export function writeVariableInput(
   writer: ByteWriter,
   { name, value, secret, hash, type, comment, facts, references, expireMs }: VariableInput,
 ): void {

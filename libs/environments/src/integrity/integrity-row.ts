@@ -16,6 +16,10 @@ export const alarmKinds = [
   'audit-deleted-early',
   /** The leader has frozen a dependent. This alarm belongs to no member, and ends when no environment is frozen. Feature level 4. */
   'frozen',
+  /** An administrator wrote to a protected environment without a request. This alarm belongs to no member. Feature level 5. */
+  'emergency-write',
+  /** An administrator changed or removed a protection. This alarm belongs to no member. Feature level 5. */
+  'protection-changed',
 ] as const;
 
 export type AlarmKind = (typeof alarmKinds)[number];

@@ -175,3 +175,12 @@ function majorityOf({ reports }: HashMark, members: number): Uint8Array | null {
 function allEqual({ reports }: HashMark): boolean {
   return reports.every(({ hashes }) => equalBytes(hashes, reports[0]!.hashes));
 }
+
+/** Raises an alarm that belongs to no member. If it is active already, it gets the present time, so that observers notice each cause. */
+export function raiseAlarm(transaction: StateTransaction, kind: AlarmKind): void {
+  const { tables, progress } = transaction;
+  const integrity = readIntegrity(tables);
+  const alarm = { kind, member: 0, index: progress.appliedIndex + 1, raisedAtMs: progress.peopleTimeMs };
+  const alarms = [...integrity.alarms.filter((each) => each.kind !== kind), alarm];
+  transaction.putMeta('integrity', encodeIntegrity({ ...integrity, alarms }));
+}

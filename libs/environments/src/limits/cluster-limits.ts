@@ -1,3 +1,4 @@
+import type { requestLimits } from '../change-requests/request-limits.ts';
 import type { linkLimits } from '../links/link-limits.ts';
 
 /**
@@ -123,4 +124,5 @@ export type LimitName =
   | keyof Limits
   | keyof typeof entryLimits
   | keyof typeof linkLimits
+  | keyof typeof requestLimits
   | `shared${'Variables' | 'Bytes' | 'BytesWithConflicts' | 'Registers'}Max`;

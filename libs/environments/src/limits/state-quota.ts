@@ -25,10 +25,11 @@ function grows(body: CommandBody): boolean {
       each.kind === 'link-grants' ? each.give.length > 0 : each.kind !== 'delete' && each.kind !== 'unset',
     );
   if (body.kind === 'set-policy') return body.policy !== null;
+  if (body.kind === 'set-protections') return body.put.length > 0;
   if (body.kind === 'take-changes') return body.changes.some(({ kind }) => kind !== 'deleted');
   if (body.kind === 'merge-shared')
     return body.states.some(({ state }) => state.writes.some(({ registers }) => [...registers.values()].some(Boolean)));
-  return body.kind === 'create-mirror' || body.kind === 'resolve';
+  return body.kind === 'create-mirror' || body.kind === 'resolve' || body.kind === 'submit-request';
 }
 
 /**

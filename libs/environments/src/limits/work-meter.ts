@@ -13,6 +13,18 @@ const resealedRows = 2 * (1 + (2 * 1024 * 1024) / bytesPerRow);
 /** The most rows of one command. */
 export const wholeEntryRows = entryLimits.commandRowsMax - 1;
 
+/** Only apply can count the rows of these commands. */
+const kindsOfWholeEntries: ReadonlySet<Command['body']['kind']> = new Set([
+  'resolve',
+  'take-policies',
+  'set-protections',
+  'submit-request',
+  'approve-request',
+  'close-request',
+  'run-request',
+  'revert',
+]);
+
 /** Rows for reading the scopes of all policies. */
 const policyRows = 100;
 
@@ -80,7 +92,7 @@ export function commandRows({ body, session }: Pick<Command, 'body' | 'session'>
     const restores = operations.filter(({ kind }) => kind === 'restore').length;
     return sessionRows + body.conditions.length + restores * entryLimits.restoreRows + environments * (2 + mirrors);
   }
-  if (body.kind === 'resolve' || body.kind === 'take-policies') return wholeEntryRows;
+  if (kindsOfWholeEntries.has(body.kind)) return wholeEntryRows;
   if (body.kind === 'set-policy') return sessionRows + policyRows;
   // Each environment is read and written, with up to `environmentBytesMax` each.
   if (body.kind === 'reseal') return sessionRows + environmentsOf(body.values) * resealedRows;

@@ -3,7 +3,7 @@ import type { LimitName } from '../limits/cluster-limits.ts';
 /**
  * | code | `source` | `detail` |
  * |---|---|---|
- * | `link-not-granted`, `link-crosses-placement`, `source-in-use` | the source | the variable to take, or empty for a parent |
+ * | `link-not-granted`, `link-crosses-placement`, `source-in-use`, `source-unprotected` | the source | the variable to take, or empty for a parent |
  * | `reference-missing` | the environment that lacks the variable | the missing variable |
  * | `link-cycle` | the environment that is reached again | its variable, or empty for a parent |
  * | `link-limit` | empty | the name of the limit, a space, and its value |
@@ -13,6 +13,7 @@ export type LinkFailureCode =
   | 'link-not-granted'
   | 'link-crosses-placement'
   | 'source-in-use'
+  | 'source-unprotected'
   | 'reference-missing'
   | 'link-cycle'
   | 'link-limit'

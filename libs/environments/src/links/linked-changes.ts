@@ -16,6 +16,7 @@ import { correctionsLevel } from '../commands/feature-levels.ts';
 import { rowsOfBytes } from '../limits/work-meter.ts';
 import { SchemaCheck } from '../policies/schema-check.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
+import { strengthOf } from '../protections/protection.ts';
 import { sourcesOfCopy } from '../regions/copied-sources.ts';
 import { excessOfChange, ownChangeOf } from '../writes/own-change.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
@@ -223,9 +224,11 @@ export class LinkedChanges {
   }
 
   #sourceOf(source: string, dependent: string): Definition | LinkFailureCode {
-    const { namespace, settings } = this.#command;
+    const { namespace, settings, transaction } = this.#command;
     const placementOf = (name: string): number | undefined => placedAt(settings.federation!, namespace, name)?.placement.id;
     if (settings.federation !== null && placementOf(source) !== placementOf(dependent)) return 'link-crosses-placement';
+    const strength = (name: string): number => strengthOf(settings.policies.protectionsOf(transaction.tables, namespace, name));
+    if (!settings.policies.isEmpty && strength(source) < strength(dependent)) return 'source-unprotected';
     // A missing environment looks like a missing grant, because the caller may have no right to list it.
     return this.#definitionOf(source) ?? (this.#written.has(source) ? 'source-in-use' : 'link-not-granted');
   }

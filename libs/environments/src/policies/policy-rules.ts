@@ -5,11 +5,11 @@ import type { Refusal } from '../results/command-refusal.ts';
 import { validateMirrorName, validatePrefix, validateVariableName } from '../validation/name-rules.ts';
 import { problemOfType } from '../validation/variable-type-rules.ts';
 import { aboveLinkLimit, firstViolation, refusalAt, type Violation, violation } from '../validation/violation.ts';
-import { type Policy, type VariableRule, writePolicy } from './policy.ts';
+import { type SchemaPolicy, type VariableRule, writePolicy } from './policy.ts';
 import { magnitudeOf } from './value-check.ts';
 
 /** Checks a policy without the state. The proposer checks its patterns, because apply does not compile them. */
-export function refusalOfPolicy(policy: Policy, limits: Limits): Refusal | null {
+export function refusalOfPolicy(policy: SchemaPolicy, limits: Limits): Refusal | null {
   const { name, scope, partial, variables } = policy;
   const isSorted = variables.every((rule, index) => index === 0 || variables[index - 1]!.name < rule.name);
   return (

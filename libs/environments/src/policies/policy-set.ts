@@ -3,12 +3,18 @@ import { regionLimits, type Scope } from '@env-cli/regions';
 import { ByteReader } from '@env-cli/support';
 
 import { linkLimits } from '../links/link-limits.ts';
-import { type Policy, readPolicy } from './policy.ts';
+import type { Protection } from '../protections/protection.ts';
+import { type Policy, readPolicy, type SchemaPolicy } from './policy.ts';
 
 export interface PolicyHead {
   readonly namespace: string;
+  /** Empty for a protection. */
   readonly name: string;
   readonly scope: string;
+}
+
+export function isSchemaHead({ name }: PolicyHead): boolean {
+  return name !== '';
 }
 
 /** The table `policies` has two rows for each policy: its scope, and the policy itself. All scopes can therefore be read at once. */
@@ -69,6 +75,18 @@ export class PolicySet {
       if (end === name.length) break;
     }
     return heads;
+  }
+
+  /** The protections that apply to an environment, or to all names of a folder. */
+  protectionsOf(tables: ReadTables, namespace: string, name: string): Protection[] {
+    return this.covering(namespace, name).flatMap((head) =>
+      isSchemaHead(head) ? [] : (this.policy(tables, head) as Protection),
+    );
+  }
+
+  /** The head must be that of a schema. */
+  schema(tables: ReadTables, head: PolicyHead): SchemaPolicy {
+    return this.policy(tables, head) as SchemaPolicy;
   }
 
   policy(tables: ReadTables, head: PolicyHead): Policy {

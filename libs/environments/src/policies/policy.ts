@@ -2,6 +2,7 @@ import { type VariableType, variableTypes } from '@env-cli/keyspace';
 import { type ByteReader, type ByteWriter, MalformedBytes } from '@env-cli/support';
 
 import { readStrings, writeStrings } from '../commands/operation-codec.ts';
+import { type Protection, readProtection, writeProtection } from '../protections/protection.ts';
 
 /** The constraints on a value. An empty string or list means no constraint. */
 export interface ValueRule {
@@ -25,7 +26,10 @@ export interface VariableRule extends ValueRule {
 }
 
 /** Rules for the environments of a scope. */
-export interface Policy {
+export type Policy = SchemaPolicy | Protection;
+
+/** Rules for the variables of the environments of a scope. */
+export interface SchemaPolicy {
   readonly kind: 'schema';
   readonly name: string;
   /** See `isInScope`. */
@@ -38,8 +42,11 @@ export interface Policy {
 }
 
 const schemaCode = 1;
+const protectionCode = 2;
 
-export function writePolicy(writer: ByteWriter, { name, scope, partial, closed, variables }: Policy): ByteWriter {
+export function writePolicy(writer: ByteWriter, policy: Policy): ByteWriter {
+  if (policy.kind === 'protection') return writeProtection(writer.u8(protectionCode), policy);
+  const { name, scope, partial, closed, variables } = policy;
   writeStrings(writer.u8(schemaCode).text(name).text(scope), partial);
   writer.u8(Number(closed)).varint(variables.length);
   for (const rule of variables) {
@@ -55,7 +62,9 @@ export function writeValueRule(writer: ByteWriter, { type, min, max, allowed, pa
 }
 
 export function readPolicy(reader: ByteReader): Policy {
-  if (reader.u8() !== schemaCode) throw new MalformedBytes('a policy of an unknown kind');
+  const code = reader.u8();
+  if (code === protectionCode) return readProtection(reader);
+  if (code !== schemaCode) throw new MalformedBytes('a policy of an unknown kind');
   return {
     kind: 'schema',
     name: reader.text(),
@@ -76,4 +85,10 @@ export function readPolicy(reader: ByteReader): Policy {
       allowed: readStrings(reader),
     })),
   };
+}
+
+export function readSchema(reader: ByteReader): SchemaPolicy {
+  const policy = readPolicy(reader);
+  if (policy.kind !== 'schema') throw new MalformedBytes('a policy that is not a schema');
+  return policy;
 }

@@ -12,7 +12,8 @@ import type { LinkBudget } from '../links/link-budget.ts';
 import { Unresolved } from '../links/link-failure.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
-import { type Policy, type VariableRule, writeValueRule } from './policy.ts';
+import { isSchemaHead } from './policy-set.ts';
+import { type SchemaPolicy, type VariableRule, writeValueRule } from './policy.ts';
 import { type SchemaViolation, violationOfPresence, violationOfValue } from './schema-violation.ts';
 import { checkIdBytes, type CheckResult, constrainsValue, type ValueCheck } from './value-check.ts';
 
@@ -31,7 +32,7 @@ export class SchemaCheck {
   readonly #settings: WriteSettings;
   readonly #results: Map<string, CheckResult>;
   readonly #budget: LinkBudget;
-  readonly #rules = new Map<Policy, ReadonlyMap<string, VariableRule>>();
+  readonly #rules = new Map<SchemaPolicy, ReadonlyMap<string, VariableRule>>();
 
   constructor(tables: ReadTables, settings: WriteSettings, checks: readonly ValueCheck[], budget: LinkBudget) {
     this.#tables = tables;
@@ -44,8 +45,8 @@ export class SchemaCheck {
   require({ kind, namespace, name, after }: NetChange): void {
     const { policies } = this.#settings;
     if (kind === 'deleted' || (kind === 'updated' && after.variables.changeCount === 0)) return;
-    for (const head of policies.covering(namespace, name)) {
-      const policy = policies.policy(this.#tables, head);
+    for (const head of policies.covering(namespace, name).filter(isSchemaHead)) {
+      const policy = policies.schema(this.#tables, head);
       const rules = this.#rulesOf(policy);
       this.#budget.spendSteps(1 + after.variables.changeCount + (kind === 'updated' ? 0 : rules.size));
       const changes = new Map<string, VariableChange>();
@@ -59,7 +60,7 @@ export class SchemaCheck {
     }
   }
 
-  #rulesOf(policy: Policy): ReadonlyMap<string, VariableRule> {
+  #rulesOf(policy: SchemaPolicy): ReadonlyMap<string, VariableRule> {
     if (!this.#rules.has(policy)) {
       this.#budget.spendSteps(policy.variables.length);
       this.#rules.set(policy, new Map(policy.variables.map((rule) => [rule.name, rule])));
@@ -67,7 +68,7 @@ export class SchemaCheck {
     return this.#rules.get(policy)!;
   }
 
-  #addedBy({ name, before, after }: VariableChange, policy: Policy, environment: string): SchemaViolation | null {
+  #addedBy({ name, before, after }: VariableChange, policy: SchemaPolicy, environment: string): SchemaViolation | null {
     const rule = this.#rulesOf(policy).get(name);
     const found = violationOfPresence(policy, { environment, name }, rule, after);
     if (after === null || (found !== null && before === null)) return found;

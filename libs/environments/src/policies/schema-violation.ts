@@ -2,7 +2,7 @@ import type { VariableType } from '@env-cli/keyspace';
 
 import { isInScope } from '../links/link-properties.ts';
 import { ruleOfType } from '../validation/variable-type-rules.ts';
-import type { Policy, VariableRule } from './policy.ts';
+import type { SchemaPolicy, VariableRule } from './policy.ts';
 import { type CheckResult, matchedBytesMax } from './value-check.ts';
 
 type Constraint = 'required' | 'closed' | 'secret' | Exclude<CheckResult, 'passed'>;
@@ -31,7 +31,7 @@ export function problemOfViolation([, constraint, parameter]: SchemaViolation): 
 
 /** The violation that shows without the value. `rule` and `variable` are missing if the schema or the environment lacks the name. */
 export function violationOfPresence(
-  { closed, partial }: Policy,
+  { closed, partial }: SchemaPolicy,
   { environment, name }: { readonly environment: string; readonly name: string },
   rule: VariableRule | undefined,
   variable: { readonly secret: boolean } | null,

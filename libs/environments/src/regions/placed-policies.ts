@@ -17,11 +17,11 @@ import {
 } from '@env-cli/regions';
 import { ByteWriter, encodeUtf8 } from '@env-cli/support';
 
-import type { SetPolicyBody } from '../commands/command.ts';
+import type { SetPolicyBody, SetProtectionsBody } from '../commands/command.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { isInScope } from '../links/link-properties.ts';
 import { linkLists } from '../links/link-rows.ts';
-import { type PolicyHead, policyKeys, PolicySet } from '../policies/policy-set.ts';
+import { isSchemaHead, type PolicyHead, policyKeys, PolicySet } from '../policies/policy-set.ts';
 import { type Policy, writePolicy } from '../policies/policy.ts';
 import { removePolicy, storePolicy } from '../policies/set-policy.ts';
 import type { Refusal } from '../results/command-refusal.ts';
@@ -53,16 +53,40 @@ export class PlacedPolicies {
         field: 'policy.name',
         problem: 'belongs to a policy that is not in the same placement. Choose another name, or delete that policy first',
       };
-    if (owner === null || policy === null) return null;
+    return owner && policy && this.#refusalOfSize(owner, [policy], 'policy', (head) => head !== present);
+  }
+
+  /** Why this region cannot apply `set-protections`. */
+  refusalOfProtections(federation: Federation, namespace: string, { put, remove }: SetProtectionsBody): Refusal | null {
+    for (const [at, scope] of [...put.map((each) => each.scope), ...remove].entries()) {
+      const problem = at < put.length ? problemOfScope(federation, namespace, scope) : null;
+      if (problem !== null) return { code: 'invalid', field: `protections[${at}].scope`, problem };
+      const owner = ownerOfScope(federation, namespace, scope);
+      if (owner === null) continue;
+      if (!isHome(federation, owner)) return { code: 'not-home', environment: scope, home: owner.placement.tenure.homeName };
+      const added = put.filter((each) => each.scope.startsWith(owner.placement.prefix));
+      const stays = (head: PolicyHead): boolean => isSchemaHead(head) || !added.some((each) => each.scope === head.scope);
+      const refusal = added.length === 0 ? null : this.#refusalOfSize(owner, added, 'protections', stays);
+      if (refusal !== null) return refusal;
+    }
+    return null;
+  }
+
+  #refusalOfSize(
+    { placement }: Placed,
+    added: readonly Policy[],
+    field: string,
+    stays: (head: PolicyHead) => boolean,
+  ): Refusal | null {
     const bytes = this.#caches.policies
-      .within(owner.placement)
-      .filter((head) => head !== present)
+      .within(placement)
+      .filter(stays)
       .reduce(
         (sum, head) => sum + this.#transaction.policies.get(policyKeys.policy(head))!.length,
-        writePolicy(new ByteWriter(), policy).length,
+        added.reduce(writePolicy, new ByteWriter()).length,
       );
     const excess = aboveLinkLimit('placedPolicyBytesMax', bytes);
-    return excess && refusalAt('policy', excess);
+    return excess && refusalAt(field, excess);
   }
 
   /** Call it after a policy with this scope has changed. */

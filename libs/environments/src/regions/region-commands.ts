@@ -12,9 +12,10 @@ import {
 import { unreachable } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
-import type { Command, SetPolicyBody } from '../commands/command.ts';
+import type { Command, SetPolicyBody, SetProtectionsBody } from '../commands/command.ts';
 import { correctionsLevel } from '../commands/feature-levels.ts';
 import { setPolicy } from '../policies/set-policy.ts';
+import { setProtections } from '../protections/set-protections.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
 import { keyOrderAt } from './key-order.ts';
@@ -70,6 +71,18 @@ export class RegionCommands {
     const result = setPolicy(this.#transaction, this.#caches, command, body);
     if (federation !== null && result.kind === 'applied')
       this.#store(this.#policies.announce(federation, command.namespace, (body.policy ?? present!).scope));
+    return result;
+  }
+
+  /** Applies `set-protections`, like `set-policy`. */
+  setProtections(command: Command, body: SetProtectionsBody): CommandResult {
+    const { federation } = this.#caches;
+    const refusal = federation && this.#policies.refusalOfProtections(federation, command.namespace, body);
+    if (refusal !== null) return { kind: 'refused', refusal };
+    const result = setProtections(this.#transaction, this.#caches, command, body);
+    if (federation !== null && result.kind === 'applied')
+      for (const scope of [...body.put.map((each) => each.scope), ...body.remove])
+        this.#store(this.#policies.announce(this.#caches.federation!, command.namespace, scope));
     return result;
   }
 

@@ -6,15 +6,27 @@ import {
   type VariableContent,
   type VariableDetails,
 } from '@env-cli/keyspace';
-import { type Federation, hasAll, isHome, isValidProperty, isVariableKey, placedAt } from '@env-cli/regions';
+import {
+  type Federation,
+  hasAll,
+  isHome,
+  isSharedSoon,
+  isSlot,
+  isValidProperty,
+  isVariableKey,
+  placedAt,
+} from '@env-cli/regions';
 
 import type { WriteBody } from '../commands/command.ts';
 import { defaultLimits } from '../limits/cluster-limits.ts';
 import { linkLimits } from '../links/link-limits.ts';
 import { validateLinkGrants, validateParents, validateReferences } from '../links/link-rules.ts';
 import { refusalOfPolicy } from '../policies/policy-rules.ts';
+import type { Policy } from '../policies/policy.ts';
+import { refusalOfProtection } from '../protections/protection-rules.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import { validateEnvironmentName, validateVariableName } from '../validation/name-rules.ts';
+import { type Violation, violation } from '../validation/violation.ts';
 import {
   dismissedConflictsMax,
   type MergeSharedBody,
@@ -38,8 +50,7 @@ export function refusalOfRegionBody(body: RegionBody): Refusal | null {
       : { code: 'invalid', field: 'conflicts', problem: `must be at most ${dismissedConflictsMax} valid names` };
   }
   if (body.kind === 'change-regions') return null;
-  if (body.kind === 'take-policies')
-    return body.policies.every((policy) => refusalOfPolicy(policy, defaultLimits) === null) ? null : invalidBatch;
+  if (body.kind === 'take-policies') return body.policies.every(isValidPolicy) ? null : invalidBatch;
   if (body.kind === 'merge-shared') return isValidStep(body) ? null : invalidBatch;
   const { changes, placements, reaches, rows } = body;
   const isValid =
@@ -48,6 +59,12 @@ export function refusalOfRegionBody(body: RegionBody): Refusal | null {
     changes.every(hasValidLinks) &&
     ('position' in reaches || placements.length === 1);
   return isValid ? null : invalidBatch;
+}
+
+function isValidPolicy(policy: Policy): boolean {
+  return (
+    (policy.kind === 'schema' ? refusalOfPolicy(policy, defaultLimits) : refusalOfProtection(policy, '', defaultLimits)) === null
+  );
 }
 
 function isValidStep({ step, states, rows }: MergeSharedBody): boolean {
@@ -135,6 +152,22 @@ export function refusalOfHome(federation: Federation, namespace: string, environ
   const placed = placedAt(federation, namespace, environment);
   if (placed === null || isHome(federation, placed)) return null;
   return { code: 'not-home', environment, home: placed.placement.tenure.homeName };
+}
+
+/** Why no write to these names can wait for a time, or null. Such a write needs one home that stays. */
+export function unsteadyPlacementOf(federation: Federation, namespace: string, names: readonly string[]): Violation | null {
+  for (const name of names) {
+    const placed = placedAt(federation, namespace, name);
+    if (isSharedSoon(federation, namespace, name))
+      return violation(
+        `is not possible for ${name}, because each region of a shared placement accepts its writes. Make the change at its time`,
+      );
+    if (placed !== null && isSlot(placed.placement))
+      return violation(
+        `is not possible for ${name}, because its home in a spread placement can move at any time. Make the change at its time`,
+      );
+  }
+  return null;
 }
 
 /** Whether a write to a name needs nothing from the federation. */

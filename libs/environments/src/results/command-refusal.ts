@@ -1,5 +1,6 @@
 import type { Revision } from '@env-cli/keyspace';
 
+import type { Closure } from '../change-requests/change-request.ts';
 import type { LimitName } from '../limits/cluster-limits.ts';
 import type { LinkRefusal } from '../links/link-failure.ts';
 
@@ -111,6 +112,24 @@ export type Refusal =
   | { readonly code: 'definition-required'; readonly environment: string }
   /** The command lacks a value check, or its policy has another scope now. It was not executed, and no session stores this refusal. */
   | { readonly code: 'check-missing' }
+  /** `scope` is that of the protection. */
+  | { readonly code: 'protected'; readonly environment: string; readonly scope: string }
+  /** A request has no time, and no protection applies to it. */
+  | { readonly code: 'not-protected'; readonly environment: string }
+  /** A new protection would cover a temporary value. */
+  | { readonly code: 'value-temporary'; readonly environment: string; readonly variable: string }
+  /** A request of this principal could never get its approvals. */
+  | { readonly code: 'too-few-approvers'; readonly scope: string; readonly principal: string; readonly needed: number }
+  | { readonly code: 'request-not-found'; readonly number: number }
+  | { readonly code: 'request-closed'; readonly number: number; readonly state: Closure['kind'] }
+  | {
+      readonly code: 'request-outdated';
+      readonly number: number;
+      readonly obstacle: string;
+      readonly environment: string;
+      readonly variable: string;
+    }
+  | { readonly code: 'not-approver'; readonly number: number; readonly isAuthor: boolean; readonly isProtected: boolean }
   | { readonly code: 'last-admin' }
   | { readonly code: 'admin-blocked'; readonly subject: string }
   | { readonly code: 'too-many-grants'; readonly max: number }
@@ -118,3 +137,8 @@ export type Refusal =
   | { readonly code: 'too-many-proofs'; readonly what: string; readonly max: number };
 
 export type RefusalCode = Refusal['code'];
+
+/** Whether a refusal says nothing about the write, and its proposer repeats the command. */
+export function asksForAnotherAttempt({ code }: Refusal): boolean {
+  return code === 'entry-full' || code === 'check-missing';
+}

@@ -63,6 +63,15 @@ const fieldsByCode = {
   inherited: { environment: 'text', variable: 'text', source: 'text' },
   'definition-required': { environment: 'text' },
   'check-missing': {},
+  'source-unprotected': failureFields,
+  protected: { environment: 'text', scope: 'text' },
+  'not-protected': { environment: 'text' },
+  'value-temporary': { environment: 'text', variable: 'text' },
+  'too-few-approvers': { scope: 'text', principal: 'text', needed: 'integer' },
+  'request-not-found': { number: 'integer' },
+  'request-closed': { number: 'integer', state: 'text' },
+  'request-outdated': { number: 'integer', obstacle: 'text', environment: 'text', variable: 'text' },
+  'not-approver': { number: 'integer', isAuthor: 'flag', isProtected: 'flag' },
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -319,4 +319,38 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
   'change-custody, abandon': { kind: 'change-custody', mirror: 'm', change: { kind: 'abandon', environment: 'a/b' } },
   'change-custody, take-back': { kind: 'change-custody', mirror: 'm', change: { kind: 'take-back', epoch: 300 } },
   'change-custody, forget': { kind: 'change-custody', mirror: 'm', change: { kind: 'forget' } },
+  'write, emergency and temporary': {
+    kind: 'write',
+    conditions: [],
+    operations: [{ kind: 'set', environment: 'a', createIfAbsent: false, variables: [input('U', 'x')] }],
+    options: { isAtomic: false, freezes: false, checks: [], cause: 'emergency', temporaryMs: 60_000 },
+  },
+  'set-protections': {
+    kind: 'set-protections',
+    put: [
+      {
+        kind: 'protection',
+        name: '',
+        scope: 'a/',
+        approvals: 2,
+        approvers: ['group:c/l'],
+        authors: ['c:d'],
+        exempt: ['e'],
+        isSelfApproved: false,
+      },
+    ],
+    remove: ['b'],
+  },
+  'submit-request': {
+    kind: 'submit-request',
+    submission: fill(16, 1),
+    groups: ['c/d'],
+    rights: [{ verb: 'write', environment: 'a' }],
+    runMs: 300,
+    write: { kind: 'write', conditions: [], operations: [{ kind: 'delete', environment: 'a' }] },
+  },
+  'approve-request': { kind: 'approve-request', number: 300, nonce: fill(16, 2), groups: ['c/l'] },
+  'close-request': { kind: 'close-request', number: 300 },
+  'run-request': { kind: 'run-request', number: 300, denied: ['c:d'], checks: [{ id: fill(16, 1), result: 'passed' }] },
+  revert: { kind: 'revert', environment: 'a', checks: [{ id: fill(16, 1), result: 'passed' }] },
 };

@@ -5,9 +5,11 @@ import { mirrorsCeiling, type MirrorDefinition } from '@env-cli/mirroring';
 import { encodeUtf8, unreachable } from '@env-cli/support';
 
 import { anchorHashBytes } from '../audit/audit-anchors.ts';
+import { namesOf } from '../change-requests/pins.ts';
 import type { Command, CommandBody, ResealBody, SessionUse } from '../commands/command.ts';
 import { refusalOfPolicy } from '../policies/policy-rules.ts';
-import { aboveLinkLimit, refusalAt, tooLarge, violation, type Violation } from './violation.ts';
+import { refusalOfProtections } from '../protections/protection-rules.ts';
+import { aboveLinkLimit, aboveRequestLimit, refusalAt, tooLarge, violation, type Violation } from './violation.ts';
 import {
   keyCheckBytes,
   masterKeyNameBytes,
@@ -71,6 +73,24 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
   switch (body.kind) {
     case 'write':
       return refusalOfWrite(body, bytes, limits);
+    case 'set-protections':
+      return refusalOfProtections(body, limits);
+    case 'submit-request':
+      return (
+        refusalOfWrite(body.write, bytes, limits) ??
+        at(
+          'write',
+          aboveRequestLimit('requestBytesMax', bytes) ?? aboveRequestLimit('requestEnvironmentsMax', namesOf(body.write).length),
+        ) ??
+        at('write.emergency', body.write.options?.cause === undefined ? null : violation('is not allowed in a request'))
+      );
+    case 'run-request':
+      return at('checks', aboveLinkLimit('valueChecksMax', body.checks.length));
+    case 'revert':
+      return at(
+        'environment',
+        validateEnvironmentName(body.environment, limits) ?? aboveLinkLimit('valueChecksMax', body.checks.length),
+      );
     case 'resolve':
       return (
         at('list', body.list.length <= listBytesMax ? null : violation(`must have at most ${listBytesMax} bytes`)) ??
@@ -177,6 +197,8 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
       return refusalOfMember(body.member) ?? at('replaces', validateMemberId(body.replaces));
     case 'remove-member':
       return at('member_id', validateMemberId(body.memberId));
+    case 'approve-request':
+    case 'close-request':
     case 'compact':
     case 'mark-hashes':
     case 'mark-resealed':

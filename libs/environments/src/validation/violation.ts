@@ -1,3 +1,4 @@
+import { requestLimits } from '../change-requests/request-limits.ts';
 import { entryLimits, type LimitName, type Limits } from '../limits/cluster-limits.ts';
 import { linkLimits } from '../links/link-limits.ts';
 import type { Refusal } from '../results/command-refusal.ts';
@@ -25,6 +26,10 @@ export function refusalAt(field: string, found: Violation): Refusal {
 
 export function aboveLinkLimit(limit: keyof typeof linkLimits, actual: number): Violation | null {
   return actual > linkLimits[limit] ? { kind: 'too-large', limit, max: linkLimits[limit], actual } : null;
+}
+
+export function aboveRequestLimit(limit: keyof typeof requestLimits, actual: number): Violation | null {
+  return actual > requestLimits[limit] ? { kind: 'too-large', limit, max: requestLimits[limit], actual } : null;
 }
 
 export function firstViolation<T>(items: readonly T[], validate: (item: T) => Violation | null): Violation | null {

@@ -1,6 +1,7 @@
 import type { Label } from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
+import { requestLimits } from '../change-requests/request-limits.ts';
 import type { WriteBody } from '../commands/command.ts';
 import { validateLinkGrants, validateParents, validateTemplate } from '../links/link-rules.ts';
 import { checkIdBytes } from '../policies/value-check.ts';
@@ -29,9 +30,22 @@ export function refusalOfWrite(body: WriteBody, bytes: number, limits: Limits): 
     if (found !== null) return refusalAt(`operations[${index}].${found.part}`, found.violation);
   }
   if (body.options === undefined) return refusalOfSize(body, bytes, limits);
+  const temporary = validateTemporary(body);
+  if (temporary !== null) return refusalAt('temporary_seconds', temporary);
   const { length } = body.options.checks;
   const excess = aboveLinkLimit('valueChecksMax', length);
   return excess === null ? refusalOfSize(body, bytes - length * (checkIdBytes + 1), limits) : refusalAt('operations', excess);
+}
+
+function validateTemporary({ operations, options }: WriteBody): Violation | null {
+  if (options?.temporaryMs === undefined) return null;
+  if (options.temporaryMs < 1_000 || options.temporaryMs > requestLimits.waitMsMax)
+    return violation('must be from 1 second to 30 days');
+  const setsValues = (operation: Operation): boolean =>
+    operation.kind === 'set' &&
+    operation.variables.length > 0 &&
+    operation.variables.every(({ expireMs }) => expireMs === undefined);
+  return operations.every(setsValues) ? null : violation('is allowed only for a write that sets variables, without an expiry');
 }
 
 /** Bytes that encryption can add to a value. */

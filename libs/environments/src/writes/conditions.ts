@@ -1,5 +1,7 @@
 import {
-  type EnvironmentRow,
+  environmentKeyBytes,
+  EnvironmentRow,
+  type ReadTables,
   resolvedBytesMax,
   type Revision,
   type StateTransaction,
@@ -44,6 +46,25 @@ export function failedCondition(
     };
   }
   return null;
+}
+
+/** Like {@link failedCondition}, without a transaction and without a count of the work. */
+export function firstFailedCondition(
+  tables: ReadTables,
+  namespace: string,
+  conditions: readonly Condition[],
+  hashKey: Uint8Array,
+): Condition | undefined {
+  const rows = new Map<string, EnvironmentRow | null>();
+  return conditions.find((condition) => {
+    const name = condition.environment;
+    if (!rows.has(name)) {
+      const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
+      rows.set(name, bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes));
+    }
+    const row = rows.get(name) ?? null;
+    return !holds(condition, row, 'variable' in condition ? (row?.live?.cursorAt(condition.variable) ?? null) : null, hashKey);
+  });
 }
 
 /** Number of bytes that {@link holds} hashes. */

@@ -11,6 +11,7 @@ import type { WriteCause } from '../changes/change-cause.ts';
 import { applies, isUnderPolicy } from '../changes/change-rules.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
 import type { Command, ResolveBody, WriteBody } from '../commands/command.ts';
+import { raiseAlarm } from '../integrity/integrity.ts';
 import { LinkIndex } from '../links/link-index.ts';
 import { hasLinkGrants, hasLinks } from '../links/link-properties.ts';
 import { subjectOfList } from '../links/link-rows.ts';
@@ -18,6 +19,7 @@ import type { LinkedCommand } from '../links/linked-changes.ts';
 import { markOverrides } from '../links/override-marks.ts';
 import { Propagation } from '../links/propagation.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
+import { refusalOfProtected } from '../protections/protected-writes.ts';
 import { SharedWrites } from '../regions/shared/shared-writes.ts';
 import { failedCondition } from './conditions.ts';
 import { refusalAt, tooLarge } from '../validation/violation.ts';
@@ -48,6 +50,18 @@ export class WriteApplier {
   }
 
   write(write: Write): CommandResult {
+    const { cause, settings } = write;
+    // A preview shows the changes that a request would make.
+    const isChecked = applies('protection', cause) && settings.missingChecks === null;
+    const refusal = isChecked || cause === 'emergency' ? refusalOfProtected(this.#transaction.tables, write) : null;
+    if (isChecked && refusal !== null) return { kind: 'refused', refusal };
+    const result = this.#writeDrafts(write);
+    // An emergency that changes nothing has still tested a guess.
+    if (refusal !== null && result.kind !== 'refused') raiseAlarm(this.#transaction, 'emergency-write');
+    return result;
+  }
+
+  #writeDrafts(write: Write): CommandResult {
     const { author, body, settings, work } = write;
     const drafts: EnvironmentDraft[] = [];
     const earlyRefusal =

@@ -1,5 +1,7 @@
 import type { Federation } from '@env-cli/regions';
+import { assert } from '@env-cli/support';
 
+import type { StateCaches } from '../apply/state-caches.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import type { PolicySet } from '../policies/policy-set.ts';
 import type { MissingChecks } from '../policies/value-check.ts';
@@ -16,4 +18,10 @@ export interface WriteSettings {
   readonly policies: PolicySet;
   /** Receives the value checks that the command lacks. Null outside of a preview. */
   readonly missingChecks: MissingChecks | null;
+}
+
+export function writeSettingsOf({ identity, limits, seals, federation, policies, missingChecks }: StateCaches): WriteSettings {
+  assert(identity !== null, 'writes are applied after the bootstrap');
+  const { hashKey, featureLevel } = identity;
+  return { limits, seals, hashKey, featureLevel, federation, policies, missingChecks };
 }

@@ -23,9 +23,11 @@ import { type Survey, surveyAllMembers, surveyRegions } from '../survey.ts';
 import { requireFailoverAt } from './failover.ts';
 import { isGivenUp, lostRegionsOf, lostSlotsOf } from './lost-slots.ts';
 import { activeFederation, type Operation, regionNamed, requireHome, requirePlacement, scopeWords } from './operation.ts';
+import { requireProtectableHome } from './protected-copies.ts';
 import { configure, settingsAfter } from './settings.ts';
 import { sharedElsewhere } from './shared-placements.ts';
 import { type Accepted, requireTakeable } from './takeable-copy.ts';
+import { requireNoWaitingChange } from './waiting-changes.ts';
 
 /** The time that a move waits for a step of another region. */
 const stepMsMax = 15_000;
@@ -45,7 +47,7 @@ export function mayHaveBeenForced({ epoch }: Placement['tenure']): boolean {
 }
 
 /** A planned move, at the home. It loses no write, and resolves when the target is the home. */
-export async function moveHome(operation: Operation, scope: Scope, to: string): Promise<void> {
+export async function moveHome(operation: Operation, scope: Scope & { readonly abandons?: boolean }, to: string): Promise<void> {
   const { local, propose } = operation;
   const federation = await activeFederation(operation);
   const target = regionNamed(federation, to);
@@ -63,6 +65,13 @@ export async function moveHome(operation: Operation, scope: Scope, to: string): 
       throw new RegionError(
         'not-ready',
         `the region ${to} follows with a delay. End it with \`env-cli placement set ${scopeWords(scope)} --follow-after ${to}=0s\``,
+      );
+    // The slots of a spread placement do not move with its head.
+    if (scope.abandons !== true && settings.spread === undefined)
+      await requireNoWaitingChange(
+        operation,
+        scope,
+        'A move would fail the requests, and leave the values without an end. Wait for them, or add --abandon',
       );
     const problem = await awaitTarget(operation, federation, placement, target);
     if (problem !== null)
@@ -102,6 +111,7 @@ async function awaitTarget(
     const { reached, unreached } = await surveyRegions(local, federation, signal, [target]);
     if (unreached[0] !== undefined) throw unreached[0].error;
     requireFailoverAt(target.name, reached[0]!.state, placement);
+    await requireProtectableHome(local, target.name, reached[0]!.state, placement);
     const problem = problemOfTarget(
       reached[0]!.state.reports.find((report) => report.id === id),
       tenure.epoch,

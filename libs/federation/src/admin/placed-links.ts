@@ -1,4 +1,4 @@
-import { isInScope, linkLists, PolicySet, readLinkList, readSources } from '@env-cli/environments';
+import { isInScope, isSchemaHead, linkLists, PolicySet, readLinkList, readSources } from '@env-cli/environments';
 import { type PlacementSettings, type Scope, slotIndexOf } from '@env-cli/regions';
 import { shellWord } from '@env-cli/support';
 
@@ -38,7 +38,7 @@ export async function requireUncutLinks(
 }
 
 const policyProblems = {
-  own: 'is wider than the placement, and could not move with its home. Replace it with schemas for narrower scopes',
+  own: 'is wider than the placement, and could not move with its home. Replace it with others for narrower scopes',
   shared: 'cannot hold in a shared placement, because a merge cannot refuse a value. Delete it, or do not share the placement',
   adopted: 'belongs to this region, and the placement has those of its home. Delete it, or change its scope',
 } as const;
@@ -51,6 +51,7 @@ export async function requireFittingPolicies(
 ): Promise<void> {
   const heads = await local.read('any', (_, tables) => new PolicySet(tables).overlapping(scope));
   const found = heads.find((head) => placement !== 'own' || !isInScope(scope.prefix, head.scope));
-  if (found !== undefined)
-    throw new RegionError('invalid', `the schema ${found.name} applies to ${scope.prefix}, but ${policyProblems[placement]}`);
+  if (found === undefined) return;
+  const policy = isSchemaHead(found) ? `the schema ${found.name}` : `the protection of ${found.scope || 'the namespace'}`;
+  throw new RegionError('invalid', `${policy} applies to ${scope.prefix}, but ${policyProblems[placement]}`);
 }

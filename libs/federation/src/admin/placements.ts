@@ -25,6 +25,7 @@ import { requireFittingPolicies, requireUncutLinks } from './placed-links.ts';
 import { configure, defaultSettings, settingsAfter, type SettingsRequest, withTable } from './settings.ts';
 import { requireShareable } from './shared-placements.ts';
 import { requireGathered, type SpreadRequest, withSpread } from './spread-settings.ts';
+import { requireNoWaitingChange } from './waiting-changes.ts';
 
 export interface PlacementRequest extends Scope, SettingsRequest, SpreadRequest, FailoverRequest {
   /** Creates the placement although a region does not respond, or has environments with its names. */
@@ -58,6 +59,12 @@ export async function setPlacement(operation: Operation, request: PlacementReque
     // After the reservation, apply refuses the schemas and links that these searches look for.
     await requireFittingPolicies(operation, request, merge === null ? 'own' : 'shared');
     if (merge !== null) await requireShareable(operation, federation, request);
+    if (merge !== null || settings.spread !== undefined)
+      await requireNoWaitingChange(
+        operation,
+        request,
+        'They need one home that stays. Wait for them, or create a placement that is neither shared nor spread',
+      );
     await askForNames(operation, federation, request, { id, settings });
     await local.change({ kind: 'confirm', id }, propose);
   } catch (error) {

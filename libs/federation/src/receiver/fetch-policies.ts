@@ -25,7 +25,7 @@ export async function fetchPolicies(
       askRegion(local, destinationOf(source), 'policies', { ...envelopeOf(federation, source), id }, signal),
     );
     if (response instanceof RegionError || !isSameMark(response.body.mark, tenure.policies ?? null)) continue;
-    for (const { variables } of response.body.policies) {
+    for (const { variables } of response.body.policies.filter((policy) => policy.kind === 'schema')) {
       if (!variables.every(({ pattern }) => pattern === '' || local.ports.isValidPattern(pattern)))
         throw new RegionError('rejected', `the region ${source.name} sent a schema with an invalid pattern`);
       // Other calls run between the compilations.

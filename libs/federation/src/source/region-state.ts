@@ -16,6 +16,7 @@ import {
 } from '@env-cli/regions';
 import { unreachable } from '@env-cli/support';
 
+import { waitingChangeIn } from '../admin/waiting-changes.ts';
 import type { HoldingReport, ResponseOf, SiteRisk } from '../messages.ts';
 
 export type RegionState = ResponseOf<'state'>;
@@ -47,7 +48,10 @@ function reportOf(federation: Federation, tables: ReadTables, { placement, holdi
     ? {
         fromMs: held.fromMs,
         untilMs: held.until.timeMs,
-        isErased: !hasConflicts && readProgress(tables).sweptRevision >= held.until.revision,
+        isErased:
+          !hasConflicts &&
+          readProgress(tables).sweptRevision >= held.until.revision &&
+          waitingChangeIn(tables, placement) === null,
       }
     : null;
   return {

@@ -1,5 +1,17 @@
 import type { DescMethod } from '@bufbuild/protobuf';
-import { Access, Clouds, Cluster, Environments, Mirrors, Policies, Regions, Routes, Sessions } from '@env-cli/wire';
+import {
+  Access,
+  ChangeRequests,
+  Clouds,
+  Cluster,
+  Environments,
+  Mirrors,
+  Policies,
+  Protections,
+  Regions,
+  Routes,
+  Sessions,
+} from '@env-cli/wire';
 
 import type { ApiCall, Backend } from '../backend.ts';
 import { deadlinePassed, Failure, refusal } from '../failure.ts';
@@ -12,8 +24,8 @@ import { binaryOf } from './json-request.ts';
 import { jsonOf } from './json-response.ts';
 
 const methodsByPath: ReadonlyMap<string, DescMethod> = new Map(
-  [Access, Clouds, Cluster, Environments, Mirrors, Policies, Regions, Routes, Sessions].flatMap(({ typeName, methods }) =>
-    methods.map((method) => [`/${typeName}/${method.name}`, method] as const),
+  [Access, ChangeRequests, Clouds, Cluster, Environments, Mirrors, Policies, Protections, Regions, Routes, Sessions].flatMap(
+    ({ typeName, methods }) => methods.map((method) => [`/${typeName}/${method.name}`, method] as const),
   ),
 );
 

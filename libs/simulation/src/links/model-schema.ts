@@ -1,15 +1,15 @@
-import type { Policy } from '@env-cli/environments';
+import type { SchemaPolicy } from '@env-cli/environments';
 
 import { type Content, covers } from './model-resolution.ts';
 
 /** Whether a change adds a violation, or gives a variable another value that violates its rule. `before` is null for a new environment. */
-export function addsViolation(policy: Policy, environment: string, before: Content | null, after: Content): boolean {
+export function addsViolation(policy: SchemaPolicy, environment: string, before: Content | null, after: Content): boolean {
   if (!covers(policy.scope, environment)) return false;
   const earlier = before === null ? [] : violationsOf(policy, environment, before);
   return violationsOf(policy, environment, after).some((violation) => !earlier.includes(violation));
 }
 
-function violationsOf({ variables, closed, partial }: Policy, environment: string, content: Content): string[] {
+function violationsOf({ variables, closed, partial }: SchemaPolicy, environment: string, content: Content): string[] {
   const violations = [...content.keys()].filter((name) => closed && !variables.some((rule) => rule.name === name));
   for (const { name, required, secret, pattern } of variables) {
     const value = content.get(name);

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { linkLimits, type Policy } from '@env-cli/environments';
+import { linkLimits, type SchemaPolicy } from '@env-cli/environments';
 
 import { type Draft, draftOf, edited, type Version, withOverrideMarks, type Write } from './model-draft.ts';
 import { type Content, type Definitions, ModelResolution } from './model-resolution.ts';
@@ -28,7 +28,7 @@ export interface Verdict {
 /** The expected environments and policies of one namespace, with their past. */
 export class Model {
   environments: ReadonlyMap<string, ModelEnvironment> = new Map();
-  readonly policies = new Map<string, Policy>();
+  readonly policies = new Map<string, SchemaPolicy>();
   /** By revision, from the compacted one on. */
   readonly past = new Map<number, ReadonlyMap<string, Version>>();
   revision = 0;

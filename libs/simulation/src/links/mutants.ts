@@ -32,7 +32,7 @@ export const linkMutants: readonly LinkMutant[] = [
   bug('a source takes the direct path', 'isPlainLiveRow', 'bytes[0] === plainFormat', 'true', 'keyspace'),
   bug(
     'a source is written without its dependents',
-    'WriteApplier.write',
+    'WriteApplier.#writeDrafts',
     'needsPropagation(draft, settings)',
     '(needsPropagation(draft, settings) && hasLinks(draft.properties)) || !settings.policies.isEmpty || drafts.length > 1',
   ),

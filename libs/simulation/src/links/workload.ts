@@ -1,4 +1,4 @@
-import type { CommandBody, Policy } from '@env-cli/environments';
+import type { CommandBody, SchemaPolicy } from '@env-cli/environments';
 import { toRevision } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 
@@ -62,7 +62,14 @@ export class Workload {
       pattern: random.pick(patterns),
     }));
     const partial = this.#some(['base/'], 0.5);
-    const policy: Policy = { kind: 'schema', name, scope: this.#scope(), partial, closed: random.chance(0.2), variables: rules };
+    const policy: SchemaPolicy = {
+      kind: 'schema',
+      name,
+      scope: this.#scope(),
+      partial,
+      closed: random.chance(0.2),
+      variables: rules,
+    };
     const scopeBefore = this.#model.policies.get(name)?.scope ?? null;
     return { kind: 'set-policy', name, policy: scopeBefore !== null && random.chance(0.4) ? null : policy, scopeBefore };
   }

@@ -9,10 +9,12 @@ import {
   type AccessGrant,
   AccessMode,
   type CloudPlace,
+  ChangeRequests,
   Clouds,
   Cluster,
   Mirrors,
   Policies,
+  Protections,
   Regions,
   View,
 } from '@env-cli/wire';
@@ -25,6 +27,7 @@ import type { Audit, AuditedEvent } from './audit.ts';
 import { callerIn } from './caller.ts';
 import type { Recording, Recordings, Subject } from './recording.ts';
 import { regionRecordings } from './region-recordings.ts';
+import { protectionRecordings, requestRecordings } from './request-recordings.ts';
 
 const operate = { verb: 'operate' } as const;
 const operateOnMember = {
@@ -141,8 +144,9 @@ const access: Recordings<typeof Access> = {
   createToken: {
     verb: 'grant',
     about: ({ namespace, service }) => ({ namespace, object: `create token of ${service}` }),
-    objectOf: ({ service }, response) =>
-      `create token of ${service} with the id ${fromBinary(AccessCreateTokenResponseSchema, response).id}`,
+    aboutResult: ({ service }, response) => ({
+      object: `create token of ${service} with the id ${fromBinary(AccessCreateTokenResponseSchema, response).id}`,
+    }),
   },
   deleteToken: { verb: 'grant', about: ({ id }) => ({ object: `delete token ${idOfToken(id)}` }) },
   tokens: null,
@@ -207,6 +211,8 @@ const recordings: ReadonlyMap<string, Recording<never>> = new Map([
   ...pathsOf(Clouds, clouds),
   ...pathsOf(Access, access),
   ...pathsOf(Policies, policies),
+  ...pathsOf(Protections, protectionRecordings),
+  ...pathsOf(ChangeRequests, requestRecordings),
   ...pathsOf(Regions, regionRecordings),
 ]);
 
@@ -228,10 +234,7 @@ export function recorded<T>(audit: Audit, context: CallContext, request: unknown
   const call = { ...callerIn(context), verb: recording.verb };
   const subjects = [recording.about?.(request) ?? {}].flat();
   const events = subjects.map((subject) => ({ ...call, ...subject }));
-  const { objectOf } = recording;
-  return recordOutcome(audit, events, execute, (result) =>
-    objectOf === undefined ? {} : { object: objectOf(request, result as Uint8Array) },
-  );
+  return recordOutcome(audit, events, execute, (result) => recording.aboutResult?.(request, result as Uint8Array) ?? {});
 }
 
 /** Length of the description of a refused request. Nothing has checked its fields. */
@@ -250,7 +253,7 @@ async function recordOutcome<T>(
   execute: () => Promise<T>,
   detailsOf: (result: T) => Subject,
 ): Promise<T> {
-  if (events.some(({ verb }) => verb === 'reveal' || verb === 'grant')) audit.require();
+  if (events.some(({ verb }) => verb === 'reveal' || verb === 'grant' || verb === 'request')) audit.require();
   try {
     const result = await execute();
     for (const event of events) audit.record({ ...event, ...detailsOf(result), outcome: 'allowed' });

@@ -10,8 +10,8 @@ export interface Recording<Request> {
   readonly verb: string;
   /** Several subjects have a record each. */
   readonly about?: (request: Request) => Subject | readonly Subject[];
-  /** The object of a call that succeeded, if only its response names it. */
-  readonly objectOf?: (request: Request, response: Uint8Array) => string;
+  /** What only the response of a call that succeeded names. */
+  readonly aboutResult?: (request: Request, response: Uint8Array) => Subject;
   /** Whether a request is recorded. Defaults to all. */
   readonly applies?: (request: Request) => boolean;
 }

@@ -18,6 +18,8 @@ const pagedMethods = [
   'Environments.Uses',
   'Policies.List',
   'Policies.Check',
+  'Protections.List',
+  'ChangeRequests.List',
 ] as const;
 
 export type PagedMethod = (typeof pagedMethods)[number];

@@ -17,6 +17,8 @@ export function problemOfFailure(failure: LinkFailure): string {
       return `${link}, which is not in the same placement, or not in the same slot. In a spread placement, linked names need the same first segment after the prefix`;
     case 'source-in-use':
       return `${link}, and cannot be resolved without it`;
+    case 'source-unprotected':
+      return `${link}, which needs fewer approvals than ${environment}`;
     case 'reference-missing':
       return `${link}, and cannot be resolved without that variable`;
     case 'link-cycle':
@@ -34,6 +36,7 @@ const summaries: Readonly<Record<LinkFailure['code'], string>> = {
   'link-not-granted': 'lacks a link grant',
   'link-crosses-placement': 'has a link that its placement does not allow',
   'source-in-use': 'needs a source that the write deletes',
+  'source-unprotected': 'has a source that needs fewer approvals',
   'reference-missing': 'refers to a variable that would be missing',
   'link-cycle': 'would have a cycle of links',
   'link-limit': 'would exceed a limit',

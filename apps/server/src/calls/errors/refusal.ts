@@ -21,6 +21,9 @@ export type ApiOnlyRefusal =
   | { readonly code: 'token-mismatch'; readonly token: TokenKind; readonly field: string; readonly problem: string }
   /** The read token names a higher index than the leader has. */
   | { readonly code: 'token-ahead'; readonly index: number; readonly applied: number }
+  | { readonly code: 'protection-without-tls' }
+  /** A new protection would cover a dependent whose source needs fewer approvals. */
+  | { readonly code: 'protection-of-dependent'; readonly environment: string; readonly source: string }
   | { readonly code: 'forwarded-twice'; readonly memberId: number }
   /** The request has the header of a forwarded call, but no member sent it. */
   | { readonly code: 'forward-unproven' }

@@ -3,42 +3,29 @@ import { anyHome, type ClusterReason, clusterReasons } from '@env-cli/wire';
 
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
+import type { RefusalRow, Rows } from './refusal-row.ts';
 import type { ApiRefusal, ApiRefusalCode, ShownEnvironment } from './refusal.ts';
-
-/** How the API reports one kind of refusal. */
-export interface RefusalRow<R> {
-  /** The reason that clients branch on. Its status and its next step are in the table of `@env-cli/wire`. */
-  readonly reason: ClusterReason;
-  /** What is wrong, and where. Never contains the value of a variable. */
-  readonly problem: (refusal: R) => string;
-  /** `problem` ends with a next step that is more specific than that of the reason. */
-  readonly namesNextStep?: true | ((refusal: R) => boolean);
-  /** `ErrorInfo.metadata`, for programs. */
-  readonly metadata?: (refusal: R) => Readonly<Record<string, string | number | boolean>>;
-  /** The invalid field of the request. */
-  readonly field?: (refusal: R) => { readonly field: string; readonly description: string };
-  /** The condition that does not hold. */
-  readonly precondition?: (refusal: R) => { readonly type: string; readonly subject: string; readonly description: string };
-  /** How long a client should wait before it tries again, if another attempt can succeed. */
-  readonly retryAfterMs?: number;
-}
-
-type Rows = { readonly [Code in ApiRefusalCode]: RefusalRow<Extract<ApiRefusal, { code: Code }>> };
+import { requestRows } from './request-rows.ts';
 
 const failureRow = { problem: problemOfFailure, metadata: metadataOfFailure };
+
+/** A smaller request does not help against these limits. */
+const nextStepByLimit: Readonly<Record<string, string>> = {
+  policiesMax: '. The cluster has no space for another schema. Delete one, or ask an administrator to do so',
+  openRequestsMax: '. The cluster has too many open requests. Close some',
+  requestsOfAuthorMax: '. You have too many open requests. Close some',
+  temporaryValuesMax: '. The cluster has too many temporary values. Wait until some have ended',
+  policiesOfAuthorMax: '. The remaining space is kept for authors with fewer schemas. Delete or combine some of yours',
+};
 
 /**
  * The only place that maps a refusal to an error of the API. A new code does not compile until it has a row.
  *
  * Only refusals of requests that were certainly not proposed have the status UNAVAILABLE, so that every client can retry them.
  */
-/** A smaller request does not help against these limits. */
-const nextStepByLimit: Readonly<Record<string, string>> = {
-  policiesMax: '. The cluster has no space for another schema. Delete one, or ask an administrator to do so',
-  policiesOfAuthorMax: '. The remaining space is kept for authors with fewer schemas. Delete or combine some of yours',
-};
-
 export const refusalRows: Rows = {
+  ...requestRows,
+  'source-unprotected': { reason: 'SOURCE_UNPROTECTED', ...failureRow },
   invalid: {
     reason: 'INVALID_FIELD',
     problem: ({ field, problem }) => `${field}: ${problem}`,

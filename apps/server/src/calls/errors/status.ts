@@ -12,7 +12,8 @@ import { anyPack, type Any } from '@bufbuild/protobuf/wkt';
 import { status } from '@grpc/grpc-js';
 
 import type { ApiRefusal } from './refusal.ts';
-import { type RefusalRow, refusalRows } from './rows.ts';
+import type { RefusalRow } from './refusal-row.ts';
+import { refusalRows } from './rows.ts';
 
 /** The domain of every reason. */
 export const errorDomain = 'env-cli';

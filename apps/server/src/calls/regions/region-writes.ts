@@ -129,6 +129,8 @@ export class RegionWrites extends Writes {
     const state = federation && { tables, federation, namespace: namespaceOf(request) };
     const route: WriteRoute = state === null ? { kind: 'here' } : routeOf(state, request, known.local.ports.describe());
     if (request.home !== undefined) requireNamedHome(federation, writtenNames(request), request.home);
+    if (route.kind === 'forward' && request.emergency === true)
+      throw new Refused({ code: 'not-home', environment: route.placement.prefix, home: route.home.name });
     if (route.kind === 'forward' && restores(request))
       rights.require(() =>
         request.home === undefined

@@ -14,7 +14,7 @@ import { invalid, Refused } from '../errors/refusal.ts';
 import { batchNamesMax } from '../requests/list-limits.ts';
 import { environmentName, namespaceOf, writtenName } from '../requests/requested-names.ts';
 import { updatesOf } from '../requests/variable-inputs.ts';
-import { type Demand, forOne } from './demand.ts';
+import { type Demand, forCluster, forOne } from './demand.ts';
 import type { ChangedLabels, MirrorSelections } from './mirror-selections.ts';
 
 /** The right to read an environment with the requested view. */
@@ -73,11 +73,12 @@ export function demandsOfWrite(request: WriteRequest, mirrors: MirrorSelections)
     const verb = demand.case !== 'variable' ? 'list' : demand.value.demand.case === 'value' ? 'reveal' : 'read';
     demands.push(forOne(verb, namespace, writtenName(environment, `conditions[${at}].environment`)));
   }
+  if (request.emergency === true) demands.push(...forCluster('administer'));
   return demands;
 }
 
 /** Throws `Refused` if the write is missing, or has too many parts. */
-export function previewedWrite({ write }: PreviewRequest): WriteRequest {
+export function previewedWrite({ write }: Pick<PreviewRequest, 'write'>): WriteRequest {
   if (write === undefined) throw invalid('write', 'is required');
   requireAtMost('operationsMax', 'operations', write.operations.length);
   requireAtMost('conditionsMax', 'conditions', write.conditions.length);

@@ -3,11 +3,13 @@ import { everyNamespace } from '@env-cli/access';
 import {
   Access,
   type AccessTokensRequest,
+  ChangeRequests,
   Clouds,
   Cluster,
   Environments,
   Mirrors,
   Policies,
+  Protections,
   Regions,
   Routes,
   Sessions,
@@ -20,6 +22,7 @@ import { demandsOfPreview, demandsOfWrite, listVerbOf, readsMany, readsOne } fro
 import { comparesStored, controlsMirrors, definesMirror, importsStored, readsMirrors } from './mirror-demands.ts';
 import type { MirrorSelections } from './mirror-selections.ts';
 import { definesPolicy } from './policy-demands.ts';
+import { demandsOfSubmission } from './request-demands.ts';
 
 /** The rule of one method of the API. It applies while access control is on. */
 interface Rule<Request> {
@@ -77,6 +80,8 @@ const environments = {
       awaitMirrors: 'checked',
       atomic: 'harmless',
       freezeDependents: 'harmless',
+      emergency: 'checked',
+      temporarySeconds: 'harmless',
       home: 'harmless',
     },
   },
@@ -130,6 +135,36 @@ const policies = {
     fields: { namespace: 'checked', scope: 'checked', candidate: 'checked', pageToken: 'harmless', options: 'harmless' },
   },
 } as const satisfies Rules<typeof Policies>;
+
+const protections = {
+  put: { requires: administer, fields: { namespace: 'harmless', protections: 'harmless' } },
+  delete: { requires: administer, fields: { namespace: 'harmless', scopes: 'harmless' } },
+  list: {
+    requires: (request) => [forSome('read', namespaceOf(request), '')],
+    fields: { namespace: 'checked', environment: 'harmless', pageToken: 'harmless' },
+  },
+} as const satisfies Rules<typeof Protections>;
+
+/** Only the handlers know the environments of a stored request. */
+const changeRequests = {
+  submit: { requires: demandsOfSubmission, fields: { write: 'checked', runTime: 'harmless', submissionId: 'harmless' } },
+  list: {
+    requires: (request) => [
+      (isFolder(request.scope) ? forSome : forOne)('read', namespaceOf(request), scopeNames(request.scope, 'scope')),
+    ],
+    fields: {
+      namespace: 'checked',
+      scope: 'checked',
+      closed: 'harmless',
+      afterVersion: 'harmless',
+      temporaryValues: 'harmless',
+      pageToken: 'harmless',
+    },
+  },
+  show: { requires: 'identity', fields: { number: 'checked', view: 'checked' } },
+  approve: { requires: 'identity', fields: { number: 'checked', nonce: 'harmless' } },
+  close: { requires: 'identity', fields: { number: 'checked', reason: 'harmless' } },
+} as const satisfies Rules<typeof ChangeRequests>;
 
 const routes = {
   locate: {
@@ -327,7 +362,14 @@ const regions = {
   removePlacement: { requires: administer, fields: placement },
   movePlacement: {
     requires: administer,
-    fields: { ...placement, to: 'harmless', forceReason: 'harmless', acceptIncomplete: 'harmless', lostRegions: 'harmless' },
+    fields: {
+      ...placement,
+      to: 'harmless',
+      forceReason: 'harmless',
+      acceptIncomplete: 'harmless',
+      lostRegions: 'harmless',
+      abandon: 'harmless',
+    },
   },
   catchUp: { requires: administer, fields: placement },
   adopt: { requires: administer, fields: placement },
@@ -361,6 +403,8 @@ const ruledServices = [
   ruled(Sessions, sessions),
   ruled(Routes, routes),
   ruled(Policies, policies),
+  ruled(Protections, protections),
+  ruled(ChangeRequests, changeRequests),
   ruled(Mirrors, mirrors),
   ruled(Clouds, clouds),
   ruled(Cluster, cluster),

@@ -17,9 +17,6 @@ import { type Applied, type Member, MemberUnavailable, type Proposal } from '../
 import { resolvedTextOf, type Secrets } from '../secrets/secrets.ts';
 import { matchesPattern } from './patterns.ts';
 
-/** Attempts for a preview whose values or schemas change while its values are checked. */
-export const checkAttemptsMax = 8;
-
 /** Value checks let other calls run after this time. */
 const turnMsMax = 4;
 
@@ -28,8 +25,8 @@ export interface CheckServices {
   readonly secrets: Secrets;
 }
 
-export function takesChecks({ kind }: CommandBody): boolean {
-  return kind === 'write' || kind === 'resolve';
+export function takesChecks(body: CommandBody): boolean {
+  return body.kind === 'write' || 'checks' in body;
 }
 
 /** Adds the value checks that a command needs in the state that refused it, or in a newer one. */
@@ -76,7 +73,7 @@ export function withChecks(proposal: Proposal, added: readonly ValueCheck[]): Pr
   if (added.length === 0) return proposal;
   const joined = (checks: readonly ValueCheck[] = []): ValueCheck[] => [...checks, ...added].slice(-linkLimits.valueChecksMax);
   let body: CommandBody = proposal.body;
-  if (body.kind === 'resolve') body = { ...body, checks: joined(body.checks) };
+  if ('checks' in body) body = { ...body, checks: joined(body.checks) };
   if (body.kind === 'write')
     body = { ...body, options: { isAtomic: false, freezes: false, ...body.options, checks: joined(body.options?.checks) } };
   return { ...proposal, body, level: commandLevel(body) };

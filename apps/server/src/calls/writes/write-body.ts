@@ -92,8 +92,19 @@ export function writeBodyOf(request: WriteRequest, inputs: VariableInputs): Writ
     conditions: request.conditions.map((condition, at) => conditionOf(condition, `conditions[${at}]`, inputs)),
     operations: request.operations.map((operation, at) => operationOf(operation, `operations[${at}]`, inputs)),
   };
-  const { atomic: isAtomic = false, freezeDependents: freezes = false } = request;
-  return isAtomic || freezes ? { ...body, options: { isAtomic, freezes, checks: [] } } : body;
+  const { atomic: isAtomic = false, freezeDependents: freezes = false, emergency = false, temporarySeconds } = request;
+  if (!isAtomic && !freezes && !emergency && temporarySeconds === undefined) return body;
+  if (emergency && request.reason.trim() === '') throw invalid('reason', 'is required for an emergency');
+  // Apply refuses a time outside of its limits, but cannot encode every time.
+  const temporaryMs =
+    temporarySeconds === undefined ? null : Math.min(natural(temporarySeconds, 'temporary_seconds'), 2 ** 32) * 1_000;
+  const options = { isAtomic, freezes, checks: [], ...(temporaryMs !== null && { temporaryMs }) };
+  return { ...body, options: emergency ? { ...options, cause: 'emergency' } : options };
+}
+
+/** The reason that the history records. */
+export function reasonOfWrite({ reason, emergency }: WriteRequest): string {
+  return emergency === true ? `emergency: ${reason}` : reason;
 }
 
 /** The session and sequence of a write, or null. */

@@ -11,6 +11,7 @@ import {
   type SessionUse,
   undeclaredLevel,
   type ValueCheck,
+  type WriteBody,
 } from '@env-cli/environments';
 import { readProgress, type ReadTables } from '@env-cli/keyspace';
 import { assert, encodeUtf8 } from '@env-cli/support';
@@ -19,7 +20,7 @@ import type { WriteRequest } from '@env-cli/wire';
 import type { Member, Proposal, ReadNeed } from '../../member/member.ts';
 import { type CallContext, requireProof } from '../admission/call-context.ts';
 import { onlyGroup } from '../cursors/read-token.ts';
-import { Refused } from '../errors/refusal.ts';
+import { invalid, Refused } from '../errors/refusal.ts';
 import { namespaceOf } from '../requests/requested-names.ts';
 import { homeWithoutPlacement } from '../requests/selection.ts';
 import type { VariableInputs } from '../requests/variable-inputs.ts';
@@ -40,7 +41,15 @@ import { propose } from './proposer.ts';
 import { demandsOfRestores, restores } from './restored-secrets.ts';
 import { skippedChecksOf } from './skipped-checks.ts';
 import { type KnownVariables, UndeclaredInputs } from './undeclared-inputs.ts';
-import { comparesValue, needsState, sealedBody, sealedValuesMax, sessionUseOf, writeBodyOf } from './write-body.ts';
+import {
+  comparesValue,
+  needsState,
+  reasonOfWrite,
+  sealedBody,
+  sealedValuesMax,
+  sessionUseOf,
+  writeBodyOf,
+} from './write-body.ts';
 
 /** The properties of a command outside of its body. */
 export interface CommandMetadata {
@@ -149,7 +158,7 @@ export class Writes {
     metadata: CommandMetadata,
     require: () => void = () => undefined,
   ): Promise<ProposalResult> {
-    const settings = this.#settings ?? (await this.#read(context, { kind: 'any' }, (tables) => this.#settingsOf(tables)));
+    const settings = this.#settings ?? (await this.#settingsFor(context));
     const { demands: ofMethod } = context;
     assert(ofMethod !== null, 'only unary calls propose commands other than writes');
     const demands: Demands = (mirrors) => {
@@ -162,20 +171,29 @@ export class Writes {
     return this.#propose(context, proposal, demands);
   }
 
-  /** Tries a write on a state. Throws its refusal, unless value checks are missing. The caller must have reserved the encryptions. */
+  /** Rejects if apply would refuse a command in any state. */
+  async check(context: CallContext, body: CommandBody, metadata: CommandMetadata): Promise<void> {
+    checkProposal(proposalOf(context, body, metadata, 0), (await this.#settingsFor(context)).limits);
+  }
+
+  /**
+   * Tries a write on a state, and returns it with its sealed body. Throws its refusal, unless value checks are missing. The caller must
+   * have reserved the encryptions.
+   */
   preview(
     context: CallContext,
     request: WriteRequest,
     { tables, rights }: { readonly tables: ReadTables; readonly rights: CallerRights },
     { isAtCopy, checks }: { readonly isAtCopy: boolean; readonly checks: readonly ValueCheck[] },
-  ): Preview {
+  ): Preview & { readonly body: WriteBody } {
     const [settings, namespace] = [this.#settingsOf(tables), namespaceOf(request)];
     const present = new CurrentVariables(tables, request);
     const body = writeBodyOf(request, this.#inputsOf(request, tables, positionOf(tables).featureLevel, settings));
-    const proposal = proposalOf(context, body, { namespace, session: null, reason: request.reason }, rights.version);
+    const proposal = proposalOf(context, body, { namespace, session: null, reason: reasonOfWrite(request) }, rights.version);
     checkProposal(proposal, settings.limits);
+    const sealed = sealedBody(body, namespace, this.#secrets, settings.hashKey);
     const blind = withBlindInputs(
-      sealedBody(body, namespace, this.#secrets, settings.hashKey),
+      sealed,
       (name, variable) => present.of(name, variable)?.secret !== false && !rights.allows('reveal', { namespace, name }),
     );
     const preview = previewOf(tables, withChecks({ ...proposal, body: blind }, checks), {
@@ -185,7 +203,7 @@ export class Writes {
     const { result, missingChecks } = preview;
     if (result.kind === 'refused' && missingChecks.length === 0)
       throw new Refused(shownRefusal(result.refusal, proposal, rights, this.#access.mirrors));
-    return preview;
+    return { ...preview, body: sealed };
   }
 
   /** Starts a write whose rights also depend on the restored states. Never throws. */
@@ -221,6 +239,8 @@ export class Writes {
   ): void {
     try {
       if (request.home !== undefined) throw homeWithoutPlacement();
+      if (request.emergency === true && context.viaRegion !== null)
+        throw invalid('emergency', 'cannot come from another region. Call the home');
       const body = writeBodyOf(request, inputs);
       const namespace = namespaceOf(request);
       const demands: Demands = (mirrors) => demandsOfWrite(request, mirrors);
@@ -234,7 +254,7 @@ export class Writes {
         );
         return;
       }
-      const metadata = { namespace, session: sessionUseOf(request.session), reason: request.reason };
+      const metadata = { namespace, session: sessionUseOf(request.session), reason: reasonOfWrite(request) };
       requireProof(context, rights.version);
       const version = isPipelined ? rights.version : this.#checkedVersion(context, demands);
       const proposal = proposalOf(context, body, metadata, version);
@@ -285,6 +305,10 @@ export class Writes {
 
   #read<T>(context: CallContext, freshness: ReadNeed['freshness'], work: (tables: ReadTables) => T): Promise<T> {
     return this.#member.read({ freshness, appliedIndex: 0, deadline: context.deadline }, work);
+  }
+
+  #settingsFor(context: CallContext): Promise<ClusterSettings> {
+    return this.#read(context, { kind: 'any' }, (tables) => this.#settingsOf(tables));
   }
 
   #settingsOf(tables: ReadTables): ClusterSettings {

@@ -278,6 +278,8 @@ const wireAlarmKinds: Readonly<Record<Alarm['kind'], WireAlarmKind>> = {
   'emergency-access': WireAlarmKind.EMERGENCY_ACCESS,
   'audit-deleted-early': WireAlarmKind.AUDIT_DELETED_EARLY,
   frozen: WireAlarmKind.FROZEN,
+  'emergency-write': WireAlarmKind.EMERGENCY_WRITE,
+  'protection-changed': WireAlarmKind.PROTECTION_CHANGED,
 };
 
 function wireAlarm(alarm: Alarm) {

@@ -21,6 +21,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { GrpcModule } from '../../transport/grpc/grpc.module.ts';
 import { PulledServer } from '../../transport/grpc/pulled-server.ts';
 import { MirrorsModule } from '../mirrors/mirrors.module.ts';
+import { CheckedPreviews } from './checked-previews.ts';
 import { dueIntervalMs, DueWorker } from './due-worker.ts';
 import { EnvironmentsController } from './environments.controller.ts';
 import { acceptForwardedCalls } from './forwarded-calls.ts';
@@ -45,7 +46,9 @@ import { WatchController } from './watch/watch.controller.ts';
     SessionsController,
     RoutesController,
   ],
+  exports: [CheckedPreviews],
   providers: [
+    CheckedPreviews,
     factory(SealingKeys, [MEMBER, KEYRING], (member, keyring) => new SealingKeys(member, keyring)),
     factory(SealedValues, [SealingKeys], (keys) => new SealedValues(keys)),
     factory(

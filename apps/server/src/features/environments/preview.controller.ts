@@ -1,11 +1,9 @@
 import { create } from '@bufbuild/protobuf';
-import { causesOf, type MissingCheck, type ValueCheck } from '@env-cli/environments';
 import { Consistency, type PreviewRequest, PreviewRequestSchema, ReadOptionsSchema, type WriteRequest } from '@env-cli/wire';
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 
 import type { CallContext } from '../../calls/admission/call-context.ts';
-import { Refused } from '../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../calls/leader-calls.ts';
 import type { ReadHandler } from '../../calls/reads/read-handler.ts';
 import { Reads } from '../../calls/reads/reads.ts';
@@ -15,12 +13,7 @@ import { isWrittenHere, requireOneHome, writtenNames } from '../../calls/regions
 import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { previewedWrite } from '../../calls/rights/environment-demands.ts';
-import { SealedValues } from '../../calls/secrets/sealed-values.ts';
-import { SECRETS, type Secrets } from '../../calls/secrets/secrets.ts';
-import { checkAttemptsMax, checksOf } from '../../calls/writes/checked-proposals.ts';
-import { hasSealedUpdates, openSealedUpdates } from '../../calls/writes/sealed-updates.ts';
-import { sealedValuesMax } from '../../calls/writes/write-body.ts';
-import { Writes } from '../../calls/writes/writes.ts';
+import { CheckedPreviews } from './checked-previews.ts';
 import { respondToPreview } from './responses.ts';
 
 /** `Environments.Preview`. It is a strong read, and proposes no write. */
@@ -28,35 +21,17 @@ import { respondToPreview } from './responses.ts';
 export class PreviewController {
   constructor(
     @Inject(Reads) private readonly reads: Reads,
-    @Inject(Writes) private readonly writes: Writes,
-    @Inject(SECRETS) private readonly secrets: Secrets,
-    @Inject(SealedValues) private readonly sealedValues: SealedValues,
+    @Inject(CheckedPreviews) private readonly previews: CheckedPreviews,
   ) {}
 
   @GrpcMethod('envcli.v1.Environments', 'Preview')
   async preview(request: PreviewRequest, context: CallContext): Promise<Encoded> {
     const write = previewedWrite(request);
-    if (hasSealedUpdates(write)) await openSealedUpdates(write, this.sealedValues, context.deadline);
-    const checks: ValueCheck[] = [];
-    for (let attempt = 1; attempt <= checkAttemptsMax; attempt++) {
-      await this.secrets.ensureSeals(sealedValuesMax([write]));
-      let missing: readonly MissingCheck[] = [];
-      const response = await this.#serve(request, context, (snapshot, requirements) => {
-        const preview = this.writes.preview(context, write, snapshot, { isAtCopy: this.#isAtCopy(snapshot, write), checks });
-        missing = preview.missingChecks;
-        // A dependent that only freezes or thaws gets no values. Clients would show its change as one that follows the source.
-        const named = new Set(write.operations.map(({ environment }) => environment));
-        const changes = preview.changes.filter(
-          (change) => change.variableChangeCount > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0,
-        );
-        return respondToPreview(snapshot, requirements, namespaceOf(write), { ...preview, changes });
-      });
-      if (missing.length === 0) return response;
-      checks.push(
-        ...(await checksOf(missing, { secrets: this.secrets, namespace: namespaceOf(write), deadline: context.deadline })),
-      );
-    }
-    throw new Refused({ code: 'check-missing' });
+    return await this.previews.run(context, write, (preview) =>
+      this.#serve(request, context, (snapshot, requirements) =>
+        respondToPreview(snapshot, requirements, namespaceOf(write), preview(snapshot, this.#isAtCopy(snapshot, write))),
+      ),
+    );
   }
 
   #serve(request: PreviewRequest, context: CallContext, respond: ReadHandler['respond']): Promise<Encoded> {

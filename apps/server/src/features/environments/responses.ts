@@ -1,5 +1,15 @@
 import type { NameRange } from '@env-cli/access';
-import { batchGet, diff, getEnvironment, history, type IsLaterSecret, list, type Preview } from '@env-cli/environments';
+import {
+  causesOf,
+  batchGet,
+  diff,
+  getEnvironment,
+  history,
+  type IsLaterSecret,
+  list,
+  type Preview,
+  type WriteBody,
+} from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
@@ -285,14 +295,19 @@ export function respondToPreview(
   snapshot: Snapshot,
   requirements: ReadRequirements,
   namespace: string,
-  preview: Preview,
+  preview: Preview & { readonly body: WriteBody },
 ): Encoded {
   const { secrets, reveals, rights } = snapshot;
-  const changes = preview.changes.filter((change) => rights.allows('read', change));
+  const named = new Set(preview.body.operations.map(({ environment }) => environment));
+  // A dependent that only freezes or thaws gets no values. Clients would show its change as one that follows the source.
+  const hasContent = (change: ChangeReader): boolean =>
+    change.variableChangeCount > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0;
+  const changes = preview.changes.filter((change) => hasContent(change) && rights.allows('read', change));
   const write = (change: ChangeReader, namesOnly: boolean): void => {
     const start = writer.begin(previewField.changes);
     writeChange(writer, change, {
-      view: viewFor(snapshot, requirements, change),
+      // No rule has checked the right `reveal` for a dependent.
+      view: rights.allows('reveal', change) ? requirements.view : 'concealed',
       secrets,
       reveals,
       laterSecretsAt: () => snapshot.laterSecrets.inPreview(change),

@@ -7,6 +7,7 @@ import {
   limitsOf,
   positionOf,
   type RefusalCode,
+  requestsLevel,
   typesOfValue,
   undeclaredLevel,
   type VariableInput,
@@ -67,6 +68,8 @@ export class MemberImportSink implements ImportSink {
       kind: 'write',
       conditions: [{ kind: 'environment-at-revision', environment, revision: toRevision(modifyRevision) }],
       operations: [{ kind: 'set', environment, createIfAbsent: false, variables: made.inputs }],
+      // Below this level, no protection exists.
+      ...(made.featureLevel >= requestsLevel && { options: { isAtomic: false, freezes: false, checks: [], cause: 'import' } }),
     };
     const reason = `imported from the target of mirror ${made.mirror}`;
     const proposal = {
@@ -104,6 +107,7 @@ function writeOf(
   readonly accessVersion: number;
   readonly namespace: string;
   readonly mirror: string;
+  readonly featureLevel: number;
   readonly limits: Limits;
   readonly hashKey: KeyObject;
   readonly inputs: readonly VariableInput[];
@@ -113,12 +117,22 @@ function writeOf(
   if (row === undefined || owners.missingRight(tables, accessVersion, row) !== '') return null;
   const found = getEnvironment(tables, { namespace: row.namespace, name: environment, revision: null });
   if (found.kind !== 'found' || found.environment.modifyRevision !== modifyRevision) return null;
-  const isOpen = secrets.isOpen && positionOf(tables).featureLevel >= undeclaredLevel;
+  const { featureLevel } = positionOf(tables);
+  const isOpen = secrets.isOpen && featureLevel >= undeclaredLevel;
   const rules = { hashKey: secrets.hashKeyIn(tables), isOpen, secrets };
   const inputs = variables.flatMap((variable) => inputOf(found.environment, variable, rules) ?? []);
   const { namespace, definition } = row;
   const owner = readMirrorOwner(tables, { namespace, mirror: definition.name });
-  return { owner, accessVersion, namespace, mirror: definition.name, limits: limitsOf(tables), hashKey: rules.hashKey, inputs };
+  return {
+    owner,
+    accessVersion,
+    namespace,
+    mirror: definition.name,
+    featureLevel,
+    limits: limitsOf(tables),
+    hashKey: rules.hashKey,
+    inputs,
+  };
 }
 
 /** The rules for encrypting a value. */

@@ -1,4 +1,4 @@
-import { isInScope, list, type Policy, PolicySet } from '@env-cli/environments';
+import { isInScope, list, type SchemaPolicy, PolicySet } from '@env-cli/environments';
 import { type PoliciesCheckRequest, PoliciesCheckResponseSchema } from '@env-cli/wire';
 
 import { decodePageToken, encodePageToken, type PageScope } from '../../calls/cursors/page-token.ts';
@@ -21,7 +21,7 @@ import { hiddenDependentFindings } from './link-findings.ts';
 export function respondToCheck(
   snapshot: Snapshot,
   request: PoliciesCheckRequest,
-  candidate: Policy | null,
+  candidate: SchemaPolicy | null,
   issuer: TokenIssuer,
   remotePrefixes: string[],
 ): Encoded {

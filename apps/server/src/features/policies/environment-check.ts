@@ -2,8 +2,10 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
   checkValue,
   constrainsValue,
-  type Policy,
+  type SchemaPolicy,
   type PolicySet,
+  isSchemaHead,
+  revertsIn,
   problemOfViolation,
   type VariableRule,
   violationOfPresence,
@@ -33,7 +35,7 @@ interface CheckSettings {
   readonly namespace: string;
   readonly policies: PolicySet;
   /** Replaces all other checks. */
-  readonly candidate: Policy | null;
+  readonly candidate: SchemaPolicy | null;
   readonly work: PageWork;
   readonly nowMs: number;
 }
@@ -48,7 +50,9 @@ export class EnvironmentCheck {
   readonly #snapshot: Snapshot;
   readonly #settings: CheckSettings;
   readonly #history: ValueHistory;
-  readonly #rules = new Map<Policy, ReadonlyMap<string, VariableRule>>();
+  /** The variables with a temporary value, by environment. */
+  readonly #temporary = new Map<string, ReadonlySet<string>>();
+  readonly #rules = new Map<SchemaPolicy, ReadonlyMap<string, VariableRule>>();
   readonly #patterns = new Set<string>();
 
   constructor(snapshot: Snapshot, settings: CheckSettings) {
@@ -73,7 +77,9 @@ export class EnvironmentCheck {
       for (const { name, details } of variables.values()) {
         const step = { policy: '', variable: name };
         if (!details?.expireMs || isDone(step)) continue;
-        this.#add(environment, step, problemOfExpiry(details.expireMs, nowMs));
+        // A temporary value ends by itself, so it needs attention only if it has not.
+        if (details.expireMs <= nowMs || !this.#isTemporary(environment, name, details.origin))
+          this.#add(environment, step, problemOfExpiry(details.expireMs, nowMs));
         yield step;
       }
     }
@@ -96,19 +102,28 @@ export class EnvironmentCheck {
     }
   }
 
+  #isTemporary({ namespace, name }: EnvironmentReader, variable: string, origin: string): boolean {
+    const scope = origin || name;
+    if (!this.#temporary.has(scope)) {
+      const [found] = revertsIn(this.#snapshot.tables, { namespace, scope });
+      this.#temporary.set(scope, new Set(found?.reverts.map((each) => each.variable)));
+    }
+    return this.#temporary.get(scope)!.has(variable);
+  }
+
   /** Sorted by name. Each is decoded only when it is needed. */
-  *#policiesOf({ namespace, name }: EnvironmentReader, from: string): Iterable<Policy> {
+  *#policiesOf({ namespace, name }: EnvironmentReader, from: string): Iterable<SchemaPolicy> {
     const { policies, candidate, work } = this.#settings;
     if (candidate !== null) {
       yield candidate;
       return;
     }
-    const heads = policies.covering(namespace, name).filter((head) => head.name >= from);
+    const heads = policies.covering(namespace, name).filter((head) => isSchemaHead(head) && head.name >= from);
     work.steps += heads.length;
-    for (const head of heads.toSorted((a, b) => (a.name < b.name ? -1 : 1))) yield policies.policy(this.#snapshot.tables, head);
+    for (const head of heads.toSorted((a, b) => (a.name < b.name ? -1 : 1))) yield policies.schema(this.#snapshot.tables, head);
   }
 
-  #rulesOf(policy: Policy): ReadonlyMap<string, VariableRule> {
+  #rulesOf(policy: SchemaPolicy): ReadonlyMap<string, VariableRule> {
     if (!this.#rules.has(policy)) {
       this.#settings.work.steps += stepsOfPolicy(policy);
       this.#rules.set(policy, new Map(policy.variables.map((rule) => [rule.name, rule])));

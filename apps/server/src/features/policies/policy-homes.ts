@@ -1,4 +1,4 @@
-import { type Policy, PolicySet, problemOfScope } from '@env-cli/environments';
+import { type SchemaPolicy, PolicySet, problemOfScope } from '@env-cli/environments';
 import { orError, RegionError, requestOf } from '@env-cli/federation';
 import type { ReadTables } from '@env-cli/keyspace';
 import {
@@ -25,7 +25,7 @@ export interface PolicyChange {
   readonly namespace: string;
   readonly name: string;
   /** Null deletes the policy. */
-  readonly policy: Policy | null;
+  readonly policy: SchemaPolicy | null;
   /** Absent unless another region has forwarded the call. */
   readonly hop?: Hop | undefined;
 }

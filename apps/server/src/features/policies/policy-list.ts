@@ -1,4 +1,4 @@
-import { isInScope, type Policy, PolicySet } from '@env-cli/environments';
+import { isInScope, isSchemaHead, type SchemaPolicy, PolicySet } from '@env-cli/environments';
 import { type PoliciesListRequest, PoliciesListResponseSchema } from '@env-cli/wire';
 
 import { decodePageToken, encodePageToken, type PageScope } from '../../calls/cursors/page-token.ts';
@@ -25,12 +25,13 @@ export function respondToList({ tables, rights, header }: Snapshot, request: Pol
   const after = pageToken === '' ? '' : decodePageToken(issuer, scope, pageToken).after;
   const stored = new PolicySet(tables);
   const heads = stored.heads
+    .filter(isSchemaHead)
     .filter((head) => head.namespace === namespace && positionOf(head) > after && (name === '' || head.name === name))
     .filter((head) => (environment === '' || isInScope(head.scope, environment)) && seesScope(rights, namespace, head.scope));
   const work = new PageWork();
-  const page: Policy[] = [];
+  const page: SchemaPolicy[] = [];
   for (const head of heads.slice(0, pagePoliciesMax)) {
-    const policy = stored.policy(tables, head);
+    const policy = stored.schema(tables, head);
     // A policy for several teams can name environments of each.
     const seesAll = rights.allowsAll(() => [forScope('read', namespace, policy.scope)]);
     page.push({ ...policy, partial: policy.partial.filter((each) => seesAll || seesScope(rights, namespace, each)) });
@@ -45,6 +46,6 @@ export function respondToList({ tables, rights, header }: Snapshot, request: Pol
 }
 
 /** Two regions can have chosen the same name. */
-function positionOf({ name, scope }: Pick<Policy, 'name' | 'scope'>): string {
+function positionOf({ name, scope }: Pick<SchemaPolicy, 'name' | 'scope'>): string {
   return `${name} ${scope}`;
 }

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { durationFromMs, durationMs } from '@bufbuild/protobuf/wkt';
-import { defaultLimits, type Policy, refusalOfPolicy, type VariableRule } from '@env-cli/environments';
+import { defaultLimits, type SchemaPolicy, refusalOfPolicy, type VariableRule } from '@env-cli/environments';
 import { variableTypes } from '@env-cli/keyspace';
 import type { Policy as PolicyMessage, PolicySchema, VariableRule as RuleMessage } from '@env-cli/wire';
 
@@ -12,13 +12,13 @@ import { problemOfPattern } from '../../calls/writes/patterns.ts';
 const ageDaysMax = 36_500;
 
 /** Converts and validates a policy. Rejects with `Refused`. */
-export async function checkedPolicyOf(message: PolicyMessage | undefined): Promise<Policy> {
+export async function checkedPolicyOf(message: PolicyMessage | undefined): Promise<SchemaPolicy> {
   if (message?.kind.case !== 'schema') throw invalid('policy.schema', 'is required');
   const { partial, closed, variables: rules } = message.kind.value;
   const variables = rules
     .map((rule, at) => ruleOf(rule, `policy.schema.variables[${at}]`))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const policy: Policy = { kind: 'schema', name: message.name, scope: message.scope, partial, closed, variables };
+  const policy: SchemaPolicy = { kind: 'schema', name: message.name, scope: message.scope, partial, closed, variables };
   const refusal = refusalOfPolicy(policy, defaultLimits);
   if (refusal !== null) throw new Refused(refusal);
   for (const { name, pattern } of variables) {
@@ -47,7 +47,7 @@ export function policyMessageOf({
   partial,
   closed,
   variables: rules,
-}: Policy): MessageInitShape<typeof PolicySchema> {
+}: SchemaPolicy): MessageInitShape<typeof PolicySchema> {
   const variables = rules.map(({ type, allowed, maxAgeMs, ...rest }) => ({
     ...rest,
     type: [null, ...variableTypes].indexOf(type) as RuleMessage['type'],
@@ -58,6 +58,6 @@ export function policyMessageOf({
 }
 
 /** The work to decode a policy or to return it, in the steps of `PageWork`. */
-export function stepsOfPolicy({ variables }: Policy): number {
+export function stepsOfPolicy({ variables }: SchemaPolicy): number {
   return variables.reduce((sum, { allowed }) => sum + 5 + allowed.length, 10);
 }

@@ -1,4 +1,4 @@
-import type { Operation, Policy } from '@env-cli/environments';
+import type { Operation, SchemaPolicy } from '@env-cli/environments';
 
 import type { Cluster } from '../cluster.ts';
 import { namespace, setOf } from '../commands.ts';
@@ -68,7 +68,7 @@ export class LinkWriters {
     const { random } = this.#world.scheduler;
     const name = scope.split('/')[0]!;
     const rule = { ...anyValue, name: random.pick(['KEY', 'POOL']), required: true, secret: false };
-    const policy: Policy = { kind: 'schema', name, scope, partial: [], closed: false, variables: [rule] };
+    const policy: SchemaPolicy = { kind: 'schema', name, scope, partial: [], closed: false, variables: [rule] };
     cluster.commit({ kind: 'set-policy', name, policy: random.chance(0.3) ? null : policy, scopeBefore: scope });
   }
 }

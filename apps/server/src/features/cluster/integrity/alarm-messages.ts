@@ -26,6 +26,14 @@ const explanations: Readonly<Record<AlarmKind, (alarm: Alarm) => readonly [fault
     'the leader could not resolve a dependent, which keeps its earlier content',
     'list the frozen environments of each namespace with env-cli check',
   ],
+  'emergency-write': () => [
+    'an administrator wrote to a protected environment without an approval',
+    'review the changes whose reason begins with "emergency" in env-cli audit search --verb write',
+  ],
+  'protection-changed': () => [
+    'an administrator changed or removed a protection',
+    'check the protections with env-cli protect, and the author with env-cli audit search --verb grant',
+  ],
   'audit-deleted-early': ({ member }) => [
     `member ${member} deleted audit records before audit.keep_time, because they exceed audit.keep_size`,
     'raise audit.keep_size, or export the records',

@@ -120,7 +120,7 @@ export class PlacementsController {
         placement,
         target,
       );
-      await moveHome(operation, scope, target.name);
+      await moveHome(operation, { ...scope, abandons: request.abandon }, target.name);
       return { ...(await present(operation, scope)), stoppedMirrors };
     });
   }

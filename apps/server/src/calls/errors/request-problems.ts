@@ -1,0 +1,29 @@
+import type { Obstacle } from '@env-cli/environments';
+
+type Place = Pick<Obstacle, 'environment' | 'variable'>;
+
+/** The environment is empty if the caller cannot read it. */
+function subjectOf({ environment, variable }: Place): string {
+  return environment === '' ? 'a dependent' : variable === '' ? environment : `${variable} in ${environment}`;
+}
+
+const problems: Readonly<Record<string, (place: Place) => string>> = {
+  'condition-failed': (place) => `${subjectOf(place)} has changed since the request was submitted`,
+  'protections-changed': () => 'its protections have changed since the request was submitted',
+  moved: ({ environment }) => `the placement or the home of ${environment} has changed since the request was submitted`,
+  late: () => 'it was not approved, or the cluster could not run it, within an hour after its time',
+  expired: () => 'it was not approved within 30 days',
+  'author-denied': () => 'its author no longer has the rights for the write',
+  'other-request': () => 'another request has this number here, for example after a restore or in another region',
+  'schema-violation': (place) => `${subjectOf(place)} would violate a schema`,
+  'source-unprotected': (place) => `${subjectOf(place)} has a source that needs fewer approvals`,
+  compacted: () => 'a compaction has removed the revision that it would restore',
+  'no-space': () => 'the state had reached its quota',
+  'too-large': () => 'the result would exceed a limit',
+};
+
+/** Why a request is outdated or has failed. */
+export function problemOfObstacle(obstacle: Obstacle): string {
+  const where = obstacle.environment === '' ? '' : ` for ${subjectOf(obstacle)}`;
+  return problems[obstacle.code]?.(obstacle) ?? `the cluster refused its write${where} (${obstacle.code})`;
+}

@@ -1,0 +1,73 @@
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import {
+  type ChangeRequest,
+  expireMsOf,
+  lackingApprovals,
+  type Obstacle,
+  obstacleOf,
+  protectionsOfRequest,
+  type RequestState,
+} from '@env-cli/environments';
+import { decodeUtf8, unreachable } from '@env-cli/support';
+import { type ChangeRequestSchema, RequestState as WireState } from '@env-cli/wire';
+
+import { problemOfObstacle } from '../../calls/errors/request-problems.ts';
+import type { CallerRights } from '../../calls/rights/caller-rights.ts';
+
+type Message = Omit<MessageInitShape<typeof ChangeRequestSchema>, '$typeName'>;
+
+export function requestMessageOf(state: RequestState, rights: CallerRights, request: ChangeRequest): Message {
+  const { number, namespace, author, reason, targets, submittedMs, runMs, temporaryMs, approvals, version } = request;
+  return {
+    number: BigInt(number),
+    namespace,
+    author: author.principal,
+    reason: decodeUtf8(reason),
+    targets: targets.map(({ environment, actions, variables, variableCount }) => ({
+      environment,
+      actions: [...actions],
+      variables: [...variables],
+      variableCount,
+    })),
+    submitTime: timestampFromMs(submittedMs),
+    ...(runMs > 0 && { runTime: timestampFromMs(runMs) }),
+    expireTime: timestampFromMs(expireMsOf(request)),
+    temporarySeconds: BigInt(temporaryMs / 1_000),
+    approvals: approvals.map(({ principal, timeMs }) => ({ principal, time: timestampFromMs(timeMs) })),
+    version: BigInt(version),
+    ...statusOf(state, rights, request),
+  };
+}
+
+function statusOf(state: RequestState, rights: CallerRights, request: ChangeRequest): Message {
+  const { namespace, closure } = request;
+  // A refusal can name a dependent.
+  const problemOf = (found: Obstacle): string =>
+    problemOfObstacle(
+      rights.allows('read', { namespace, name: found.environment }) ? found : { ...found, environment: '', variable: '' },
+    );
+  if (closure === null) {
+    const found = obstacleOf(state, request);
+    if (found !== null) return { state: WireState.OUTDATED, problem: problemOf(found) };
+    const lacking = lackingApprovals(protectionsOfRequest(state, request), request);
+    const approvers = new Set(lacking.flatMap(({ protection }) => protection.approvers));
+    for (const { principal } of [request.author, ...request.approvals]) approvers.delete(principal);
+    return {
+      state: lacking.length === 0 ? WireState.APPROVED : WireState.WAITING,
+      approvalsMissing: Math.max(0, ...lacking.map(({ count }) => count)),
+      approvers: [...approvers],
+    };
+  }
+  const closeTime = timestampFromMs(closure.timeMs);
+  switch (closure.kind) {
+    case 'applied':
+      return { state: WireState.APPLIED, closeTime, revision: BigInt(closure.revision) };
+    case 'closed':
+      return { state: WireState.CLOSED, closeTime, closedBy: closure.principal, problem: decodeUtf8(closure.reason) };
+    case 'failed':
+      return { state: WireState.FAILED, closeTime, problem: problemOf(closure.obstacle) };
+    default:
+      return unreachable(closure);
+  }
+}

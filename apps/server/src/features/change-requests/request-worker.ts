@@ -1,0 +1,142 @@
+import {
+  type ChangeRequest,
+  dueRequests,
+  dueReverts,
+  movedTargetOf,
+  protectionsOfRequest,
+  refusalOfHome,
+  requestsAfter,
+} from '@env-cli/environments';
+import { readProgress, type ReadTables } from '@env-cli/keyspace';
+import { type Federation, FederationReader } from '@env-cli/regions';
+
+import type { Log } from '../../base/observability/log.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
+import { internalProposal } from '../../calls/requests/internal-proposal.ts';
+import type { AccessControl } from '../../calls/rights/access-control.ts';
+import type { Secrets } from '../../calls/secrets/secrets.ts';
+import { propose } from '../../calls/writes/proposer.ts';
+import { type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
+import { demandsOfApprover, demandsOfAuthor } from './request-rights.ts';
+import { requestStateOf } from './request-state.ts';
+
+/** Commands that are proposed at the same time. Each takes a whole entry. */
+const batchMax = 16;
+const readMsMax = 5_000;
+const commandMsMax = 60_000;
+/** Searches for which a command is skipped after it had no effect, so that it does not delay the others. */
+const skippedSearches = 25;
+const principal = 'request worker';
+
+interface RequestWorkerParts {
+  readonly member: Member;
+  readonly secrets: Secrets;
+  readonly access: AccessControl;
+  readonly log: Pick<Log, 'warn'>;
+}
+
+/** `subject` names the request or the environment. */
+type Task = { readonly subject: string; readonly proposal: Proposal };
+
+/** Runs due requests and ends temporary values, while this member is the leader. Apply decides again whether they are due. */
+export class RequestWorker {
+  readonly #parts: RequestWorkerParts;
+  readonly #federations = new FederationReader();
+  readonly #skipped = new Set<string>();
+  /** The version of the federation for which this member has removed everything whose home has moved. */
+  #sweptVersion = 0;
+  #searches = 0;
+  #isRunning = false;
+  #isStopped = false;
+
+  constructor(parts: RequestWorkerParts) {
+    this.#parts = parts;
+  }
+
+  /** Works until nothing is due. */
+  async run(): Promise<void> {
+    if (++this.#searches % skippedSearches === 0) this.#skipped.clear();
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    try {
+      const { member } = this.#parts;
+      for (let appliedIndex = 0; !this.#isStopped && member.view().role === 'leader';) {
+        const need = { freshness: { kind: 'any' }, appliedIndex, deadline: performance.now() + readMsMax } as const;
+        const tasks = await member.read(need, (tables) => this.#batchIn(tables));
+        if (tasks.length === 0) return;
+        appliedIndex = Math.max(appliedIndex, ...(await Promise.all(tasks.map((task) => this.#execute(task)))));
+      }
+    } catch (error) {
+      // This member lost leadership, is overloaded or stops. The next leader finds everything in the state.
+      if (!(error instanceof MemberUnavailable)) throw error;
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #batchIn(tables: ReadTables): Task[] {
+    const tasks = new Map<string, Task>();
+    for (const task of this.#tasksIn(tables)) {
+      if (!this.#skipped.has(task.subject)) tasks.set(task.subject, task);
+      if (tasks.size === batchMax) break;
+    }
+    return [...tasks.values()];
+  }
+
+  *#tasksIn(tables: ReadTables): Generator<Task> {
+    const [nowMs, federation] = [Date.now(), this.#federations.read(tables)];
+    for (const request of dueRequests(tables, nowMs)) yield this.#taskOfRequest(tables, federation, request);
+    for (const place of dueReverts(tables, nowMs)) yield taskOfRevert(place);
+    // A restored region does not know yet whether it is still a home.
+    if (federation === null || federation.version === this.#sweptVersion || federation.restoredRevision !== null) return;
+    const moved = [...requestsAfter(tables, 'open')].filter((request) => movedTargetOf(federation, request) !== undefined);
+    const left = [...dueReverts(tables, Infinity)].filter(
+      (each) => refusalOfHome(federation, each.namespace, each.environment) !== null,
+    );
+    if (moved.length + left.length === 0) this.#sweptVersion = federation.version;
+    for (const request of moved) yield this.#taskOfRequest(tables, federation, request);
+    yield* left.map(taskOfRevert);
+  }
+
+  /** Checks the author and the approvers by the present rules. Apply refuses the command if a right has been removed since. */
+  #taskOfRequest(tables: ReadTables, federation: Federation | null, request: ChangeRequest): Task {
+    const { number, namespace, author, approvals } = request;
+    const { access } = this.#parts;
+    access.follow(tables, readProgress(tables).accessVersion);
+    const protections = protectionsOfRequest(requestStateOf(tables, federation), request);
+    const denied = [author, ...approvals].filter((person) => {
+      const rights = access.rightsOf(person);
+      const demands = person === author ? demandsOfAuthor(request) : demandsOfApprover(request, protections, person);
+      return rights.isBlocked || !rights.allowsAll(() => demands);
+    });
+    const body = { kind: 'run-request', number, denied: denied.map((person) => person.principal), checks: [] } as const;
+    const proposal = { ...internalProposal(body, { principal, namespace }), authorisationRevision: access.rules.version };
+    return { subject: `request ${number}`, proposal };
+  }
+
+  /** Returns the index of the command, or 0. */
+  async #execute({ subject, proposal }: Task): Promise<number> {
+    try {
+      const deadline = performance.now() + commandMsMax;
+      const { result, appliedIndex } = await propose(this.#parts, proposal, { deadline, resultOf: (applied) => applied });
+      if (result.kind === 'unchanged') this.#skipped.add(subject);
+      // After `rights-changed`, the next search has the newer rules.
+      if (result.kind === 'refused' && result.refusal.code !== 'rights-changed') throw new Refused(result.refusal);
+      return appliedIndex;
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      this.#skipped.add(subject);
+      this.#parts.log.warn({ subject, why: error.refusal.code }, 'cannot execute a due change at the moment');
+      return 0;
+    }
+  }
+}
+
+function taskOfRevert({ namespace, environment }: { readonly namespace: string; readonly environment: string }): Task {
+  const proposal = internalProposal({ kind: 'revert', environment, checks: [] }, { principal, namespace });
+  return { subject: `temporary values of ${environment} in ${namespace}`, proposal };
+}

@@ -1,0 +1,73 @@
+import type { EnvironmentReader } from '@env-cli/keyspace';
+
+import type { WriteBody } from '../commands/command.ts';
+import type { Condition, Operation } from '../commands/operation.ts';
+import type { RequestTarget } from './change-request.ts';
+import { requestLimits } from './request-limits.ts';
+
+type Read = (environment: string) => EnvironmentReader | null;
+
+export function namesOf({ operations, conditions }: WriteBody): string[] {
+  return [...new Set([...operations, ...conditions].map(({ environment }) => environment))];
+}
+
+/**
+ * Conditions on everything that a write replaces, so that an approval refers to one change. Requests for different variables of an
+ * environment do not conflict.
+ */
+export function pinsOf(write: WriteBody, read: Read): Condition[] {
+  const hasFewVariables = write.operations.flatMap(variablesOf).length <= requestLimits.pinnedVariablesMax;
+  const pins = [...new Set(write.operations.map(({ environment }) => environment))].flatMap((environment): Condition[] => {
+    const [operations, live] = [operationsOn(write, environment), read(environment)];
+    if (live === null) return [{ kind: 'environment-absent', environment }];
+    if (!hasFewVariables || !operations.every(changesOnlyItsVariables))
+      return [{ kind: 'environment-at-revision', environment, revision: live.modifyRevision }];
+    const ofVariables = [...new Set(operations.flatMap(variablesOf))].map((variable): Condition => {
+      const revision = live.cursorAt(variable)?.changedRevision;
+      return revision === undefined
+        ? { kind: 'variable-absent', environment, variable }
+        : { kind: 'variable-at-revision', environment, variable, revision };
+    });
+    return [{ kind: 'environment-exists', environment }, ...ofVariables];
+  });
+  // A condition with a plain value stays in the row of the write.
+  return [...pins, ...write.conditions.filter(({ kind }) => kind !== 'variable-equals')];
+}
+
+export function targetsOf(write: WriteBody, read: Read): RequestTarget[] {
+  return namesOf(write).map((environment) => {
+    const [operations, live] = [operationsOn(write, environment), read(environment)];
+    const variables = [...new Set(operations.flatMap(variablesOf))];
+    const secrets = new Set<string>();
+    for (const cursor = live?.variables(); cursor?.next();) if (cursor.secret) secrets.add(cursor.name);
+    return {
+      environment,
+      actions: [...new Set(operations.map(({ kind }) => kind))],
+      variables: variables.slice(0, requestLimits.listedVariablesMax),
+      variableCount: variables.length,
+      needsReveal: operations.some((operation) => canWriteSecret(operation, secrets)),
+    };
+  });
+}
+
+function operationsOn({ operations }: WriteBody, name: string): Operation[] {
+  return operations.filter(({ environment }) => environment === name);
+}
+
+function variablesOf(operation: Operation): readonly string[] {
+  if (operation.kind === 'unset') return operation.variables;
+  return 'variables' in operation ? operation.variables.map(({ name }) => name) : [];
+}
+
+function changesOnlyItsVariables(operation: Operation): boolean {
+  return operation.kind === 'unset' || (operation.kind === 'set' && operation.variables.every(({ references }) => !references));
+}
+
+function canWriteSecret(operation: Operation, secrets: ReadonlySet<string>): boolean {
+  if (operation.kind === 'restore' || operation.kind === 'set-parents') return true;
+  if (operation.kind === 'link-grants') return operation.give.length > 0;
+  if (operation.kind === 'unset' || !('variables' in operation)) return false;
+  return operation.variables.some(
+    ({ name, secret, references }) => secret === true || references !== undefined || secrets.has(name),
+  );
+}

@@ -1,0 +1,155 @@
+import type { StateTransaction } from '@env-cli/keyspace';
+import { ByteWriter, encodeUtf8, equalBytes, unreachable } from '@env-cli/support';
+
+import type { StateCaches } from '../apply/state-caches.ts';
+import type { Command } from '../commands/command.ts';
+import { refusalOfQuota } from '../limits/state-quota.ts';
+import type { WorkMeter } from '../limits/work-meter.ts';
+import { canApprove } from '../protections/protection.ts';
+import { asksForAnotherAttempt, type Refusal } from '../results/command-refusal.ts';
+import type { CommandResult } from '../results/command-result.ts';
+import type { Write } from '../writes/write-applier.ts';
+import { writeSettingsOf } from '../writes/write-settings.ts';
+import type { ChangeRequest, Obstacle } from './change-request.ts';
+import type { RequestBody } from './request-bodies.ts';
+import { findRequest, findSubmission, RequestRows, writeOfRequest } from './request-rows.ts';
+import {
+  expireMsOf,
+  lackingApprovals,
+  obstacle,
+  obstacleOf,
+  protectionsOfRequest,
+  refusalOfApproval,
+  refusalOfOutdated,
+  type RequestState,
+} from './request-status.ts';
+import { submitRequest } from './submit-request.ts';
+
+type Body<Kind> = Extract<RequestBody, { readonly kind: Kind }>;
+type Outcome = Refusal | 'applied' | 'unchanged';
+
+/** Applies the commands of change requests (docs/decisions/0130-change-requests.md). Each has reserved a whole entry. */
+export class RequestCommands {
+  readonly #transaction: StateTransaction;
+  readonly #caches: StateCaches;
+  readonly #write: (write: Write) => CommandResult;
+  readonly #rows: RequestRows;
+
+  constructor(transaction: StateTransaction, caches: StateCaches, write: (write: Write) => CommandResult) {
+    this.#transaction = transaction;
+    this.#caches = caches;
+    this.#write = write;
+    this.#rows = new RequestRows(transaction);
+  }
+
+  apply(command: Command, body: RequestBody, work: WorkMeter): CommandResult {
+    const { tables, entryStampMs: nowMs, progress } = this.#transaction;
+    // The members use the same functions for their responses, which read the tables.
+    this.#transaction.flush();
+    const { policies, federation, identity } = this.#caches;
+    const outcome = this.#outcomeOf({ tables, nowMs, policies, federation, identity }, command, body, work);
+    return typeof outcome === 'string' ? { kind: outcome, revision: progress.revision } : { kind: 'refused', refusal: outcome };
+  }
+
+  #outcomeOf(state: RequestState, command: Command, body: RequestBody, work: WorkMeter): Outcome {
+    if (body.kind === 'submit-request') {
+      if (findSubmission(state.tables, body.submission) !== null) return 'unchanged';
+      return submitRequest(this.#transaction, state, command, body) ?? 'applied';
+    }
+    const request = findRequest(state.tables, body.number);
+    if (request === null) return { code: 'request-not-found', number: body.number };
+    switch (body.kind) {
+      case 'approve-request':
+        return this.#approve(state, request, command, body);
+      case 'close-request': {
+        const { number, closure } = request;
+        if (closure !== null)
+          return closure.kind === 'applied' ? { code: 'request-closed', number, state: closure.kind } : 'unchanged';
+        this.#rows.close(request, { kind: 'closed', timeMs: state.nowMs, principal: command.principal, reason: command.reason });
+        return 'applied';
+      }
+      case 'run-request':
+        return request.closure === null ? this.#run(state, request, body, work) : 'unchanged';
+      default:
+        return unreachable(body);
+    }
+  }
+
+  #approve(
+    state: RequestState,
+    request: ChangeRequest,
+    { principal }: Command,
+    { nonce, groups }: Body<'approve-request'>,
+  ): Outcome {
+    if (!equalBytes(nonce, request.nonce)) return refusalOfOutdated(request.number, obstacle('other-request'));
+    const isRepeated = request.approvals.some((each) => each.principal === principal);
+    // A retry can arrive after the request has run.
+    if (isRepeated && request.closure?.kind === 'applied') return 'unchanged';
+    const approval = { principal, groups, timeMs: state.nowMs };
+    const refusal = refusalOfApproval(state, request, approval);
+    if (refusal !== null) return refusal;
+    const protections = protectionsOfRequest(state, request);
+    // Only approvals that count are stored, which limits their number.
+    const counts = lackingApprovals(protections, request).some(({ protection }) =>
+      canApprove(protection, request.author, approval),
+    );
+    if (isRepeated || !counts) return 'unchanged';
+    const approvals = [...request.approvals, approval];
+    const isApproved = lackingApprovals(protections, { ...request, approvals }).length === 0;
+    this.#rows.update(request, { approvals, dueMs: isApproved ? request.runMs : request.dueMs });
+    return 'applied';
+  }
+
+  /** The write and the closure are one command, so that no change of the leader can repeat the write. */
+  #run(state: RequestState, request: ChangeRequest, { denied, checks }: Body<'run-request'>, work: WorkMeter): Outcome {
+    const { nowMs: timeMs } = state;
+    const fail = (cause: Obstacle): Outcome => {
+      this.#rows.close(request, { kind: 'failed', timeMs, obstacle: cause });
+      return 'applied';
+    };
+    const found = obstacleOf(state, request);
+    // A former home must not keep the values until the request is due.
+    if (timeMs < request.dueMs && found?.code !== 'moved') return 'unchanged';
+    if (found !== null) return fail(found);
+    if (denied.includes(request.author.principal)) return fail(obstacle('author-denied'));
+    const approvals = request.approvals.filter(({ principal }) => !denied.includes(principal));
+    if (lackingApprovals(protectionsOfRequest(state, request), { ...request, approvals }).length > 0) {
+      this.#rows.update(request, { approvals, dueMs: expireMsOf(request) });
+      return 'applied';
+    }
+    const stored = writeOfRequest(state.tables, request);
+    const body = { ...stored, options: { isAtomic: false, freezes: false, ...stored.options, checks } };
+    const settings = writeSettingsOf(this.#caches);
+    const full = refusalOfQuota(body, this.#transaction.progress.stateBytes, settings.limits);
+    if (full !== null) return fail(obstacle(full.code));
+    const reason = reasonOf({ ...request, approvals }, settings.limits.reasonBytesMax);
+    const author = { namespace: request.namespace, principal: request.author.principal, reason };
+    const result = this.#write({ cause: 'request', author, body, settings, work });
+    if (result.kind === 'refused')
+      return asksForAnotherAttempt(result.refusal) ? result.refusal : fail(obstacleIn(result.refusal));
+    this.#rows.close(
+      { ...request, approvals },
+      { kind: 'applied', timeMs, revision: result.kind === 'applied' ? result.revision : 0 },
+    );
+    return 'applied';
+  }
+}
+
+function obstacleIn(refusal: Refusal): Obstacle {
+  return obstacle(
+    refusal.code,
+    'environment' in refusal ? refusal.environment : '',
+    'variable' in refusal ? refusal.variable : '',
+  );
+}
+
+/** The reason in the history, such as `request 17, approved by bob: more load`. */
+function reasonOf({ number, approvals, reason }: ChangeRequest, bytesMax: number): Uint8Array {
+  const approved = approvals.length === 0 ? '' : `, approved by ${approvals.map(({ principal }) => principal).join(', ')}`;
+  const start = encodeUtf8(`request ${number}${approved}${reason.length === 0 ? '' : ': '}`);
+  const bytes = new ByteWriter().raw(start).raw(reason).take();
+  let end = Math.min(bytes.length, bytesMax);
+  // The cut must not divide a character.
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
+  return bytes.subarray(0, end);
+}

@@ -1,0 +1,90 @@
+import type { ReadTables } from '@env-cli/keyspace';
+import { type Federation, hasMovedSince } from '@env-cli/regions';
+import { ByteWriter, equalBytes, sha256 } from '@env-cli/support';
+
+import type { StateCaches } from '../apply/state-caches.ts';
+import { approvalsFor, canApprove, type Person, type Protection, writeProtection } from '../protections/protection.ts';
+import { refusalOfHome } from '../regions/region-rules.ts';
+import type { Refusal } from '../results/command-refusal.ts';
+import { firstFailedCondition } from '../writes/conditions.ts';
+import type { ChangeRequest, Obstacle } from './change-request.ts';
+import { requestLimits } from './request-limits.ts';
+
+/** A state, and the time on the clock of the leader. */
+export interface RequestState extends Pick<StateCaches, 'policies' | 'federation' | 'identity'> {
+  readonly tables: ReadTables;
+  readonly nowMs: number;
+}
+
+/** The protections of the environments that a request changes. */
+export function protectionsOfRequest(
+  { tables, policies }: RequestState,
+  { namespace, targets }: Pick<ChangeRequest, 'namespace' | 'targets'>,
+): Protection[] {
+  const changed = targets.filter(({ actions }) => actions.length > 0);
+  return [...new Set(changed.flatMap(({ environment }) => policies.protectionsOf(tables, namespace, environment)))];
+}
+
+export function hashOfProtections(protections: readonly Protection[]): Uint8Array {
+  return sha256(protections.reduce(writeProtection, new ByteWriter()).take());
+}
+
+/** The protections that lack approvals, each with their number. */
+export function lackingApprovals(
+  protections: readonly Protection[],
+  { author, approvals }: Pick<ChangeRequest, 'author' | 'approvals'>,
+): { readonly protection: Protection; readonly count: number }[] {
+  return protections
+    .map((protection) => ({
+      protection,
+      count: approvalsFor(protection, author) - approvals.filter((each) => canApprove(protection, author, each)).length,
+    }))
+    .filter(({ count }) => count > 0);
+}
+
+export function expireMsOf({ runMs, submittedMs }: Pick<ChangeRequest, 'runMs' | 'submittedMs'>): number {
+  return runMs > 0 ? runMs + requestLimits.lateMsMax : submittedMs + requestLimits.waitMsMax;
+}
+
+/** An environment of the request that has had another home since the submission. That home can have accepted any change. */
+export function movedTargetOf(federation: Federation | null, request: ChangeRequest): string | undefined {
+  const { namespace, targets, federationVersion } = request;
+  return targets
+    .map(({ environment }) => environment)
+    .find(
+      (name) =>
+        federation !== null &&
+        (hasMovedSince(federation, federationVersion, namespace, name) || refusalOfHome(federation, namespace, name) !== null),
+    );
+}
+
+/** Why an open request is outdated, or null. */
+export function obstacleOf(state: RequestState, request: ChangeRequest): Obstacle | null {
+  const moved = movedTargetOf(state.federation, request);
+  if (moved !== undefined) return obstacle('moved', moved);
+  if (state.nowMs >= expireMsOf(request)) return obstacle(request.runMs > 0 ? 'late' : 'expired');
+  if (!equalBytes(hashOfProtections(protectionsOfRequest(state, request)), request.protectionsHash))
+    return obstacle('protections-changed');
+  const pin = firstFailedCondition(state.tables, request.namespace, request.pins, state.identity!.hashKey);
+  return pin === undefined ? null : obstacle('condition-failed', pin.environment, 'variable' in pin ? pin.variable : '');
+}
+
+export function obstacle(code: string, environment = '', variable = ''): Obstacle {
+  return { code, environment, variable };
+}
+
+/** Why a person cannot approve a request, apart from the access rules. */
+export function refusalOfApproval(state: RequestState, request: ChangeRequest, approver: Person): Refusal | null {
+  const { number, author, closure } = request;
+  if (closure !== null) return { code: 'request-closed', number, state: closure.kind };
+  const found = obstacleOf(state, request);
+  if (found !== null) return refusalOfOutdated(number, found);
+  const protections = protectionsOfRequest(state, request);
+  return protections.some((each) => canApprove(each, author, approver))
+    ? null
+    : { code: 'not-approver', number, isAuthor: approver.principal === author.principal, isProtected: protections.length > 0 };
+}
+
+export function refusalOfOutdated(number: number, { code, environment, variable }: Obstacle): Refusal {
+  return { code: 'request-outdated', number, obstacle: code, environment, variable };
+}

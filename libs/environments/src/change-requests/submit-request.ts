@@ -1,0 +1,90 @@
+import type { StateTransaction } from '@env-cli/keyspace';
+import { ByteWriter, sha256 } from '@env-cli/support';
+
+import type { Command } from '../commands/command.ts';
+import { isGroup } from '../protections/protection-rules.ts';
+import { approvalsFor, type Person, type Protection } from '../protections/protection.ts';
+import { refusalOfHomes, unsteadyPlacementOf } from '../regions/region-rules.ts';
+import type { Refusal } from '../results/command-refusal.ts';
+import { aboveRequestLimit, refusalAt, type Violation, violation } from '../validation/violation.ts';
+import { type ChangeRequest, encodeRequest } from './change-request.ts';
+import { namesOf, pinsOf, targetsOf } from './pins.ts';
+import { encodeWrite, type RequestBody } from './request-bodies.ts';
+import { requestKeys } from './request-keys.ts';
+import { requestLimits } from './request-limits.ts';
+import { RequestRows } from './request-rows.ts';
+import { expireMsOf, hashOfProtections, protectionsOfRequest, type RequestState } from './request-status.ts';
+
+type SubmitBody = Extract<RequestBody, { readonly kind: 'submit-request' }>;
+
+const nonceBytes = 16;
+
+/** Stores a request with its pins. The proposer has tried the write, because a preview needs value checks. */
+export function submitRequest(
+  transaction: StateTransaction,
+  state: RequestState,
+  { namespace, principal, reason }: Command,
+  body: SubmitBody,
+): Refusal | null {
+  const { write, runMs, rights, submission, groups } = body;
+  const [rows, author] = [new RequestRows(transaction), { principal, groups }];
+  const excess =
+    aboveRequestLimit('openRequestsMax', rows.count(requestKeys.openCount) + 1) ??
+    aboveRequestLimit('requestsOfAuthorMax', rows.count(requestKeys.countOfAuthor(principal)) + 1);
+  const refusal =
+    at('write', excess) ?? refusalOfPlace(state, namespace, body) ?? at('run_time', validateTime(runMs, state.nowMs));
+  if (refusal !== null) return refusal;
+  const read = (name: string) => transaction.environments.get(namespace, name)?.live ?? null;
+  const targets = targetsOf(write, read);
+  const protections = protectionsOfRequest(state, { namespace, targets });
+  if (protections.length === 0 && runMs === 0) return { code: 'not-protected', environment: write.operations[0]!.environment };
+  const unreachable = protections.find((each) => !canBeApproved(each, author));
+  if (unreachable !== undefined)
+    return { code: 'too-few-approvers', scope: unreachable.scope, principal, needed: approvalsFor(unreachable, author) };
+  const times = { submittedMs: state.nowMs, runMs };
+  const request: ChangeRequest = {
+    number: rows.count(requestKeys.lastNumber) + 1,
+    namespace,
+    nonce: new Uint8Array(0),
+    submission,
+    author,
+    reason,
+    targets,
+    rights,
+    pins: pinsOf(write, read),
+    protectionsHash: hashOfProtections(protections),
+    federationVersion: state.federation?.version ?? 0,
+    ...times,
+    temporaryMs: write.options?.temporaryMs ?? 0,
+    approvals: [],
+    dueMs: protections.length === 0 ? runMs : expireMsOf(times),
+    version: 0,
+    closure: null,
+  };
+  const bytes = encodeWrite(write);
+  // Readers see the nonce, and must not be able to test guesses of values with it. Only members know the key.
+  const content = new ByteWriter().raw(state.identity!.hashKey).bytes(encodeRequest(request)).bytes(bytes).take();
+  rows.add({ ...request, nonce: sha256(content).slice(0, nonceBytes) }, bytes);
+  return null;
+}
+
+function at(field: string, found: Violation | null): Refusal | null {
+  return found && refusalAt(field, found);
+}
+
+function refusalOfPlace({ federation }: RequestState, namespace: string, { write, runMs }: SubmitBody): Refusal | null {
+  if (federation === null) return null;
+  const unsteady = runMs === 0 ? null : unsteadyPlacementOf(federation, namespace, namesOf(write));
+  return at('run_time', unsteady) ?? refusalOfHomes(federation, namespace, write);
+}
+
+function validateTime(runMs: number, nowMs: number): Violation | null {
+  if (runMs > nowMs + requestLimits.waitMsMax) return violation('can be at most 30 days ahead');
+  return runMs > 0 && runMs < nowMs - requestLimits.pastMsMax ? violation('is in the past. Check its date and time zone') : null;
+}
+
+/** The size of a group is unknown. */
+function canBeApproved(protection: Protection, author: Person): boolean {
+  const others = new Set(protection.approvers.filter((name) => name !== author.principal));
+  return protection.isSelfApproved || protection.approvers.some(isGroup) || others.size >= approvalsFor(protection, author);
+}

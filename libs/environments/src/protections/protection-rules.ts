@@ -1,0 +1,77 @@
+import { isCertificateName, isPattern, subjectProblem } from '@env-cli/access';
+
+import { requestLimits } from '../change-requests/request-limits.ts';
+import type { SetProtectionsBody } from '../commands/command.ts';
+import type { Limits } from '../limits/cluster-limits.ts';
+import type { Refusal } from '../results/command-refusal.ts';
+import { validatePrefix } from '../validation/name-rules.ts';
+import { aboveRequestLimit, firstViolation, refusalAt, type Violation, violation } from '../validation/violation.ts';
+import type { Protection } from './protection.ts';
+
+/** Checks the command without the state. */
+export function refusalOfProtections({ put, remove }: SetProtectionsBody, limits: Limits): Refusal | null {
+  const scopes = [...put.map(({ scope }) => scope), ...remove];
+  const found =
+    (scopes.length === 0 ? violation('must name at least one scope') : null) ??
+    aboveRequestLimit('protectedScopesMax', scopes.length) ??
+    (new Set(scopes).size < scopes.length ? violation('must name each scope once') : null) ??
+    firstViolation(remove, (scope) => validatePrefix(scope, limits));
+  if (found !== null) return refusalAt(put.length > 0 ? 'protections' : 'scopes', found);
+  return put.map((each, at) => refusalOfProtection(each, `protections[${at}]`, limits)).find(Boolean) ?? null;
+}
+
+export function refusalOfProtection(protection: Protection, field: string, limits: Limits): Refusal | null {
+  const { scope, approvals, approvers, authors, exempt, isSelfApproved } = protection;
+  const at = (part: string, found: Violation | null): Refusal | null => found && refusalAt(`${field}.${part}`, found);
+  const unless = (holds: boolean, problem: string): Violation | null => (holds ? null : violation(problem));
+  const { approvalsMax } = requestLimits;
+  const names = approvers.length + authors.length + exempt.length;
+  const common =
+    at('scope', validatePrefix(scope, limits)) ??
+    at('approvals', unless(approvals >= 1 && approvals <= approvalsMax, `must be from 1 to ${approvalsMax}`));
+  if (common !== null || isSelfApproved)
+    return common ?? at('self_approval', unless(names === 0 && approvals === 1, 'allows one approval, and no lists of names'));
+  return (
+    at('approvers', aboveRequestLimit('protectionNamesMax', names) ?? firstViolation(approvers, validateSubject)) ??
+    at('authors', firstViolation(authors, validateSubject)) ??
+    at('exempt', firstViolation(exempt, validateSubject)) ??
+    at(
+      'exempt',
+      unless(!exempt.some(isGroup), 'cannot name a group, because its issuer could add any member. Name each principal'),
+    ) ??
+    at(
+      'approvers',
+      unless(
+        approvers.some(isGroup) || new Set(approvers).size >= approvals,
+        `must name a group, or at least ${approvals} principal${approvals === 1 ? '' : 's'}`,
+      ),
+    ) ??
+    at(
+      'approvers',
+      unless(
+        new Set([...approvers, ...authors].map(issuerOf)).size === 1,
+        'and authors must all be names in certificates, or all be from one issuer. Otherwise, one person could have two names',
+      ),
+    )
+  );
+}
+
+export function isGroup(subject: string): boolean {
+  return subject.startsWith('group:');
+}
+
+function validateSubject(subject: string): Violation | null {
+  const problem = subjectProblem(subject);
+  if (problem !== null) return violation(`each name ${problem}`);
+  return subject.startsWith('service:') || isPattern(subject)
+    ? violation(
+        `cannot name ${subject}, because a maintainer can create services and further names. Use a certificate or a login`,
+      )
+    : null;
+}
+
+/** Empty for the name in a certificate. */
+function issuerOf(subject: string): string {
+  if (isCertificateName(subject)) return '';
+  return isGroup(subject) ? subject.slice('group:'.length).split('/')[0]! : subject.split(':')[0]!;
+}
