@@ -8,6 +8,8 @@ import { backoffDefault, type BackoffOptions } from './connection/backoff.ts';
 import { boundsFrom, type Bounds } from './calls/bounds.ts';
 import { Calls } from './calls/calls.ts';
 import { attemptMsDefault, keepaliveIntervalMsDefault } from './connection/channel.ts';
+import { ChangeRequests } from './change-requests/change-requests.ts';
+import { Protections } from './change-requests/protections.ts';
 import { Clouds } from './clouds/clouds.ts';
 import { Access } from './access/access.ts';
 import { Identities } from './access/identities.ts';
@@ -117,6 +119,10 @@ export class Client {
   readonly links: Links;
   /** Manages schemas, and checks environments. */
   readonly schemas: Schemas;
+  /** Manages protections. */
+  readonly protections: Protections;
+  /** Lists, approves and closes change requests. */
+  readonly requests: ChangeRequests;
   /** Manages mirrors and reports their deliveries. */
   readonly mirrors: Mirrors;
   /** Reads environments in cloud stores, imports them and compares them with the cluster. */
@@ -190,6 +196,8 @@ export class Client {
     this.environments = new Environments(calls, this.#watches, writes);
     this.links = new Links(calls, writes, this.environments);
     this.schemas = new Schemas(calls);
+    this.protections = new Protections(calls);
+    this.requests = new ChangeRequests(calls);
     this.mirrors = new Mirrors(calls);
     this.clouds = new Clouds(calls);
     this.regions = new Regions(calls);
@@ -301,6 +309,8 @@ checkMethods({
   Live: Live.prototype,
   Mirrors: Mirrors.prototype,
   Schemas: Schemas.prototype,
+  Protections: Protections.prototype,
+  ChangeRequests: ChangeRequests.prototype,
   parse,
 });
 

@@ -69,6 +69,16 @@ export { type GenerateOptions, generateSecret } from './environments/generated-s
 export type { Dependents, EnvironmentLinks, LinkGrant, Template } from './environments/environment-links.ts';
 export type { Use, UsesOptions, UsesPage } from './environments/uses.ts';
 export type { ExplainAnswer, ExplainedPart, Links } from './links/links.ts';
+export type { ChangeRequest, RequestState, RequestTarget, TemporaryValue } from './change-requests/change-request.ts';
+export type {
+  ChangeRequests,
+  RequestAnswer,
+  RequestListOptions,
+  RequestPage,
+  RequestReview,
+  RequestScopeOptions,
+} from './change-requests/change-requests.ts';
+export type { ProtectAnswer, Protection, ProtectionListOptions, Protections } from './change-requests/protections.ts';
 export type { Doubt, Finding, Schema, VariableRule } from './schemas/schema.ts';
 export type { CheckOptions, CheckPage, SchemaAnswer, SchemaListOptions, Schemas } from './schemas/schemas.ts';
 export type {

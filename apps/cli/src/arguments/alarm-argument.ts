@@ -15,6 +15,8 @@ const kinds = [
   'space-low',
   'emergency-access',
   'audit-deleted-early',
+  'emergency-write',
+  'protection-changed',
   'frozen',
 ] as const;
 

@@ -59,10 +59,23 @@ const auditFilterShape: Shape = {
     'environment?': 'string',
   },
 };
+const requestListOptionsShape: Shape = {
+  properties: {
+    'closed?': 'boolean',
+    'afterVersion?': 'count',
+    'scope?': 'string',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
+const requestScopeOptionsShape: Shape = {
+  properties: { 'scope?': 'string', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+};
+const viewShape: Shape = { values: ['full', 'masked'] };
 const consistencyShape: Shape = {
   either: [{ values: ['eventual', 'read-your-writes', 'strong'] }, { properties: { maxLagMs: 'number' } }],
 };
-const viewShape: Shape = { values: ['full', 'masked'] };
 const cacheKeyShape: Shape = { either: ['bytes', { properties: { file: 'string' } }] };
 const liveCacheOptionsShape: Shape = {
   properties: {
@@ -438,9 +451,11 @@ const alarmKindShape: Shape = {
   values: [
     'audit-deleted-early',
     'emergency-access',
+    'emergency-write',
     'frozen',
     'mirror-abandoned',
     'mirror-fenced',
+    'protection-changed',
     'space-low',
     'state-disagreed',
     'state-diverged',
@@ -627,6 +642,10 @@ const writeOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'request?': 'boolean',
+    'at?': 'date',
+    'temporaryMs?': 'number',
+    'emergency?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -643,6 +662,10 @@ const setOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'request?': 'boolean',
+    'at?': 'date',
+    'temporaryMs?': 'number',
+    'emergency?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -658,6 +681,10 @@ const writeOneOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'request?': 'boolean',
+    'at?': 'date',
+    'temporaryMs?': 'number',
+    'emergency?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -675,6 +702,10 @@ const replaceOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'request?': 'boolean',
+    'at?': 'date',
+    'temporaryMs?': 'number',
+    'emergency?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -695,6 +726,10 @@ const createOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'request?': 'boolean',
+    'at?': 'date',
+    'temporaryMs?': 'number',
+    'emergency?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -797,6 +832,19 @@ const mirrorWaitOptionsShape: Shape = {
     'signal?': 'signal',
   },
 };
+const protectionShape: Shape = {
+  properties: {
+    scope: 'string',
+    'approvals?': 'count',
+    'approvers?': { items: 'string' },
+    'authors?': { items: 'string' },
+    'exempt?': { items: 'string' },
+    'selfApproval?': 'boolean',
+  },
+};
+const protectionListOptionsShape: Shape = {
+  properties: { 'environment?': 'string', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+};
 const placementOptionsShape: Shape = {
   properties: {
     'home?': 'string',
@@ -821,6 +869,7 @@ const moveOptionsShape: Shape = {
     'force?': 'string',
     'acceptIncomplete?': 'boolean',
     'lostRegions?': { items: 'string' },
+    'abandon?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -964,6 +1013,26 @@ export const methodSignatures = {
     },
     audit: { rejects: false, parameters: { 'filter?': auditFilterShape, 'options?': callOptionsShape } },
     auditAnchors: { rejects: true, parameters: { memberId: 'count', 'options?': callOptionsShape } },
+  },
+  ChangeRequests: {
+    list: { rejects: false, parameters: { 'options?': requestListOptionsShape } },
+    temporaryValues: { rejects: false, parameters: { 'options?': requestScopeOptionsShape } },
+    show: {
+      rejects: true,
+      parameters: {
+        number: 'count',
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'view?': viewShape } },
+      },
+    },
+    approve: { rejects: true, parameters: { number: 'count', nonce: 'string', 'options?': callOptionsShape } },
+    close: {
+      rejects: true,
+      parameters: {
+        number: 'count',
+        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'reason?': 'string' } },
+      },
+    },
+    wait: { rejects: true, parameters: { number: 'count', 'options?': callOptionsShape } },
   },
   Client: {
     live: {
@@ -1316,6 +1385,11 @@ export const methodSignatures = {
     resume: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     wait: { rejects: true, parameters: { 'options?': mirrorWaitOptionsShape } },
   },
+  Protections: {
+    put: { rejects: true, parameters: { protections: { items: protectionShape }, 'options?': callOptionsShape } },
+    delete: { rejects: true, parameters: { scopes: { items: 'string' }, 'options?': callOptionsShape } },
+    list: { rejects: false, parameters: { 'options?': protectionListOptionsShape } },
+  },
   Regions: {
     list: { rejects: true, parameters: { 'options?': callOptionsShape } },
     add: {
@@ -1410,6 +1484,10 @@ export const methodSignatures = {
             'atomic?': 'boolean',
             'freezeDependents?': 'boolean',
             'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+            'request?': 'boolean',
+            'at?': 'date',
+            'temporaryMs?': 'number',
+            'emergency?': 'boolean',
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',
@@ -1436,6 +1514,10 @@ export const methodSignatures = {
             'atomic?': 'boolean',
             'freezeDependents?': 'boolean',
             'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+            'request?': 'boolean',
+            'at?': 'date',
+            'temporaryMs?': 'number',
+            'emergency?': 'boolean',
             'namespace?': 'string',
             'timeoutMs?': 'limit',
             'signal?': 'signal',

@@ -73,6 +73,17 @@ export interface WriteOptions extends CallOptions, HomeOptions {
    * If the wait fails, `dependents.pending` is true.
    */
   readonly awaitResolved?: { readonly timeoutMs?: number };
+  /**
+   * Submits the write as a change request, which the result has in `request`. Nothing is written yet, and the call cannot wait for mirrors
+   * or dependents. Defaults to false.
+   */
+  readonly request?: boolean;
+  /** Submits a request that runs at this time, at most 30 days ahead. Without a protection, it needs no approval. */
+  readonly at?: Date;
+  /** Lets the variables of a `set` return to their earlier definitions after this time. Whole seconds, at most 30 days. */
+  readonly temporaryMs?: number;
+  /** Writes to protected environments without a request, and raises an alarm. Needs `reason` and the right `administer`. Defaults to false. */
+  readonly emergency?: boolean;
 }
 
 /** The mirrors that a write waits for. */

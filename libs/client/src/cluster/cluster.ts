@@ -115,6 +115,8 @@ export interface ClusterStatus {
  * - `emergency-access`: an operator with access to the disk of this member became an administrator.
  * - `audit-deleted-early`: this member deleted audit records before `audit.keep_time`, because they exceeded `audit.keep_size`.
  * - `frozen`: a dependent cannot be resolved, and keeps its earlier values.
+ * - `emergency-write`: an administrator wrote to a protected environment without an approval.
+ * - `protection-changed`: an administrator changed or removed a protection.
  * - `mirror-abandoned`, `mirror-fenced`: a mirror no longer updates its target. These end with their causes, and cannot be cleared.
  * - `unknown`: an alarm that this client does not know.
  */
@@ -126,6 +128,8 @@ export type AlarmKind =
   | 'emergency-access'
   | 'audit-deleted-early'
   | 'frozen'
+  | 'emergency-write'
+  | 'protection-changed'
   | 'mirror-abandoned'
   | 'mirror-fenced'
   | 'unknown';
@@ -151,6 +155,8 @@ const alarmNames: Readonly<Record<number, AlarmKind>> = {
   [WireAlarmKind.EMERGENCY_ACCESS]: 'emergency-access',
   [WireAlarmKind.AUDIT_DELETED_EARLY]: 'audit-deleted-early',
   [WireAlarmKind.FROZEN]: 'frozen',
+  [WireAlarmKind.EMERGENCY_WRITE]: 'emergency-write',
+  [WireAlarmKind.PROTECTION_CHANGED]: 'protection-changed',
   [WireAlarmKind.MIRROR_ABANDONED]: 'mirror-abandoned',
   [WireAlarmKind.MIRROR_FENCED]: 'mirror-fenced',
 };

@@ -82,7 +82,7 @@ export function encodeWrite(
   write: { readonly operations: readonly Operation[]; readonly conditions?: readonly Condition[] },
   reason: string,
   awaited?: AwaitMirrors,
-  dependents?: Pick<WriteOptions, 'atomic' | 'freezeDependents'>,
+  options?: Pick<WriteOptions, 'atomic' | 'freezeDependents' | 'emergency' | 'temporaryMs'>,
 ): Uint8Array {
   return message(() => {
     writer.string(1, namespace);
@@ -98,9 +98,17 @@ export function encodeWrite(
     }
     writer.string(5, reason);
     if (awaited !== undefined) awaitMirrors(awaited);
-    if (dependents?.atomic) writer.uint(8, 1);
-    if (dependents?.freezeDependents) writer.uint(9, 1);
+    if (options?.atomic) writer.uint(8, 1);
+    if (options?.freezeDependents) writer.uint(9, 1);
+    if (options?.emergency) writer.uint(10, 1);
+    if (options?.temporaryMs !== undefined) writer.uint(11, temporarySecondsOf(options.temporaryMs));
   });
+}
+
+/** The encoder omits 0, which would make the values permanent. */
+function temporarySecondsOf(ms: number): number {
+  if (Number.isSafeInteger(ms / 1_000) && ms > 0) return ms / 1_000;
+  throw new EnvCliError({ reason: 'INVALID_FIELD', message: 'temporaryMs must be whole seconds, from 1 second to 30 days' });
 }
 
 /** Adds `home` to the result of {@link encodeWrite}. */

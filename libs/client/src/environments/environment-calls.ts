@@ -1,3 +1,4 @@
+import type { ChangeRequest } from '../change-requests/change-request.ts';
 import type { Change, VariableChange } from './change.ts';
 import type { Dependents } from './environment-links.ts';
 import type { Environment } from './environment.ts';
@@ -105,6 +106,8 @@ export interface WriteAnswer {
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
   readonly dependents?: Dependents;
+  /** Only with `request` or `at`, and absent if the write would change nothing. `changed` is false, because nothing was written yet. */
+  readonly request?: ChangeRequest;
 }
 
 /** Options of a write to one environment. */

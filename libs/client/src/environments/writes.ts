@@ -1,12 +1,22 @@
+import { randomBytes } from 'node:crypto';
+
 import { create, fromBinary } from '@bufbuild/protobuf';
-import { PreviewRequestSchema, Environments as Service, WriteRequestSchema } from '@env-cli/wire';
+import { timestampFromDate } from '@bufbuild/protobuf/wkt';
+import {
+  ChangeRequests,
+  PreviewRequestSchema,
+  type PreviewResponse,
+  Environments as Service,
+  WriteRequestSchema,
+} from '@env-cli/wire';
 
 import type { Calls } from '../calls/calls.ts';
 import { headerOf } from '../calls/header.ts';
 import type { WriteOptions } from '../calls/options.ts';
+import { requestOf } from '../change-requests/change-request.ts';
 import { numberOf } from '../encoding/numbers.ts';
 import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
-import type { EnvCliError } from '../errors/error.ts';
+import { EnvCliError } from '../errors/error.ts';
 import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import { changeOf } from './change.ts';
 import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
@@ -16,6 +26,11 @@ import { countFrozen, resolvedWaitMsDefault, untilResolved } from './uses.ts';
 
 /** Default of the cluster for the time that a write waits for mirrors, in milliseconds. */
 const mirrorsWaitMsDefault = 30_000;
+
+const submissionIdBytes = 16;
+
+/** The result of a call that has executed no write. */
+const unwritten = { replayed: false, mirrorsBehind: [], mirrorsStuck: [] } as const;
 
 interface Write {
   readonly operations: readonly Operation[];
@@ -40,12 +55,13 @@ export class Writes {
 
   async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     if (options.dryRun) return await this.#preview(request, options);
+    if (options.request || options.at !== undefined) return await this.#submit(request, options);
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
     const bytes = encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', awaitMirrors, options);
-    if (!this.#hasLevel4 && request.operations.some(hasIgnorableField)) {
-      // A member of level 2 would store an empty value. This preview succeeds only in a cluster that can have no such member.
+    if (!this.#hasLevel4 && (options.temporaryMs !== undefined || request.operations.some(hasIgnorableField))) {
+      // A member of level 2 would store an empty value, or a permanent one. This preview succeeds only in a cluster that can have no such member.
       await this.#preview(request, options);
       this.#hasLevel4 = true;
     }
@@ -95,20 +111,52 @@ export class Writes {
     return await this.#calls.read(read, async ({ options: { home }, began }) => {
       const message = create(PreviewRequestSchema, { write: { ...write, home } });
       const response = await this.#calls.unary(Service.method.preview, message, bounds, { repeatable: 'repeatable', began });
-      const { changes, truncated, frozen, dependents } = response;
       const header = headerOf(response.header, home);
-      return {
-        header,
-        revision: header.revision,
-        changed: changes.length > 0,
-        replayed: false,
-        mirrorsBehind: [],
-        mirrorsStuck: [],
-        ...(dependents && { dependents: dependentsOf(dependents) }),
-        preview: { changes: changes.map(changeOf), truncated, ...(frozen.length > 0 && { frozen }) },
-      };
+      return { header, revision: header.revision, changed: response.changes.length > 0, ...unwritten, ...previewOf(response) };
     });
   }
+
+  async #submit(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+    const { at, awaitMirrors, awaitResolved } = options;
+    if (awaitMirrors !== undefined || awaitResolved !== undefined)
+      throw new EnvCliError({
+        reason: 'INVALID_FIELD',
+        message: 'a request cannot wait for mirrors or dependents. Use requests.wait',
+      });
+    const { submit } = ChangeRequests.method;
+    const message = create(submit.input, {
+      write: fromBinary(
+        WriteRequestSchema,
+        encodeWrite(this.#calls.namespace(options), request, options.reason ?? '', undefined, options),
+      ),
+      ...(at !== undefined && { runTime: timestampFromDate(at) }),
+      submissionId: randomBytes(submissionIdBytes),
+    });
+    const response = await this.#calls.unary(submit, message, this.#calls.bounds(options), {
+      repeatable: 'repeatable',
+      began: null,
+    });
+    const header = headerOf(response.header);
+    return {
+      header,
+      revision: header.revision,
+      changed: false,
+      ...unwritten,
+      ...(response.request && { request: requestOf(response.request) }),
+    };
+  }
+}
+
+export function previewOf({
+  changes,
+  truncated,
+  frozen,
+  dependents,
+}: PreviewResponse): Pick<WriteAnswer, 'preview' | 'dependents'> {
+  return {
+    ...(dependents && { dependents: dependentsOf(dependents) }),
+    preview: { changes: changes.map(changeOf), truncated, ...(frozen.length > 0 && { frozen }) },
+  };
 }
 
 function hasIgnorableField(operation: Operation): boolean {

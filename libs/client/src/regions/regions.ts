@@ -64,6 +64,8 @@ export interface MoveOptions extends CallOptions {
   readonly acceptIncomplete?: boolean;
   /** With `force`, for a spread placement: the regions whose slots move. Defaults to the only one that does not respond. */
   readonly lostRegions?: readonly string[];
+  /** Without `force`: moves the home although its open requests fail and its temporary values lose their end. */
+  readonly abandon?: boolean;
 }
 
 export interface PlacementAnswer {
@@ -175,6 +177,7 @@ export class Regions {
       ...this.#scope(prefix, options),
       to,
       acceptIncomplete,
+      abandon: options.abandon ?? false,
       lostRegions: [...(options.lostRegions ?? [])],
       ...(force !== undefined && { forceReason: force }),
     };
