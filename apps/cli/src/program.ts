@@ -15,6 +15,7 @@ import { addIdentityVerbs } from './verbs/identities/identity-commands.ts';
 import { addMirrorVerbs } from './verbs/mirrors/mirror-commands.ts';
 import { addProgramVerbs } from './verbs/program/program-commands.ts';
 import { addFederationVerbs } from './verbs/regions/region-commands.ts';
+import { addRequestVerbs } from './verbs/requests/request-commands.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { overviewOf } from './help/overview.ts';
@@ -26,7 +27,7 @@ const optionsHint = "\nFor the connection, the namespace and more, see 'env-cli 
 
 /** Runs the program. `args` does not contain the program name. Returns the exit code. Rejects only if the program has a bug. */
 export async function runProgram(args: readonly string[], io: Io): Promise<number> {
-  const state: ProgramState = { io, invocation: null, verb: '', exitCode: exitCodes.ok, color: 'auto' };
+  const state: ProgramState = { io, words: args, invocation: null, verb: '', exitCode: exitCodes.ok, color: 'auto' };
   let hint: string | null = null;
   try {
     const program = createProgram(state);
@@ -72,6 +73,7 @@ export function createProgram(state: ProgramState): Command {
     .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : optionsHint));
   addGlobalOptions(program);
   addEnvironmentVerbs(program, state);
+  addRequestVerbs(program, state);
   addMirrorVerbs(program, state);
   addCloudVerbs(program, state);
   addMemberVerbs(program, state);

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { protectedEnvironmentOf } from './errors/failure.ts';
 import type { Invocation } from './invocation.ts';
 import type { Io } from './output/io.ts';
 import type { Pager } from './output/pager.ts';
@@ -12,6 +13,8 @@ import { readOwnSettings, readSettings, type Flags } from './settings/settings.t
 /** The state of one run of the program, which all verbs share. */
 export interface ProgramState {
   readonly io: Io;
+  /** The command line, without the name of the program. */
+  readonly words?: readonly string[];
   /** Null until the arguments are parsed. */
   invocation: Invocation | null;
   /** The verb with the name of the program: `env-cli member add`. Empty until it is known. */
@@ -66,6 +69,16 @@ export function setAction<F extends object>(
         .filter((operand) => operand !== undefined)
         .map(String);
       state.exitCode = (await (routing?.runInRegion(invocation, { verb, operands: words, flags }, run) ?? run(invocation))) ?? 0;
+    } catch (error) {
+      const environment = protectedEnvironmentOf(error);
+      if (environment === null || !command.options.some(({ long }) => long === '--request')) throw error;
+      const { template = [], ...valueFlags } = flags as { readonly template?: readonly string[] };
+      const assignments = [
+        ...given.many(command.registeredArguments.findIndex((each) => each.name() === 'assignments')),
+        ...template,
+      ];
+      const { protectedError } = await import('./verbs/requests/submit-advice.ts');
+      throw await protectedError(state.invocation, environment, { words: state.words ?? [], assignments, flags: valueFlags });
     } finally {
       await loginChangesDone();
       await pager?.end();

@@ -42,6 +42,23 @@ export function timeArgument(text: string): TimeArgument {
   return () => new Date(timeMs);
 }
 
+/** A later time: `2027-01-09T03:00Z`, the next `03:00`, or `2h` from now. Without a zone, it is local time. */
+export function runTimeArgument(text: string, now: Date): Date {
+  const [, day, clock, zone = ''] =
+    /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?$/.exec(text) ?? [];
+  const dayAfter = (days: number): string => new Date(now.getTime() + days * 86_400_000).toISOString().slice(0, 10);
+  // `Date` moves 30 February into March.
+  const isDay = day === undefined || new Date(`${day}T00:00Z`).getUTCDate() === Number(day.slice(-2));
+  const times = (day === undefined ? [-1, 0, 1, 2].map(dayAfter) : [day]).map((each) => Date.parse(`${each}T${clock}${zone}`));
+  const timeMs =
+    clock === undefined
+      ? now.getTime() + (parseDurationMs(text) ?? Number.NaN)
+      : (times.find((each) => each > now.getTime()) ?? times[0]!);
+  if (!isDay || Number.isNaN(new Date(timeMs).getTime()))
+    throw new InvalidArgumentError('Write a time such as 2027-01-09T03:00Z, the next 03:00 in local time, or 2h from now.');
+  return new Date(timeMs);
+}
+
 /**
  * A revision, with the newest one as the default. Zero is rejected: the API reads it as the newest revision, which is not what a script with a
  * wrong calculation intends.

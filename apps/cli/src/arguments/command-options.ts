@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 
 import { usageError } from '../errors/cli-error.ts';
 import { globalOptions, optionNames } from '../settings/global-options.ts';
-import { durationArgument, ifRevisionArgument, revisionArgument } from './argument-parsers.ts';
+import { durationArgument, ifRevisionArgument, revisionArgument, runTimeArgument } from './argument-parsers.ts';
 import { addConsistencyTokenOption } from './released-spellings.ts';
 
 /** Adds the options that every verb accepts. */
@@ -56,7 +56,19 @@ export function addWaitOption(command: Command): Command {
   return command
     .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved']))
     .option('--freeze', 'freeze the dependents that would refuse the change')
-    .option('--atomic', 'write only if all dependents change in the same revision');
+    .option('--atomic', 'write only if all dependents change in the same revision')
+    .addOption(new Option('--request', 'submit the change as a request, which runs after its approval').conflicts('wait'))
+    .addOption(
+      new Option('--at <time>', 'submit a request that runs at this time: 2027-01-09T03:00Z, 03:00 or 2h')
+        .argParser((time) => runTimeArgument(time, new Date()))
+        .conflicts('wait'),
+    )
+    .addOption(
+      new Option(
+        '--emergency <reason>',
+        'as an administrator, change a protected environment at once; raises an alarm',
+      ).conflicts(['request', 'at', 'reason']),
+    );
 }
 
 /** Adds the option for the output format. `first` is the default. Every verb also supports JSON and YAML. */

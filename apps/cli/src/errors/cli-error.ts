@@ -7,7 +7,7 @@ export const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> 
   refused:
     'Refused: a value, name, limit or file is invalid (nothing was changed), a mirror needs an operator, or a check found a difference or a problem.',
   usage: 'Usage error: the command line is invalid. No request was sent to the cluster.',
-  notFound: 'Not found: the environment, variable, link grant, schema, mirror or context does not exist.',
+  notFound: 'Not found: the environment, variable, link grant, schema, protection, request, mirror or context does not exist.',
   conflict: 'Conflict: the name already exists, or another client has changed the environment. Nothing was changed.',
   unavailable:
     'Unavailable: no member or mirror was ready in time, or the outcome of a write is unknown. The message says which.',
@@ -32,4 +32,14 @@ export function usageError(message: string): CliError {
 
 export function refusedError(message: string): CliError {
   return new CliError(exitCodes.refused, message);
+}
+
+/** A write names a protected environment. A verb with `--request` replaces this error with the command that submits it. */
+export class ProtectedError extends CliError {
+  readonly environment: string;
+
+  constructor(environment: string) {
+    super(exitCodes.refused, `${environment} is protected, and changes only by an approved request. Nothing was written.`);
+    this.environment = environment;
+  }
 }

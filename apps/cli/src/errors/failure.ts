@@ -3,7 +3,7 @@ import { shellWord } from '@env-cli/support';
 
 import { formatAge, oneLine } from '../output/text.ts';
 import { smallestRoles } from '../verbs/access/roles.ts';
-import { CliError, exitCodes } from './cli-error.ts';
+import { CliError, exitCodes, ProtectedError } from './cli-error.ts';
 import { linkAdvice } from './link-advice.ts';
 
 const exitCodeByStatus: Partial<Record<StatusName, number>> = {
@@ -21,6 +21,7 @@ const exitCodeByReason: Partial<Record<Reason, number>> = {
   PLACEMENT_NAMES_EXIST: exitCodes.conflict,
   REGION_UNREACHED: exitCodes.unavailable,
   OUTCOME_UNKNOWN: exitCodes.unavailable,
+  REQUEST_OUTDATED: exitCodes.conflict,
 };
 
 /** The request that a verb made. Error messages use it. */
@@ -61,6 +62,12 @@ export function failureOf(error: unknown, attempt: Attempt, now: Date): Failure 
   return { message: oneLine(messageOf(error, attempt, now)), exitCode };
 }
 
+/** The environment whose protection has refused a write. Null for other errors. */
+export function protectedEnvironmentOf(error: unknown): string | null {
+  if (error instanceof ProtectedError) return error.environment;
+  return isEnvCliError(error) && error.reason === 'PROTECTED' ? (error.details.metadata['environment'] ?? '') : null;
+}
+
 /** Compares the name, because importing the class would load gRPC, and that would delay every usage error. */
 function isEnvCliError(error: unknown): error is EnvCliError {
   return error instanceof Error && error.name === 'EnvCliError';
@@ -88,6 +95,11 @@ const messageFormatters: Partial<Record<Reason, MessageFormatter>> = {
   CONDITION_FAILED: conditionMessage,
   DEFINITION_REQUIRED: (error, attempt) =>
     `${environmentOf(error, attempt)} has parents or templates, which this write would replace by values. Import it from a file of its own, or use 'env-cli apply'.`,
+  // Only verbs without --request get here.
+  PROTECTED: (error, attempt) =>
+    `${environmentOf(error, attempt)} is protected, and changes only by an approved request. Submit the values in its home region with 'env-cli set' or 'env-cli import', and --request.`,
+  NOT_PROTECTED: (error, attempt) =>
+    `${environmentOf(error, attempt)} has no protection, so a request would have no approvers. Omit --request, or add --at.`,
   ENVIRONMENT_NOT_FOUND: (error, attempt) => {
     const { atRevision = 0 } = attempt;
     if (atRevision > 0) {
@@ -146,7 +158,7 @@ const namesShownMax = 5;
 /** Returns the arguments that a field of the request was made from, or the name of the field if they are unknown. */
 function fieldInCommandLine(field: string, attempt: Attempt): string {
   const { environment, otherEnvironment, variables = [], grants = [], fields = {} } = attempt;
-  const argument = fields[/\w+$/.exec(field)?.[0] ?? ''];
+  const argument = field === 'run_time' ? '--at' : fields[/\w+$/.exec(field)?.[0] ?? ''];
   if (argument !== undefined) return argument;
   const { edit, part: grantPart = '' } = /^edits\[(?<edit>\d+)\]\.\w+\.(?<part>\w+)$/.exec(field)?.groups ?? {};
   const grant = edit === undefined ? undefined : grants[Number(edit)];

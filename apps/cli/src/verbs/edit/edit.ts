@@ -1,6 +1,6 @@
 import type { Client, EnvCliError, Environment, Operation, Reason, WriteAnswer } from '@env-cli/client';
 
-import { refusedError } from '../../errors/cli-error.ts';
+import { ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { printDryRun } from '../environments/dry-run.ts';
 import { afterEdit, mergeEdit, type EditConflict, type MergedEdit } from './edit-merge.ts';
@@ -21,6 +21,7 @@ import { failureOf } from '../../errors/failure.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
+import { printSubmission, submits } from '../requests/submission.ts';
 
 export interface EditFlags extends WaitFlags {
   readonly format: EditFormat;
@@ -54,17 +55,30 @@ interface WriteResult {
 /** `env-cli edit ENVIRONMENT`. Writes only the changes of the user, and keeps concurrent changes of other clients. */
 export async function edit(invocation: Invocation, environment: string, flags: EditFlags): Promise<void> {
   invocation.attempt = { environment, mayCreate: true };
-  const before = await withClient(invocation, (client) =>
-    readEnvironment(invocation, client, environment, flags.create === true),
-  );
+  const before = await withClient(invocation, async (client) => {
+    const present = await readEnvironment(invocation, client, environment, flags.create === true);
+    if (!submits(flags) && flags.emergency === undefined && flags.dryRun !== true) await requireUnprotected(client, environment);
+    return present;
+  });
   const written = await editUntilWritten({ invocation, environment, flags, before });
   if (written === null) return await printMessage(invocation.io, 'Nothing was changed.');
   const { response, merged } = written;
   const others = merged ? ' Concurrent changes of other clients were kept.' : '';
   if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(invocation.io, `${environment} is at revision ${writtenRevision(response)}.${others}`);
   await endWrite(invocation, response, flags);
+}
+
+/** Refuses before the editor opens, so that no text is lost. If the cluster cannot tell, the write decides. */
+async function requireUnprotected({ protections, access }: Client, environment: string): Promise<void> {
+  const isRefused = async (): Promise<boolean> => {
+    for await (const { exempt } of protections.list({ environment }))
+      if (!exempt.includes((await access.whoAmI()).principal ?? '')) return true;
+    return false;
+  };
+  if (await isRefused().catch(() => false)) throw new ProtectedError(environment);
 }
 
 /** Returns null if the environment does not exist and `mayBeAbsent` is set. */

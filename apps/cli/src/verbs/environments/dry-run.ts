@@ -17,7 +17,7 @@ export async function printDryRun(invocation: Invocation, response: WriteAnswer)
 /** Prints the changes of one write among several. As data, each change is a line or a document. */
 export async function printPreview(
   { io, output, style, settings }: Invocation,
-  { preview, dependents }: WriteAnswer,
+  { preview, dependents }: Pick<WriteAnswer, 'preview' | 'dependents'>,
 ): Promise<void> {
   for (const change of preview?.changes ?? []) {
     await printData(

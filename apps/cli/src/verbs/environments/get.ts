@@ -8,8 +8,9 @@ import { formatData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { formatOrigin } from '../../output/link-text.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
-import { formatValue, width } from '../../output/text.ts';
+import { formatTime, formatValue, width } from '../../output/text.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { printExport } from './export.ts';
 
 const columns: readonly Column[] = [
@@ -25,9 +26,13 @@ const columns: readonly Column[] = [
 /** `env-cli get ENVIRONMENT [NAME…]`. With one name, it prints only the value. */
 export async function get(invocation: Invocation, environment: string, names: readonly string[]): Promise<void> {
   invocation.attempt = { environment, atRevision: invocation.settings.revision, variables: names };
-  const response = await withClient(invocation, (client) =>
-    client.environments.get(environment, { ...readOptions(invocation), variables: names }),
-  );
+  const { response, temporary } = await withClient(invocation, async (client) => {
+    const found = await client.environments.get(environment, { ...readOptions(invocation), variables: names });
+    const isTable = invocation.output === 'table' && names.length !== 1 && invocation.settings.consistency === 'strong';
+    return { response: found, temporary: isTable ? (await temporaryNamesOf(client, found.environment)).temporary : null };
+  });
+  const expiryOf = ({ name, expireTime }: Variable): string =>
+    temporary?.has(name) ? `ends ${formatTime(expireTime!)}` : (expireTime?.toISOString().split('T')[0] ?? '');
   await noteIfFrozen(invocation.io, response.environment);
   const { variables } = response.environment;
   const missing = names.filter((name) => !variables.some((variable) => variable.name === name));
@@ -43,7 +48,7 @@ export async function get(invocation: Invocation, environment: string, names: re
     }
     await printData(invocation.io, `${variable.value}\n`);
   } else {
-    const valueMax = valueCharactersMax(invocation, variables);
+    const valueMax = valueCharactersMax(invocation, variables, expiryOf);
     const rows = variables.map((variable) => [
       cell(variable.name),
       formatValue(variable, invocation.style, valueMax),
@@ -74,7 +79,11 @@ const commentPlaces = 24;
 const valueCharactersMin = 24;
 
 /** Returns the width for values that remains after the other columns. */
-function valueCharactersMax({ io: { stdout } }: Invocation, variables: readonly Variable[]): number | undefined {
+function valueCharactersMax(
+  { io: { stdout } }: Invocation,
+  variables: readonly Variable[],
+  expiryOf: (variable: Variable) => string,
+): number | undefined {
   const lineWidth = columnsOf(stdout);
   if (lineWidth === null) return undefined;
   const revisions = Math.max('REVISION'.length, ...variables.map(({ modifyRevision }) => String(modifyRevision).length));
@@ -89,8 +98,4 @@ function valueCharactersMax({ io: { stdout } }: Invocation, variables: readonly 
 
 function widest(lengths: readonly number[]): number {
   return Math.max(0, ...lengths);
-}
-
-function expiryOf({ expireTime }: Variable): string {
-  return expireTime?.toISOString().split('T')[0] ?? '';
 }

@@ -5,6 +5,7 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
 import { endWrite } from './mirror-wait.ts';
 import { assertOnlyNames, propertiesOf, setOptions, type PropertyFlags, type WriteFlags } from './write.ts';
@@ -30,6 +31,7 @@ export async function mark(
     environments.set(environment, variables, setOptions(flags)),
   );
   if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response))) {
     const { io } = invocation;
     if (!response.changed) await printMessage(io, 'Nothing was changed, because the variables already have these properties.');

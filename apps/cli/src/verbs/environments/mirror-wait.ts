@@ -1,4 +1,4 @@
-import type { WriteAnswer, WriteOptions } from '@env-cli/client';
+import type { ChangeRequest, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
@@ -6,19 +6,26 @@ import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
+import type { SubmitFlags } from '../requests/submission.ts';
 
-export interface WaitFlags {
+export interface WaitFlags extends SubmitFlags {
+  /** The reason of an emergency. */
+  readonly emergency?: string;
   readonly wait?: 'mirrored' | 'resolved';
-  readonly dryRun?: boolean;
   readonly freeze?: boolean;
   readonly atomic?: boolean;
 }
 
 /** The options of a write for these flags. */
-export function writeModeOf({ wait, dryRun, freeze, atomic }: WaitFlags): WriteOptions {
-  const dependents = { ...(freeze && { freezeDependents: true }), ...(atomic && { atomic }) };
-  if (dryRun === true) return { ...dependents, dryRun };
-  return { ...dependents, ...(wait === 'mirrored' && { awaitMirrors: {} }), ...(wait === 'resolved' && { awaitResolved: {} }) };
+export function writeModeOf({ wait, dryRun, freeze, atomic, request, at, emergency }: WaitFlags): WriteOptions {
+  const common = {
+    ...(freeze && { freezeDependents: true }),
+    ...(atomic && { atomic }),
+    ...(emergency !== undefined && { emergency: true, reason: emergency }),
+  };
+  if (dryRun === true) return { ...common, dryRun };
+  if (request === true || at !== undefined) return { ...common, request: true, ...(at && { at }) };
+  return { ...common, ...(wait === 'mirrored' && { awaitMirrors: {} }), ...(wait === 'resolved' && { awaitResolved: {} }) };
 }
 
 /** Reports the dependents of a write. Throws if it waited in vain. */
@@ -53,6 +60,8 @@ function waitErrorOf({ mirrorsBehind, mirrorsStuck, dependents }: WriteAnswer, {
 export class MirrorWait {
   /** The sum for all writes. */
   readonly dependents = { changed: 0, frozen: 0, pending: false };
+  /** The requests that the writes have submitted. */
+  readonly requests: ChangeRequest[] = [];
   readonly #flags: WaitFlags;
   #error: CliError | null = null;
   #warning = '';
@@ -65,6 +74,7 @@ export class MirrorWait {
     const { wait: _wait, ...withoutWait } = this.#flags;
     const response = await send(writeModeOf(this.#error === null ? this.#flags : withoutWait));
     if (response.preview !== undefined) return response;
+    if (response.request !== undefined) this.requests.push(response.request);
     this.#error ??= waitErrorOf(response, this.#flags);
     this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
     this.dependents.changed += response.dependents?.changed ?? 0;

@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { printSubmission, submits } from '../requests/submission.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
@@ -36,6 +37,8 @@ export async function rollback(
       { reason, ...writeModeOf(flags) },
     );
   if (dryRun) return await showRollback(invocation, { environment, revision, ifRevision }, write);
+  if (submits(flags))
+    return await printSubmission(invocation, await withClient(invocation, ({ environments }) => write(environments)));
   const { response, unmarked, differing, past, present } = await withClient(invocation, async ({ environments }) => {
     const written = await write(environments);
     // The rollback is done, so an error in the hint does not matter.

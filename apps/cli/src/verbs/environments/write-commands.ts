@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 
 import {
+  durationArgument,
   expiryArgument,
   filledNamesArgument,
   labelArgument,
@@ -32,10 +33,13 @@ See 'env-cli help values'.`;
 
 export function addSetVerb(program: Command, state: ProgramState): void {
   const set = program.command('set <environment> [assignments...]').description('Set variables; other variables do not change');
-  addOutputOption(addWaitOption(addWriteOptions(addValueOptions(set)))).option(
-    '--create',
-    'create the environment if it does not exist',
-  );
+  addOutputOption(addWaitOption(addWriteOptions(addValueOptions(set))))
+    .option('--create', 'create the environment if it does not exist')
+    .addOption(
+      new Option('--for <duration>', 'return to the earlier definitions after this time, such as 2h')
+        .argParser(durationArgument)
+        .conflicts('expires'),
+    );
   addExamples(
     addDryRunOption(set),
     [
@@ -47,6 +51,8 @@ export function addSetVerb(program: Command, state: ProgramState): void {
       "env-cli set payments/prod --template 'DB_URL=postgres://${infra/db:HOST}/payments'",
       'env-cli set payments/prod RETRIES=3 --if-revision 12',
       'env-cli set payments/prod RETRIES=3 --wait mirrored',
+      'env-cli set payments/prod POOL_SIZE=40 --request',
+      'env-cli set payments/dev LOG_LEVEL=debug --for 2h',
     ],
     valuesHelp,
   );

@@ -13,9 +13,10 @@ import { withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
-import { oneLine } from '../../output/text.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
+import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
 import { generatedValues } from './generated-values.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
@@ -38,6 +39,8 @@ export interface SetFlags extends WriteFlags, PropertyFlags {
   readonly literal?: boolean;
   readonly generate?: readonly string[];
   readonly template?: readonly string[];
+  /** In milliseconds. Only `set` has it. */
+  readonly for?: number;
 }
 
 export interface CreateFlags extends SetFlags {
@@ -60,12 +63,25 @@ export async function set(
         : 'set needs NAME=value, or --generate NAME',
     );
   const variables = await readUpdates(invocation, assignments, flags);
-  invocation.attempt = { environment, ifRevision: flags.ifRevision, mayCreate: true, variables: Object.keys(variables) };
+  invocation.attempt = {
+    environment,
+    ifRevision: flags.ifRevision,
+    mayCreate: true,
+    variables: Object.keys(variables),
+    fields: { temporary_seconds: '--for' },
+  };
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const response = await client.environments.set(environment, variables, setOptions(flags));
-    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}`, () =>
+    const response = await client.environments.set(environment, variables, {
+      ...setOptions(flags),
+      ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }),
+    });
+    const end =
+      flags.for === undefined
+        ? ''
+        : `. The earlier definitions return at about ${formatTime(new Date(invocation.io.now().getTime() + flags.for))}`;
+    await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}${end}`, () =>
       hint.print(client),
     );
   });
@@ -188,6 +204,7 @@ export async function confirm(
   printNotes?: () => Promise<void>,
 ): Promise<void> {
   if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,

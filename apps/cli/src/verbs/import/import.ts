@@ -17,6 +17,7 @@ import { MirrorWait, writeModeOf } from '../environments/mirror-wait.ts';
 import { SecretMarksHint } from '../environments/secret-marks-hint.ts';
 import { confirm, setOptions } from '../environments/write.ts';
 import { shellNameWarnings } from '../run/shell-names.ts';
+import { printRequests, submits } from '../requests/submission.ts';
 import { writeFileVariables } from './file-write.ts';
 import type { ImportFlags } from './import-flags.ts';
 import { summarizeNames, readFolder } from './import-folder.ts';
@@ -50,6 +51,10 @@ export async function importFile(
   const prefix = environment === '/' ? '' : environment;
   if (file !== '-' && (await isFolder(file))) return await importFolder(invocation, file, required(prefix, file), flags);
   const format = flags.format ?? importFormatOf(file);
+  if (format === 'jsonl' && submits(flags))
+    throw usageError(
+      "JSON Lines are written as they arrive, and cannot be a request. Import each environment from its own file, or use 'env-cli apply'",
+    );
   if (format === 'jsonl') return await (await import('./import-lines.ts')).importLines(invocation, file, prefix ?? '', flags);
   await importVariables(invocation, { file, format, environment: required(environment, file) }, flags);
 }
@@ -130,11 +135,15 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
     await withClient(invocation, async (client) => {
       await writeAll(invocation, client, { imports, flags, written, progress, wait });
       progress.end();
-      if (flags.dryRun !== true) await hint.print(client);
+      if (flags.dryRun !== true && !submits(flags)) await hint.print(client);
     });
   } catch (error) {
     progress.end();
     if (flags.dryRun === true) throw error;
+    if (submits(flags)) {
+      if (wait.requests.length > 0) await printRequests(invocation, wait.requests);
+      throw error;
+    }
     await printMessage(
       invocation.io,
       `${written.length} of ${formatCount(imports.length, 'environment')} were written before the error.`,
@@ -148,6 +157,10 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   if (flags.dryRun === true) {
     for (const response of written) await printPreview(invocation, response);
     return await endDryRuns(invocation, changed > 0);
+  }
+  if (submits(flags)) {
+    if (!(await printAsData(invocation, { requests: wait.requests }))) await printRequests(invocation, wait.requests);
+    return;
   }
   if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })))
     await printMessage(

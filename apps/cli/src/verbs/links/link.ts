@@ -53,7 +53,7 @@ export async function revoke(invocation: Invocation, source: string, scope: stri
   invocation.attempt = { environment: source, ifRevision: flags.ifRevision, fields: { link_grants: `'${scope}'` } };
   const response = await withClient(invocation, ({ links }) => links.revoke(source, scope, setOptions(flags)));
   const named = `link grant with the scope ${oneLine(formatLinkScope(scope))}`;
-  if (!response.changed) {
+  if (!response.changed && response.request === undefined) {
     const command = proposedCommand(invocation.settings.namespace, 'link', 'show', source);
     throw new CliError(exitCodes.notFound, `${source} has no ${named}. To list its link grants, run ${command}.`);
   }

@@ -9,6 +9,7 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
+import { printRequests, submits } from '../requests/submission.ts';
 import { withNothingWritten } from './located-error.ts';
 import { makePlan } from './make-plan.ts';
 import type { Manifest } from './manifest.ts';
@@ -52,24 +53,30 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     const writer = new PlanWriter(client, flags, io.now);
     try {
       if (plan.brake !== null) throw refusedError(`${plan.brake}. Nothing was written.`);
+      if (submits(flags) && plan.schemas.length + plan.mirrors.length > 0)
+        throw refusedError(
+          'a request can contain only environments. Apply the schemas and mirrors first, from their own files. Nothing was written.',
+        );
       await preview.catch((error: unknown) => {
         throw error instanceof CliError ? withNothingWritten(error) : error;
       });
       if (!dryRun) await writer.write(plan);
     } finally {
       const { revisions, mirrors, schemas } = writer;
-      const { dependents } = writer.wait;
+      const { dependents, requests } = writer.wait;
       await printAsData(invocation, {
         items,
         dryRun,
         revisions,
         mirrors,
+        ...(requests.length > 0 && { requests }),
         ...(previewed && { previewed }),
         ...(effects.length > 0 && { effects }),
         ...(schemas.length > 0 && { schemas }),
         ...(Object.values(dependents).some(Boolean) && { dependents }),
       }).catch(ignoreClosedPipe);
     }
+    if (submits(flags)) return invocation.output === 'table' ? await printRequests(invocation, writer.wait.requests) : undefined;
     const isPending = dryRun && items.length > 0;
     const outcome = isPending
       ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`

@@ -1,6 +1,6 @@
 import { EnvCliError } from '@env-cli/client';
 
-import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, ProtectedError, refusedError } from '../../errors/cli-error.ts';
 import { type Attempt, failureOf } from '../../errors/failure.ts';
 import { formatCount } from '../../output/text.ts';
 import { formatSource, type SchemaManifest, type Source } from './manifest.ts';
@@ -17,6 +17,7 @@ export function locatedError(error: unknown, source: Source | undefined, now: Da
 export function locatedWriteError(error: unknown, steps: readonly EnvironmentStep[], now: Date): CliError {
   if (!(error instanceof EnvCliError)) throw error;
   const { metadata, violations } = error.details;
+  if (error.reason === 'PROTECTED') return new ProtectedError(metadata['environment'] ?? '');
   if (error.reason === 'CONDITION_FAILED') return changedSincePlan(metadata['environment'] ?? 'an environment');
   const field = violations[0]?.field ?? metadata['field'] ?? '';
   const [, operationAt, variableAt] = /^(?:write\.)?operations\[(\d+)\](?:\.variables\[(\d+)\])?/.exec(field) ?? [];

@@ -5,6 +5,7 @@ import type { Client } from '@env-cli/client';
 import { CliError } from '../../errors/cli-error.ts';
 import { formatCount } from '../../output/text.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
+import { submits } from '../requests/submission.ts';
 import { changedSincePlan, locatedError, locatedWriteError, needsSplit, withNothingWritten } from './located-error.ts';
 import { mirrorDifferences } from './mirror-step.ts';
 import { previewPlan } from './plan-preview.ts';
@@ -64,7 +65,9 @@ export class PlanWriter {
       if (changed) this.revisions.push(revision);
       this.#writtenObjects += steps.length;
     } catch (error) {
-      if (steps.length === 1 || !exceedsOneWrite(error)) throw locatedWriteError(error, steps, this.#now());
+      // The parts of a request would be approved separately.
+      if (steps.length === 1 || submits(this.#flags) || !exceedsOneWrite(error))
+        throw locatedWriteError(error, steps, this.#now());
       if (this.#flags.split !== true) throw needsSplit(steps);
       const half = Math.ceil(steps.length / 2);
       await this.#writeEnvironments(steps.slice(0, half));

@@ -13,6 +13,8 @@ import { haveSameParents, readTarget } from '../environments/copy.ts';
 import { endDryRun, printPreview } from '../environments/dry-run.ts';
 import { endWrite, writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
+import { printSubmission, submits } from '../requests/submission.ts';
+import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { type LastPromotion, lastPromotion } from './last-promotion.ts';
 
 export interface PromoteFlags extends WriteFlags {
@@ -32,6 +34,8 @@ interface Plan {
   /** Null for selected variables, whose promotion is not recorded. */
   readonly last: LastPromotion | null;
   readonly steps: readonly PromotionStep<Variable>[];
+  /** The temporary values of the source. They stay like local variables. */
+  readonly temporary: ReadonlySet<string>;
 }
 
 const reasonsToStay: Partial<Record<PromotionStep<Variable>['kind'], string>> = {
@@ -40,6 +44,8 @@ const reasonsToStay: Partial<Record<PromotionStep<Variable>['kind'], string>> = 
   reference: 'a reference to another environment',
   inherited: 'an inherited variable',
 };
+
+const temporaryMsMax = 30 * 86_400_000;
 
 const byName = (environment: Environment | null): Map<string, Variable> =>
   new Map(environment?.variables.map((each) => [each.name, each]));
@@ -65,6 +71,12 @@ export async function promote(invocation: Invocation, promotion: Promotion, flag
         ...(to?.home !== undefined && { home: to.home }),
       },
     );
+    if (submits(flags)) {
+      // Standard output has only the request.
+      if (invocation.output === 'table')
+        await printPlan({ ...invocation, io: { ...invocation.io, stdout: invocation.io.stderr } }, target, plan, true);
+      return await printSubmission(invocation, response);
+    }
     if (
       !(await printAsData(invocation, {
         ...response,
@@ -108,10 +120,21 @@ async function planOf(
   const unknown = names.filter((name) => !states.source.has(name) && !states.target.has(name));
   if (unknown.length > 0)
     throw new CliError(exitCodes.notFound, `neither ${source} nor ${target} has ${unknown.join(', ')}. Nothing was written.`);
-  if (names.length > 0) return { from, to, last: null, steps: planSelection(states, names) };
+  const { temporary, unknown: expiring } = await temporaryNamesOf(client, from);
+  if (names.length > 0 && temporary.size > 0)
+    throw refusedError(
+      `${[...temporary].join(', ')} in ${source} is temporary, and would be permanent in ${target}. Set the value there, or wait for its end.`,
+    );
+  const doubtful = expiring.filter(({ expireTime }) => expireTime!.getTime() - invocation.io.now().getTime() <= temporaryMsMax);
+  if (doubtful.length > 0)
+    await printMessage(
+      invocation.io,
+      `This region cannot tell whether these values are temporary, so they count as permanent: ${doubtful.map(({ name }) => name).join(', ')}.`,
+    );
+  if (names.length > 0) return { from, to, temporary, last: null, steps: planSelection(states, names) };
   const last = await lastPromotion(client, from, to);
-  const local = await localNames(client, [source, target]);
-  return { from, to, last, steps: planPromotion({ ...states, local, earlier: byName(last.earlier) }) };
+  const local = new Set([...(await localNames(client, [source, target])), ...temporary]);
+  return { from, to, temporary, last, steps: planPromotion({ ...states, local, earlier: byName(last.earlier) }) };
 }
 
 async function localNames({ schemas }: Client, environments: readonly string[]): Promise<ReadonlySet<string>> {
@@ -148,14 +171,15 @@ async function operationsOf(environment: string, { from, to, last, steps }: Plan
 async function printPlan(
   { io, style, settings }: Invocation,
   target: string,
-  { from, to, last, steps }: Plan,
+  { from, to, last, steps, temporary }: Plan,
   showsChanges: boolean,
 ): Promise<void> {
   const present = byName(to);
   const lines = steps.map((step) => {
     const { name, kind } = step;
     const before = present.get(name) ?? null;
-    const reason = kind === 'own' && before?.origin !== undefined ? reasonsToStay.inherited : reasonsToStay[kind];
+    const usual = kind === 'own' && before?.origin !== undefined ? reasonsToStay.inherited : reasonsToStay[kind];
+    const reason = kind === 'local' && temporary.has(name) ? 'a temporary value' : usual;
     if (reason !== undefined)
       return `${style.dim(`  ${name}: ${reason}, which stays ${before === null ? 'missing' : 'as it is'}`)}\n`;
     if (kind === 'own')

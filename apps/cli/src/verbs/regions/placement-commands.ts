@@ -45,7 +45,8 @@ export function addPlacementVerbs(program: Command, state: ProgramState): void {
     .option('--force', 'move without the present home; writes that no reachable copy has become conflicts')
     .option('--reason <text>', 'with --force, which needs it: reason for the audit')
     .option('--lost <regions>', 'with --force, for a spread placement: the regions whose slots move', listArgument)
-    .option('--accept-incomplete', 'with --force: move even if the new home has no complete copy');
+    .option('--accept-incomplete', 'with --force: move even if the new home has no complete copy')
+    .option('--abandon', 'move although open requests fail, and temporary values lose their end');
   acceptReasonAfterForce(move);
   addExamples(
     move,

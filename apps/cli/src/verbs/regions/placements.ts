@@ -42,6 +42,7 @@ export interface MoveFlags {
   readonly force?: true | string;
   readonly reason?: string;
   readonly acceptIncomplete?: true;
+  readonly abandon?: true;
   readonly lost?: readonly string[];
 }
 
@@ -217,7 +218,9 @@ export async function move(invocation: Invocation, prefix: string, flags: MoveFl
   invocation.attempt = attempt;
   await withClient(invocation, async ({ regions }) => {
     if (force === undefined) {
-      const response = await regions.movePlacement(prefix, to, changeOptions(invocation)).catch(proposeForce);
+      const response = await regions
+        .movePlacement(prefix, to, { ...changeOptions(invocation), abandon: flags.abandon ?? false })
+        .catch(proposeForce);
       await printChange(invocation, response, described(response.placement));
       if (response.stoppedMirrors) await printMessage(invocation.io, formatStoppedMirrors(response.stoppedMirrors));
       return;

@@ -1,0 +1,114 @@
+import type { Client, Protection } from '@env-cli/client';
+
+import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printData, printMessage } from '../../output/io.ts';
+import { formatLinkScope } from '../../output/link-text.ts';
+import { cell, type Column, formatTable } from '../../output/table.ts';
+import { formatCount, oneLine } from '../../output/text.ts';
+
+export type ProtectFlags = Omit<Protection, 'scope'>;
+
+const columns: readonly Column[] = [
+  { title: 'SCOPE' },
+  { title: 'APPROVALS', align: 'right' },
+  { title: 'APPROVERS', wraps: true },
+  { title: 'AUTHORS', optional: true, wraps: true },
+  { title: 'EXEMPT', optional: true, wraps: true },
+];
+
+const alarmNote = "This has raised an alarm. After a review, clear it with 'env-cli cluster alarms --clear protection-changed'.";
+
+/** `env-cli protect [SCOPE…]`. */
+export async function protect(invocation: Invocation, scopes: readonly string[], flags: ProtectFlags): Promise<void> {
+  const { approvers = [], authors = [], exempt = [], approvals = 1, selfApproval = false } = flags;
+  const hasRule = selfApproval || approvers.length > 0;
+  if (scopes.length === 0 && !hasRule && (flags.authors ?? flags.exempt ?? flags.approvals) === undefined)
+    return await list(invocation);
+  if (scopes.length === 0) throw usageError('name the environments or folders to protect');
+  if (!hasRule) throw usageError("protect needs --approvers or --self-approval. To list the protections, run 'env-cli protect'");
+  const fields = Object.fromEntries(['approvers', 'authors', 'exempt', 'approvals'].map((name) => [name, `--${name}`]));
+  invocation.attempt = { fields: { ...fields, scope: 'the scope', protections: 'the scopes' }, checkCommand: 'env-cli protect' };
+  const rule = { approvers, authors, exempt, approvals, selfApproval };
+  const { response, warnings } = await withClient(invocation, async (client) => ({
+    response: await client.protections.put(scopes.map((scope) => ({ scope, ...rule }))),
+    warnings: await warningsOf(client, scopes, selfApproval).catch((): string[] => []),
+  }));
+  const { io } = invocation;
+  const names = oneLine(scopes.map(formatLinkScope).join(', '));
+  if (!(await printAsData(invocation, response)))
+    await printMessage(
+      io,
+      response.changed
+        ? `A change of ${names} now needs a request with ${formatCount(approvals, 'approval')}.`
+        : 'Nothing was changed.',
+    );
+  if (!selfApproval && authors.length === 0)
+    warnings.push('Without --authors, a request of anyone but an approver needs one more approval.');
+  if (response.replaced) warnings.push(`An earlier protection was replaced, so its open requests are outdated. ${alarmNote}`);
+  for (const warning of warnings) await printMessage(io, warning);
+  if (response.regionsBehind.length > 0)
+    throw new CliError(
+      exitCodes.unavailable,
+      `the protection is stored, but these regions have not confirmed it: ${response.regionsBehind.join(', ')}. Check 'env-cli region status', and run the command again.`,
+    );
+}
+
+async function warningsOf(
+  { access, environments }: Client,
+  scopes: readonly string[],
+  isSelfApproved: boolean,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  const { mode } = await access.whoAmI();
+  if (mode !== 'on')
+    warnings.push(
+      `Access control is not on, so any client can remove the protection${isSelfApproved ? '' : ". See 'env-cli access status'"}.`,
+    );
+  const names = scopes.filter((scope) => scope !== '' && !scope.endsWith('/'));
+  for (const name of names.length === 0 ? [] : (await environments.batchGet(names)).missing)
+    warnings.push(`${name} does not exist. To protect all environments below it, write ${name}/.`);
+  return warnings;
+}
+
+/** `env-cli unprotect SCOPE…`. A mistyped scope must not look like a success. */
+export async function unprotect(invocation: Invocation, scopes: readonly string[]): Promise<void> {
+  const listCommand = proposedCommand(invocation.settings.namespace, 'protect');
+  invocation.attempt = { fields: { scopes: 'the scopes' }, checkCommand: 'env-cli protect' };
+  const response = await withClient(invocation, async (client) => {
+    const present = await protectionsOf(client);
+    const unknown = scopes.find((scope) => !present.some((each) => each.scope === scope));
+    if (unknown === undefined) return await client.protections.delete(scopes);
+    throw new CliError(
+      exitCodes.notFound,
+      `no protection has the scope ${oneLine(formatLinkScope(unknown))}. To list them, run ${listCommand}.`,
+    );
+  });
+  if (!(await printAsData(invocation, response)))
+    await printMessage(invocation.io, `The protection of ${scopes.map(formatLinkScope).join(', ')} was removed. ${alarmNote}`);
+}
+
+async function list(invocation: Invocation): Promise<void> {
+  const protections = await withClient(invocation, protectionsOf);
+  if (await printAsData(invocation, { protections })) return;
+  if (protections.length === 0)
+    return await printMessage(invocation.io, "No environment is protected. See 'env-cli protect --help'.");
+  const rows = protections.map(({ scope, approvals, selfApproval, approvers, authors, exempt }) =>
+    [
+      formatLinkScope(scope),
+      approvals,
+      selfApproval ? 'any writer' : approvers.join(', '),
+      authors.join(', '),
+      exempt.join(', '),
+    ].map(cell),
+  );
+  await printData(invocation.io, formatTable(columns, rows, invocation));
+}
+
+async function protectionsOf({ protections }: Client): Promise<Required<Protection>[]> {
+  const all = [];
+  for await (const protection of protections.list()) all.push(protection);
+  return all;
+}

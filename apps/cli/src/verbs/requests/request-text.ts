@@ -1,0 +1,47 @@
+import type { ChangeRequest, RequestTarget } from '@env-cli/client';
+
+import { formatCount, formatTime, oneLine } from '../../output/text.ts';
+
+const actionNames: Readonly<Record<string, string>> = {
+  restore: 'rollback',
+  'set-parents': 'parents',
+  'link-grants': 'link grants',
+};
+
+/** `payments/prod: set POOL_SIZE`. */
+export function formatTargets({ targets }: ChangeRequest): string {
+  const formatTarget = ({ environment, actions, variables, variableCount }: RequestTarget): string => {
+    const more = variableCount > variables.length ? ` and ${variableCount - variables.length} more` : '';
+    return `${environment}: ${actions.map((action) => actionNames[action] ?? action).join(', ')} ${variables.join(', ')}${more}`.trimEnd();
+  };
+  return targets
+    .filter(({ actions }) => actions.length > 0)
+    .map(formatTarget)
+    .join('; ');
+}
+
+/** One sentence about the state of a request. */
+export function formatState(request: ChangeRequest): string {
+  const { number, state, approvalsMissing, approvers, runTime, revision, problem, closedBy } = request;
+  const time = runTime === null ? '' : ` at ${formatTime(runTime)}`;
+  const from = approvers.length === 0 ? 'any writer' : approvers.join(', ');
+  const sentences: Readonly<Record<ChangeRequest['state'], string>> = {
+    waiting: `needs ${formatCount(approvalsMissing, request.approvals.length === 0 ? 'approval' : 'more approval')} from ${from}${time && `, and then runs${time}`}`,
+    approved: `runs${time || ' now'}`,
+    outdated: `is outdated: ${problem}`,
+    applied: revision === 0 ? 'was applied, and changed nothing' : `was applied at revision ${revision}`,
+    closed: `was closed by ${closedBy}${problem && `: ${problem}`}`,
+    failed: `has failed: ${problem}`,
+    unknown: 'has a state that this version does not know',
+  };
+  return oneLine(`Request ${number} ${sentences[state]}.`);
+}
+
+/** `2h`, `90m`, `45s`. */
+export function formatSpan(ms: number): string {
+  const [unit, unitMs] = Object.entries({ d: 86_400_000, h: 3_600_000, m: 60_000 }).find(([, each]) => ms % each === 0) ?? [
+    's',
+    1_000,
+  ];
+  return `${ms / unitMs}${unit}`;
+}
