@@ -144,6 +144,25 @@ describe.each(pairs)('$title', ({ build, released }) => {
     });
   }
 
+  if (released === 'clients')
+    test('the SDK and the command line get PROTECTED, read a temporary value, and list no protection as a schema', async () => {
+      const present = await presentSdk.connect(cluster.addresses);
+      try {
+        await present.environments.set('guarded', { A: '1' }, { createIfAbsent: true });
+        await present.protections.put([{ scope: 'guarded', selfApproval: true }]);
+        await present.environments.set('guarded', { A: '2' }, { temporaryMs: 3_600_000, emergency: true, reason: 'test' });
+        await expect(client.environments.set('guarded', { A: '3' })).rejects.toMatchObject({
+          details: { metadata: { reason: 'PROTECTED' } },
+        });
+        expect([(await cli('set', 'guarded', 'A=3')).code, await output('get', 'guarded', 'A')]).toEqual([1, '2\n']);
+        expect((await client.cluster.alarms()).alarms).toMatchObject([{ kind: 'unknown' }]);
+        if (levelOf(build) >= linksLevel) expect(await all(client.schemas.list())).toEqual([]);
+      } finally {
+        await present.cluster.alarms([{ kind: 'emergency-write', memberId: 0 }]);
+        await present.close();
+      }
+    });
+
   test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {
     const target = { provider: 'file', directory: join(folder, 'mirrored'), format: 'dotenv' } as const;
     await client.mirrors.create({ name: 'files', target, prefix: 'mirrored/' });

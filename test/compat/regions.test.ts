@@ -174,6 +174,9 @@ test.each([
       await underLoad(() => move(home));
       await refill(home, copy, `${title}: ${home}`);
     }
+    const protecting = client('eu').protections.put([{ scope: 'fill/guarded', selfApproval: true }]);
+    if (levels[1] === featureLevelMax) expect(await protecting).toMatchObject({ changed: true, regionsBehind: [] });
+    else await expect(protecting).rejects.toThrow(/feature level/);
     expect(await dataOfBoth()).toEqual(before);
     expect(federation.faults()).toEqual([]);
   },

@@ -246,6 +246,14 @@ describeKubernetes('Environment objects', {}, () => {
       expect(await setup.kube.secret('shop/other')).not.toHaveProperty('A');
     });
 
+    test('a declaration for a protected environment fails with the cause, and changes nothing', async () => {
+      await setup.set('shop/guarded', { LEVEL: 'debug' });
+      await setup.client.protections.put([{ scope: 'shop/guarded', selfApproval: true }]);
+      const { message } = await setup.object('shop/guarded', { variables: [level], drift: 'overwrite' }, 'Stalled=True/Refused');
+      expect(message).toContain('(PROTECTED): shop/guarded is protected');
+      expect((await setup.client.environments.get('shop/guarded')).environment.variables).toMatchObject([{ value: 'debug' }]);
+    });
+
     test('drift is reported or overwritten, and manual variables outlive the declaration', async () => {
       await setup.object('shop/drift', { variables: [level], syncPolicy: { providers: ['aws'] } });
       await setup.set('shop/drift', { LEVEL: 'debug', MANUAL: '1' });

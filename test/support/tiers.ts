@@ -96,6 +96,7 @@ const patterns = {
 
 /** CI runs a part of these suites. The tier `long` runs them again, with all their tests. */
 const alsoLong = [
+  'test/access/approvals',
   'test/backup/object-stores',
   'test/compat/mirrored-files',
   'test/compat/upgrade',

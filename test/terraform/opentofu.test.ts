@@ -254,6 +254,14 @@ function rareCases(): void {
     expect(await workspace.apply('')).toContain('1 destroyed');
   });
 
+  test('a protected environment refuses an apply with the cause, and leaves nothing in the state', async () => {
+    const workspace = await machine.workspace('guarded', 'editor');
+    await cli('protect guarded/ --approvers lea');
+    expect(await workspace.refused(environment('guarded/a'))).toMatch(/PROTECTED.*guarded\/a is protected/);
+    await cli('unprotect guarded/');
+    expect(await workspace.apply(environment('guarded/a'))).toContain('1 added');
+  });
+
   test('existing objects need an import, which changes nothing', async () => {
     const workspace = await machine.workspace('old', 'maintainer');
     await cli('create old/a A=1 --label a=1 --template T=${A}');

@@ -136,7 +136,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The environment is protected, and changes only by an approved request.',
-    next: 'Submit the write as a change request, for example with `--request`.',
+    next: 'Submit the write as a change request, or ask an administrator to exempt this client.',
   },
   SOURCE_UNPROTECTED: {
     code: 'FAILED_PRECONDITION',

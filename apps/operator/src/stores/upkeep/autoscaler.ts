@@ -25,9 +25,9 @@ export class Autoscaler {
   async run(turn: Turn, ready: boolean): Promise<Finding | null> {
     const { kube, store, seen } = turn;
     const { metadata, spec } = store;
-    // The links and mirrors of one team must not stop the scaling.
+    // The links, mirrors and protections of one team must not stop the scaling.
     const hasAlarm = seen.cluster?.members.some(({ alarms }) =>
-      alarms.some((kind) => kind !== 'frozen' && !kind.startsWith('mirror-')),
+      alarms.some((kind) => !['frozen', 'emergency-write', 'protection-changed'].includes(kind) && !kind.startsWith('mirror-')),
     );
     if (!spec.autoscaling.enabled || !ready || hasAlarm) {
       this.#samples = [];

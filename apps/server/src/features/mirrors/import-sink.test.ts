@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { encodeUtf8 } from '@env-cli/support';
-import { Environments, Mirrors, View } from '@env-cli/wire';
+import { Environments, Protections, Mirrors, View } from '@env-cli/wire';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { lockedSecrets, plainSecrets, type Secrets } from '../../calls/secrets/secrets.ts';
@@ -91,4 +91,10 @@ test('an import reports a changed derived variable and writes nothing, and skips
     });
   expect(await imported(3, { HOST: 'h', URL: 's@h', SECRET: 's2' })).toEqual({ kind: 'written' });
   expect(await stored()).toContain('URL=s2@h (secret)');
+});
+
+test('an import into a protected environment is refused with the cause', async () => {
+  await client.call(Protections, 'put', { protections: [{ scope: 'shop', selfApproval: true }] });
+  expect(await imported(2, { PLAIN: 'p2' })).toEqual({ kind: 'refused', reason: expect.stringContaining('shop is protected') });
+  expect(await stored()).toContain('PLAIN=p');
 });

@@ -1,0 +1,278 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import type { ChangeRequest } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
+import { restoreInto } from '../support/restore.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-approvals-'));
+const certs = join(folder, 'certs');
+const waitMs = 60_000;
+const secret = 'zebra-stripes';
+const memberCount = isFullRun ? 3 : 1;
+const memberFlags = (id: number): string[] => [
+  '--client-certificates=optional',
+  `--tls-ca=${join(certs, 'ca.pem')}`,
+  `--tls-cert=${join(certs, `member-${id}.pem`)}`,
+  `--tls-key=${join(certs, `member-${id}-key.pem`)}`,
+];
+let cluster: LocalCluster;
+
+/** Single quotes in `command` work as in a shell. */
+function attempt(user: string, command: string, options: RunOptions = {}): Promise<RunResult> {
+  const words = command.replace(/^env-cli /, '').match(/'[^']*'|\S+/g)!;
+  const env = {
+    HOME: folder,
+    ENV_CLI_ENDPOINT: cluster.addresses,
+    ENV_CLI_TIMEOUT: '30s',
+    ENV_CLI_CA: join(certs, 'ca.pem'),
+    ENV_CLI_CERT: join(certs, `user-${user}.pem`),
+    ENV_CLI_KEY: join(certs, `user-${user}-key.pem`),
+    ...options.env,
+  };
+  return run(
+    words.map((word) => word.replaceAll("'", '')),
+    { now: () => new Date(), ...options, env },
+  );
+}
+
+/** The data and the messages of a command that must succeed, with single spaces between columns. */
+async function output(user: string, command: string, options?: RunOptions): Promise<string> {
+  const { exitCode, stdout, stderr } = await attempt(user, command, options);
+  if (exitCode !== 0) throw new Error(`${command}: ${stderr}`);
+  return (stdout + stderr).replaceAll(/ +/g, ' ');
+}
+
+async function submit(command: string, options?: RunOptions): Promise<string> {
+  const { stdout, stderr } = await attempt('dev', command, options);
+  expect(stdout || stderr).toMatch(/^request \d+\n$/);
+  return stdout.trim().split(' ')[1]!;
+}
+
+const valueOf = async (name: string, variable: string): Promise<string> =>
+  (await attempt('root', `get ${name} ${variable} --reveal`)).stdout.trim();
+
+function file(name: string, text: string, mode = 0o600): string {
+  writeFileSync(join(folder, name), text, { mode });
+  return join(folder, name);
+}
+
+beforeAll(async () => {
+  for (const words of [
+    ['create', certs, '--members', String(memberCount), '--user', 'root'],
+    ['user', 'lea', 'leo', 'dev', 'robot', '--directory', certs],
+  ])
+    expect(await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).toMatchObject({ exitCode: 0 });
+  cluster = await LocalCluster.start({ memberCount, memberFlags });
+  for (const command of [
+    `set payments/prod POOL_SIZE=10 OLD=1 --create`,
+    `set payments/prod TOKEN=tiger --secret`,
+    'set payments/dev LOG_LEVEL=info --create',
+    'access grant root admin',
+    ...['lea', 'leo', 'robot'].map((user) => `access grant ${user} developer payments/`),
+    'access grant dev maintainer payments/',
+    'access on --force',
+  ])
+    await output('root', command);
+}, 120_000);
+
+afterAll(async () => {
+  await cluster?.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test('the commands of docs/approvals.md work in their order', async () => {
+  const blocks = [...readFileSync('docs/approvals.md', 'utf8').matchAll(/^```sh\n([^`]*)^```/gm)].map(([, block]) =>
+    block!.trim().split('\n'),
+  );
+  const terminal = { stdin: 'y\n', stdinIsTerminal: true, stderrIsTerminal: true, env: { NO_COLOR: '1' } };
+  const outputs: string[] = [];
+  for (const [at, user] of ['root', 'dev', 'lea', 'dev'].entries())
+    for (const command of blocks[at]!) outputs.push(await output(user, command, terminal));
+  expect(blocks).toHaveLength(4);
+  expect(outputs).toEqual([
+    'A change of payments/prod now needs a request with 1 approval.\n',
+    "request 1\nRequest 1 needs 1 approval from lea, leo. An approver can run 'env-cli request approve 1'.\n",
+    expect.stringMatching(/1 waiting dev .* payments\/prod: set POOL_SIZE more load/),
+    expect.stringMatching(
+      /Reason: more load\n[^]*POOL_SIZE.*10.*40[^]*Approve request 1\? \[y\/N\] Request 1 was applied at revision \d+/,
+    ),
+    expect.stringMatching(/^request 2\nRequest 2 needs 1 approval from lea, leo, and then runs at /),
+    expect.stringContaining('The earlier definitions return at about'),
+  ]);
+  expect(await output('dev', 'history payments/prod')).toMatch(/dev .*request 1, approved by lea: more load/);
+  expect(await output('dev', 'get payments/dev')).toMatch(/LOG_LEVEL debug \d+ ends \d{4}-/);
+  expect(await output('dev', 'request list')).toMatch(/2 waiting dev[^]*LOG_LEVEL payments\/dev dev/);
+  const audited = await output('root', 'audit search --verb request --environment payments/prod');
+  expect(audited).toMatch(/dev .*submit request 1[^]*lea .*approve request 1/);
+  expect(await output('root', 'audit search --verb grant')).toContain('protect approvals=1 approvers=lea,leo authors=dev');
+});
+
+describe('a refused write prints the command that submits it', () => {
+  test.each([
+    ['set payments/prod POOL_SIZE=41 --wait mirrored', 'set payments/prod POOL_SIZE=41 --request'],
+    [`set payments/prod POOL_SIZE=41 TOKEN=${secret}`, 'set payments/prod POOL_SIZE=41 TOKEN=@FILE --request'],
+    [`set payments/prod --secret NEW=${secret}`, 'set payments/prod --secret NEW=@FILE --request'],
+    [`set payments/prod --template=TOKEN=${secret}`, 'set payments/prod --template=TOKEN=@FILE --request'],
+    [`set payments/prod TOKEN=${secret} --literal`, 'add --request'],
+    ["unset payments/prod OLD --reason 'a b'", 'unset payments/prod OLD --reason "a b" --request'],
+    ['edit payments/prod', 'edit payments/prod --request'],
+    ['apply -f -', 'apply -f - --request'],
+  ])('%s', async (command, advice) => {
+    const manifest = {
+      apiVersion: 'env-cli.io/v1',
+      kind: 'Environment',
+      metadata: { name: 'it' },
+      spec: { name: 'payments/prod', variables: [{ name: 'A', value: '1' }] },
+    };
+    const { exitCode, stderr } = await attempt('dev', command, { stdin: JSON.stringify(manifest), env: { EDITOR: 'false' } });
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(advice)]);
+    expect(stderr).toContain('payments/prod is protected');
+    expect(stderr).not.toContain(secret);
+  });
+});
+
+test('each verb that writes submits a request, changes nothing before its approval, and then makes its change', async () => {
+  await output('root', 'protect payments/live/ --approvers lea --authors dev');
+  const editor = file('editor', '#!/bin/sh\necho EDITED=1 >> "$1"\n', 0o700);
+  const manifest = {
+    apiVersion: 'env-cli.io/v1',
+    kind: 'Environment',
+    metadata: { name: 'it' },
+    spec: { name: 'payments/live/c', variables: [{ name: 'A', value: '1' }] },
+  };
+  mkdirSync(join(folder, 'many'));
+  file('many/a.env', 'FOLDER=1\n');
+  const revision = async (): Promise<number> =>
+    (JSON.parse(await output('root', 'get payments/dev -o json')) as { header: { revision: number } }).header.revision;
+  const created = (await revision()) + 1;
+  for (const command of [
+    'create payments/live/a A=1 B=2',
+    'set payments/live/a --generate KEY',
+    'mark payments/live/a A --comment why',
+    'unset payments/live/a B',
+    'edit payments/live/a',
+    `import ${file('one.env', 'IMPORTED=1\n')} payments/live/a`,
+    `import ${join(folder, 'many')} payments/live/`,
+    'copy payments/live/a payments/live/b',
+    `rollback payments/live/a ${created}`,
+    'promote payments/live/a payments/live/b B',
+    'link grant payments/live/a payments/',
+    'link parents payments/live/b payments/live/a',
+    'link detach payments/live/b',
+    'link revoke payments/live/a payments/',
+    `apply -f ${file('c.json', JSON.stringify(manifest))} -o table`,
+    'delete payments/live/b',
+  ]) {
+    const before = await revision();
+    const { stdout, stderr } = await attempt('dev', `${command} --request`, { env: { EDITOR: editor } });
+    const [, number] = /^request (\d+)$/m.exec(stdout) ?? [];
+    expect({ command, stderr, number, revision: await revision() }).toMatchObject({
+      command,
+      number: expect.any(String),
+      revision: before,
+    });
+    expect(await output('lea', `request approve ${number} --yes`)).toContain(`was applied at revision ${before + 1}.`);
+  }
+}, 120_000);
+
+test('an own, an outdated and a closed request cannot be approved, and `request wait` ends with their result', async () => {
+  const own = await submit(`set payments/prod TOKEN=${secret} --request`);
+  expect(await attempt('dev', `request approve ${own} --yes`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('you are the author'),
+  });
+  expect(await attempt('lea', `request approve ${own}`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('add --yes'),
+  });
+  expect(await output('lea', `request show ${own}`)).not.toContain(secret);
+  expect(await output('lea', `request show ${own} --reveal`)).toContain(secret);
+  expect((await attempt('dev', `request wait ${own} --max-wait 200ms`)).exitCode).toBe(5);
+  await output('root', "set payments/prod TOKEN=lion --emergency 'a leak'");
+  expect((await attempt('root', 'cluster alarms')).stdout).toContain('emergency-write');
+  await output('root', 'cluster alarms --clear emergency-write');
+  for (const verb of [`approve ${own} --yes`, `wait ${own}`])
+    expect(await attempt('lea', `request ${verb}`)).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('TOKEN in payments/prod has changed'),
+    });
+  await output('leo', `request close ${own} --reason obsolete`);
+  expect(await attempt('dev', `request wait 'request ${own}'`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('closed by leo: obsolete'),
+  });
+  expect((await attempt('lea', 'request show 999')).exitCode).toBe(3);
+  expect(await valueOf('payments/prod', 'TOKEN')).toBe('lion');
+});
+
+test('the token of an approver is an unlisted author, and only an exempt certificate writes at once', async () => {
+  await output('root', 'protect payments/ci --approvers lea,dev --exempt robot');
+  await output('dev', 'access grant service:default/payments/job editor payments/ci');
+  const token = (await attempt('dev', 'token create payments/job')).stdout.trim();
+  const asJob = { env: { ENV_CLI_TOKEN: token, ENV_CLI_CERT: '', ENV_CLI_KEY: '' } };
+  expect((await attempt('dev', 'create payments/ci A=1', asJob)).stderr).toContain('is protected');
+  const number = await submit('create payments/ci A=1 --request', asJob);
+  expect(await output('dev', `request approve ${number} --yes`)).toContain('needs 1 more approval from lea');
+  await output('robot', 'create payments/ci A=2');
+  expect((await attempt('root', 'protect payments/ci --approvers lea --exempt service:default/payments/job')).stderr).toContain(
+    '--exempt: cannot name service:',
+  );
+});
+
+test('a promotion skips a temporary value, and refuses it by name', async () => {
+  await output('dev', 'set payments/dev OTHER=1');
+  expect(await output('dev', 'promote payments/dev payments/test --create')).toContain(
+    'LOG_LEVEL: a temporary value, which stays missing',
+  );
+  expect((await attempt('dev', 'promote payments/dev payments/test LOG_LEVEL')).stderr).toContain('is temporary');
+});
+
+test('a schedule and the end of a temporary value happen once, although the leader is killed before them', async () => {
+  const number = await submit('set payments/test SCHEDULED=1 --at 2s');
+  await output('dev', 'set payments/test OTHER=2 --for 2s');
+  const leaderId = Number(/"leaderId": ?(\d+)/.exec(await output('root', 'cluster status -o json'))![1]);
+  await cluster.end(leaderId);
+  cluster.startMember(leaderId);
+  await cluster.ready();
+  const { request } = JSON.parse((await attempt('dev', `request wait ${number} -o json`)).stdout) as {
+    readonly request: ChangeRequest;
+  };
+  await until(async () => (await valueOf('payments/test', 'OTHER')) === '1', waitMs);
+  const history = await output('dev', 'history payments/test');
+  expect([request.state, history.match(/request \d+/g), history.match(/end of a temporary value/g)?.length]).toEqual([
+    'applied',
+    [`request ${number}`],
+    1,
+  ]);
+}, 120_000);
+
+if (isFullRun)
+  test('a restored cluster has the protections and ends temporary values, but has no requests', async () => {
+    const backup = join(folder, 'backup');
+    const number = await submit(`set payments/prod TOKEN=${secret} --request`);
+    await output('dev', 'set payments/test OTHER=3 --for 5s');
+    await output('root', `backup ${backup}`);
+    const masterKey = file('master.key', readFileSync(cluster.masterKeyFile, 'utf8'));
+    await cluster.close();
+    cluster = await LocalCluster.create({
+      memberCount: 1,
+      memberFlags,
+      masterKeyFlags: () => [`--master-key-file=${masterKey}`],
+    });
+    await restoreInto(cluster, backup, `--master-key-file=${masterKey}`);
+    cluster.startMember(1);
+    await cluster.ready();
+    await until(async () => (await valueOf('payments/test', 'OTHER')) === '1', waitMs);
+    expect((await attempt('lea', `request show ${number}`)).exitCode).toBe(3);
+    expect((await attempt('dev', 'set payments/prod A=1')).stderr).toContain('is protected');
+    expect(await output('lea', `request approve ${await submit('set payments/prod A=1 --request')} --yes`)).toContain(
+      'was applied',
+    );
+  }, 120_000);
