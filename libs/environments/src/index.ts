@@ -136,4 +136,5 @@ export {
   refusalOfApproval,
   type RequestState,
 } from './change-requests/request-status.ts';
+export { inputsOfRequestRow } from './change-requests/stored-inputs.ts';
 export { dueReverts, revertsIn } from './temporary/revert-rows.ts';

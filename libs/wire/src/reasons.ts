@@ -144,11 +144,23 @@ export const clusterReasons = {
     meaning: 'A protected environment would take values from a source that needs fewer approvals.',
     next: 'Protect the source with as many approvals, or remove the link.',
   },
-  PROTECTION_REFUSED: {
+  PROTECTION_INCOMPLETE: {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
-    meaning: 'The protection would not hold, for example because of a temporary value or an unprotected source.',
-    next: 'Remove the cause that the message names, and protect the environment again.',
+    meaning: 'A new protection would cover a dependent whose source needs fewer approvals.',
+    next: 'Protect both in one call, or remove the link.',
+  },
+  PROTECTION_NEEDS_TLS: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'Without TLS, the cluster cannot tell an approver from an author.',
+    next: 'Use self-approval, or set up TLS.',
+  },
+  VALUE_TEMPORARY: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'A new protection would cover a temporary value, which ends without an approval.',
+    next: 'Wait for its end, set another value, or remove its expiry.',
   },
   NOT_PROTECTED: {
     code: 'FAILED_PRECONDITION',

@@ -18,7 +18,8 @@ test.each([
 ])('all verbs spell the idea of %s in this way', (spelling, idea) => {
   const found = options.filter(({ flags, description }) => idea.test(`${flags}: ${description.replaceAll('--', '')}`));
   expect(found.length).toBeGreaterThan(4);
-  expect(found.filter(({ flags }) => flags !== spelling)).toEqual([]);
+  // An emergency cannot be declared without its reason.
+  expect(found.filter(({ flags }) => flags !== spelling && flags !== '--emergency <reason>')).toEqual([]);
 });
 
 test('each hidden option is another spelling of a visible one', () => {

@@ -36,6 +36,7 @@ describe('the feature level of a command', () => {
           definition: { options: [] },
           edits: [],
           changes: [],
+          policies: [],
           event: { kind: '' },
         } as unknown as CommandBody),
       );

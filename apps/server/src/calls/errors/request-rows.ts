@@ -27,21 +27,21 @@ export const requestRows = {
     metadata: ({ scope, needed }) => ({ scope, needed }),
   },
   'value-temporary': {
-    reason: 'PROTECTION_REFUSED',
+    reason: 'VALUE_TEMPORARY',
     problem: ({ environment, variable }) =>
       `${variable} in ${environment} is temporary, and would change without an approval. Wait for its end, set another value, or keep it with \`env-cli mark ${environment} ${variable} --expires never\``,
     namesNextStep: true,
     metadata: ({ environment, variable }) => ({ environment, variable }),
   },
   'protection-of-dependent': {
-    reason: 'PROTECTION_REFUSED',
+    reason: 'PROTECTION_INCOMPLETE',
     problem: ({ environment, source }) =>
       `${environment} takes values from ${source}, which would need fewer approvals. Protect both in one command, or remove the link`,
     namesNextStep: true,
     metadata: ({ environment, source }) => ({ environment, source }),
   },
   'protection-without-tls': {
-    reason: 'PROTECTION_REFUSED',
+    reason: 'PROTECTION_NEEDS_TLS',
     problem: () => 'without TLS, the cluster cannot tell an approver from an author. Use --self-approval, and play both parts',
     namesNextStep: true,
   },

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { CommandBody } from '@env-cli/environments';
 import { bytesOfBinaryString } from '@env-cli/keyspace';
 import { encodeSharedRow, registerValueOf, sharedKeys } from '@env-cli/regions';
 import { afterAll, expect, test } from '@jest/globals';
@@ -63,4 +64,23 @@ test('a backup is refused while a value that lost a conflict is a secret in plai
   member.tables.put('shared', bytesOfBinaryString(sharedKeys.row('default', 'app')), row);
   await member.backUp(join(folder, 'conflict'));
   await expect(refusePlainSecrets(join(folder, 'conflict'))).rejects.toThrow('a conflict contains');
+});
+
+test('a backup is refused while an open request has a secret in plain text', async () => {
+  const member = FakeMember.alone();
+  const value = { kind: 'plain', bytes: Buffer.from('hush') } as const;
+  const variables = [{ name: 'KEY', value, secret: true, hash: new Uint8Array(16), type: null, comment: null, facts: null }];
+  const write = {
+    kind: 'write',
+    conditions: [],
+    operations: [{ kind: 'set', environment: 'app', createIfAbsent: true, variables }],
+  } as const;
+  const checkAfter = async (body: CommandBody): Promise<void> => {
+    await proposeKeyringCommand(member, body);
+    await member.backUp(join(folder, body.kind));
+    await refusePlainSecrets(join(folder, body.kind));
+  };
+  const submission = { submission: Uint8Array.of(1), groups: [], rights: [], runMs: member.nowMs + 60_000 };
+  await expect(checkAfter({ kind: 'submit-request', ...submission, write })).rejects.toThrow('a change request');
+  await checkAfter({ kind: 'close-request', number: 1 });
 });

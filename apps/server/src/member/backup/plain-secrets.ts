@@ -1,3 +1,4 @@
+import { inputsOfRequestRow, type VariableInput } from '@env-cli/environments';
 import { partsOf, type VariableCursor } from '@env-cli/keyspace';
 import { BackupReader } from '@env-cli/snapshot-file';
 
@@ -7,6 +8,7 @@ const problems = {
   present: "some secrets are not encrypted yet. See the progress with 'env-cli cluster keys'",
   history: "the history contains secrets that are not encrypted. Remove it with 'env-cli cluster compact'",
   conflicts: "a conflict contains secrets that are not encrypted. Resolve those in 'env-cli conflicts list'",
+  requests: "a change request or a temporary value contains secrets that are not encrypted. End those in 'env-cli request list'",
 } as const;
 
 /** Rejects if a backup has a secret from before the cluster got its master key. */
@@ -15,6 +17,7 @@ export async function refusePlainSecrets(path: string): Promise<void> {
   try {
     for await (const rows of reader.rows())
       for (const row of rows) {
+        if (row.table === 'requests' && inputsOfRequestRow(row).some(isPlainPart)) throw new Error(problems.requests);
         const stored = storedVariablesOf(row.table, row);
         if (stored === null) continue;
         for (const cursor of stored.variables) if (isPlainSecret(cursor)) throw new Error(problems[stored.place]);
@@ -26,5 +29,9 @@ export async function refusePlainSecrets(path: string): Promise<void> {
 
 function isPlainSecret(cursor: VariableCursor | null): boolean {
   if (cursor === null || cursor.hash === null) return false;
-  return partsOf(cursor.variable()).some(({ hash, value }) => hash !== null && value.kind === 'plain' && value.bytes.length > 0);
+  return partsOf(cursor.variable()).some(isPlainPart);
+}
+
+function isPlainPart({ hash, value }: Pick<VariableInput, 'hash' | 'value'>): boolean {
+  return hash !== null && value?.kind === 'plain' && value.bytes.length > 0;
 }
