@@ -111,3 +111,12 @@ export const exampleHistory: Readonly<Record<string, readonly Operation[]>> = {
   'Try the next fraud model': set({ FRAUD_MODEL: 'v4-preview' }, 'dev', 'staging'),
   'Make the refund window configurable': set({ REFUND_WINDOW: { value: '14d', type: 'duration' } }, 'dev'),
 };
+
+/** No documented first step writes to this environment, and it has no placement. */
+export const protectedExample = 'ledger/prod';
+
+/** The open request of the example. */
+export const exampleRequest: { readonly reason: string; readonly variables: Updates } = {
+  reason: 'Close the books after the nightly export',
+  variables: { BATCH_SIZE: '2000', CLOSING_SCHEDULE: '30 3 * * *', EXPORT_KEY: { value: unreal('export'), secret: true } },
+};

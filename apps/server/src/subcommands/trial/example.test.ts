@@ -6,14 +6,20 @@ import { TestServer } from '../../testing/test-server.ts';
 import { loadExample } from './example.ts';
 
 test('the example keeps an environment of the user, changes nothing the second time, and can be browsed with the SDK', async () => {
-  const server = await TestServer.of(FakeMember.alone());
+  const member = FakeMember.alone();
+  member.nowMs = Date.now();
+  const server = await TestServer.of(member);
   const client = await connect([server.address]);
   try {
     const { environments, cluster } = client;
     await environments.create('payments/dev', { variables: { OWN: '1' } });
     await loadExample(client, { mirrorDirectory: '/srv/example' });
     const { revision } = await cluster.status();
+    await client.protections.put([{ scope: 'payments/', selfApproval: true }]);
     await loadExample(client, { mirrorDirectory: '/srv/example' });
+    expect((await client.requests.list().pages().next()).value).toMatchObject({
+      items: [{ state: 'waiting', targets: [{ environment: 'ledger/prod' }] }],
+    });
     expect((await cluster.statusOfAll()).members).toMatchObject([{ member: { memberId: 1 }, status: { revision }, error: null }]);
     expect((await environments.get('payments/dev')).environment.variables).toMatchObject([{ name: 'OWN' }]);
     expect(

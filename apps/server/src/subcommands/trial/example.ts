@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { type Client, EnvCliError, type PlacementOptions } from '@env-cli/client';
 
-import { exampleEnvironments, exampleHistory } from './example-data.ts';
+import { exampleEnvironments, exampleHistory, exampleRequest, protectedExample } from './example-data.ts';
 import { exampleSchema, linkedHistory } from './example-links.ts';
 
 const fillMsMax = 120_000;
@@ -30,8 +30,13 @@ export async function loadExample(client: Client, { mirrorDirectory, otherRegion
     const operations = all.filter(({ environment }) => created.has(environment));
     if (operations.length > 0) await client.environments.write({ operations }, { reason });
   }
+  if (created.has(protectedExample)) {
+    // A trial has no TLS, so its only user plays both parts.
+    await client.protections.put([{ scope: protectedExample, selfApproval: true }]);
+    await client.environments.set(protectedExample, exampleRequest.variables, { reason: exampleRequest.reason, request: true });
+  }
   // The schema and the link grant must not apply to an environment of the user.
-  if (await isUnused(client, exampleSchema.scope)) {
+  if ((await isUnused(client, exampleSchema.scope)) && !(await isProtected(client, exampleSchema.scope))) {
     await client.schemas.put(exampleSchema);
     for (const [reason, operations] of Object.entries(linkedHistory)) await client.environments.write({ operations }, { reason });
   }
@@ -48,12 +53,18 @@ async function isUnused(client: Client, prefix: string): Promise<boolean> {
   return done === true;
 }
 
+async function isProtected(client: Client, prefix: string): Promise<boolean> {
+  for await (const { scope } of client.protections.list()) if (scope.startsWith(prefix) || scope === '') return true;
+  return false;
+}
+
+/** A protection refuses a creation whether the environment exists or not. */
 async function isNew(creation: Promise<unknown>): Promise<boolean> {
   try {
     await creation;
     return true;
   } catch (error) {
-    if (error instanceof EnvCliError && error.code === 'ALREADY_EXISTS') return false;
+    if (error instanceof EnvCliError && (error.code === 'ALREADY_EXISTS' || error.reason === 'PROTECTED')) return false;
     throw error;
   }
 }

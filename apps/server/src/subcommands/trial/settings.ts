@@ -162,6 +162,11 @@ export function consoleUrl(settings: TrialSettings): string {
   return `http://${httpAddresses(settings)[0]}/ui/`;
 }
 
+/** A line of the welcome text. Empty without the example. */
+export function exampleHint(settings: TrialSettings): string {
+  return settings.hasExample ? `Review a change of a protected environment: ${consoleUrl(settings)}requests\n` : '';
+}
+
 export function metricsAddresses({ metricsPort, memberCount }: TrialSettings): readonly string[] {
   return addressesFrom(metricsPort, memberCount);
 }

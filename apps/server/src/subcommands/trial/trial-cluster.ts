@@ -11,6 +11,7 @@ import {
   apiAddresses,
   consoleUrl,
   defaultApiPort,
+  exampleHint,
   httpAddresses,
   masterKeyFile,
   memberFlags,
@@ -179,7 +180,7 @@ env-cli: a cluster of ${settings.memberCount} members is ready.
   mirror   ${mirrorDirectory(settings)} (one .env file for each environment of the namespace default)
 
 Open the console: ${consoleUrl(settings)}
-
+${exampleHint(settings)}
 Try, in a second terminal:
 ${endpoint}  ${ownCommand()} ${first}
   ${ownCommand()} set payments/prod DB_URL=postgres://db.internal/payments

@@ -14,6 +14,7 @@ import {
   consoleUrl,
   defaultApiPort,
   defaultDataDir,
+  exampleHint,
   memberFlags,
   metricsAddresses,
   regionAddresses,
@@ -140,7 +141,7 @@ ${rows.join('\n')}
 
 Open the console of a region:
 ${regions.map((name) => `  ${name.padEnd(width)}  ${consoleUrl(settingsOfRegion(settings, name))}`).join('\n')}
-
+${exampleHint(settingsOfRegion(settings, first))}
 Try, in a second terminal in this directory:
 ${endpoint}  ${ownCommand()} placement set payments/ --home ${first} --copies all
   ${ownCommand()} -e ${endpointOf(second)} set payments/prod LOG_LEVEL=debug --create
