@@ -37,11 +37,12 @@ export class Stage {
     return visitor;
   }
 
-  /** An administrator who has logged in at the issuer. */
-  async person(route: string): Promise<Visitor> {
+  /** A user who has logged in at the issuer. The default one is an administrator. */
+  async person(route: string, principal = person): Promise<Visitor> {
     const visitor = await this.stranger(route);
+    this.site.issuer.email = principal.replace('corp:', '');
     await visitor.push('Log in with corp');
-    await visitor.sees(person);
+    await visitor.page.getByRole('navigation', { name: 'Main' }).getByText(principal).waitFor();
     return visitor;
   }
 
@@ -84,7 +85,7 @@ export class Stage {
     await Promise.all(visitors.map(({ page }) => page.context().close()));
     assert.deepEqual(faults.flat(), []);
     assert.deepEqual(
-      calls.flat().filter((method) => method !== 'Get'),
+      calls.flat().filter((method) => method !== 'Get' && method !== 'Show'),
       [],
     );
   }

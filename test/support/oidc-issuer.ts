@@ -39,6 +39,7 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
   /** The refresh tokens that the provider received. */
   readonly received: string[] = [];
   idTokenS = dayS;
+  email = 'bob@example.com';
   isEmailVerified = true;
   groups = ['payments'];
   /** The address at which {@link browse} has ended. */
@@ -81,7 +82,7 @@ export class OidcIssuer extends EventEmitter<{ renewed: [] }> {
       ttl: { IdToken: () => this.idTokenS },
       findAccount: (_context, sub) => ({
         accountId: sub,
-        claims: () => ({ sub, email: 'bob@example.com', email_verified: this.isEmailVerified, groups: this.groups }),
+        claims: () => ({ sub, email: this.email, email_verified: this.isEmailVerified, groups: this.groups }),
       }),
     });
     this.#provider.use((context, next) => this.interceptor?.(context as KoaContextWithOIDC, next) ?? next());

@@ -1,6 +1,16 @@
 import { Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
-import { Access, Cluster, Environments, Mirrors, Policies, Regions, Sessions } from '@env-cli/wire/messages';
+import {
+  Access,
+  ChangeRequests,
+  Cluster,
+  Environments,
+  Mirrors,
+  Policies,
+  Protections,
+  Regions,
+  Sessions,
+} from '@env-cli/wire/messages';
 
 import { binding, loginState, refreshIfDue, reportRefusal } from './login.ts';
 import { needsLogin } from './problem.ts';
@@ -36,6 +46,8 @@ export const api = {
   environments: createClient(Environments, transport),
   mirrors: createClient(Mirrors, transport),
   policies: createClient(Policies, transport),
+  protections: createClient(Protections, transport),
   regions: createClient(Regions, transport),
+  requests: createClient(ChangeRequests, transport),
   sessions: createClient(Sessions, transport),
 };

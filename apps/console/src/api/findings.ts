@@ -4,19 +4,8 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { namespace } from '../base/place.ts';
 import { api } from './clients.ts';
 import type { Shown } from './environments.ts';
-import { slowPollMs } from './queries.ts';
+import { allPages, slowPollMs } from './queries.ts';
 import { read } from './read.ts';
-
-/** A cluster has at most 1,000 policies, and a page handles at least one. */
-const pagesMax = 1000;
-
-async function allPages<Page extends { readonly nextPageToken: string }>(
-  load: (token: string) => Promise<Page>,
-): Promise<Page[]> {
-  const pages = [await load('')];
-  while (pages.at(-1)!.nextPageToken !== '' && pages.length < pagesMax) pages.push(await load(pages.at(-1)!.nextPageToken));
-  return pages;
-}
 
 /** The policies that apply to an environment. */
 export async function readPolicies({ name: environment, home }: Shown): Promise<Policy[]> {

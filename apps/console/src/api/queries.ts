@@ -5,6 +5,8 @@ import { isTemporary } from './problem.ts';
 
 /** The interval for screens without a watch. */
 export const pollMs = 2000;
+/** The interval for a result that usually takes less than a second. */
+export const quickPollMs = 400;
 /** The interval for lists and badges that stay on each screen. */
 export const slowPollMs = 10_000;
 const readRetriesMax = 1;
@@ -53,4 +55,15 @@ export function usePages<Page extends { readonly nextPageToken: string }>(
     if (continues) void fetchNextPage();
   }, [continues, fetchNextPage, pages.length]);
   return { ...query, pages };
+}
+
+/** A cluster has at most 1,000 policies, and a page handles at least one. Requests need fewer pages. */
+const pagesMax = 1000;
+
+export async function allPages<Page extends { readonly nextPageToken: string }>(
+  load: (token: string) => Promise<Page>,
+): Promise<Page[]> {
+  const pages = [await load('')];
+  while (pages.at(-1)!.nextPageToken !== '' && pages.length < pagesMax) pages.push(await load(pages.at(-1)!.nextPageToken));
+  return pages;
 }

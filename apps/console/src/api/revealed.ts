@@ -4,7 +4,7 @@ import { namespace } from '../base/place.ts';
 import { api } from './clients.ts';
 import { read } from './read.ts';
 
-/** The only call of the console with the full view. It names one variable, and its result enters no cache. */
+/** The only read of an environment with the full view. It names one variable, and its result enters no cache. */
 export async function readRevealed(environment: string, name: string): Promise<Variable> {
   const response = await read((options, call) =>
     api.environments.get({ namespace, name: environment, variables: [name], options: { ...options, view: View.FULL } }, call),

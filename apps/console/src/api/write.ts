@@ -1,5 +1,6 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import {
+  type ChangeRequestsSubmitResponse,
   type ConditionSchema,
   type Operation,
   type OperationSchema,
@@ -11,10 +12,13 @@ import {
 
 import { pause } from '../base/browser-state.ts';
 import { namespace } from '../base/place.ts';
+import { Store } from '../base/store.ts';
 import { api } from './clients.ts';
 import type { Shown } from './environments.ts';
 import { isTemporary, problemOf } from './problem.ts';
+import { requestAction, rereadProtections } from './protections.ts';
 import { queries } from './queries.ts';
+import { rereadRequests } from './requests.ts';
 
 export type OperationInit = MessageInitShape<typeof OperationSchema>;
 export type ActionInit = NonNullable<OperationInit['action']>;
@@ -28,10 +32,15 @@ export interface Write {
   readonly home: string;
   /** Whether dependents that cannot be resolved are frozen, in place of a refusal. */
   readonly freezes?: boolean;
+  /** Whether the write is submitted for approval. It must agree with the title of the button that the user has chosen. */
+  readonly isRequest: boolean;
 }
 
+/** The result of the last submission, until the next write or edit. */
+export const submitted = new Store<ChangeRequestsSubmitResponse | null>(null);
+
 /** Earlier members refuse fields that they do not know, so the request has only those that it needs. */
-export function requestOf({ home, freezes, ...content }: Write): WriteRequest {
+export function requestOf({ home, freezes, ...content }: Omit<Write, 'isRequest'>): WriteRequest {
   return create(WriteRequestSchema, {
     namespace,
     ...content,
@@ -43,32 +52,61 @@ export function requestOf({ home, freezes, ...content }: Write): WriteRequest {
 const retryTimeMaxMs = 30_000;
 const retryPauseMs = 500;
 
+/** The only way of the console to change an environment. Returns null for a request, whose result is in {@link submitted}. */
+export async function write({ isRequest, ...content }: Write): Promise<WriteResponse | null> {
+  submitted.set(null);
+  try {
+    if (!isRequest) return await apply(content);
+    submitted.set(await submit(content));
+    return null;
+  } catch (error) {
+    // A refusal can have a cause that is newer than the preview on screen.
+    void queries.invalidateQueries({ queryKey: ['effects'] });
+    throw await withNextStep(error, isRequest);
+  } finally {
+    // A write can make requests outdated.
+    rereadRequests();
+  }
+}
+
+const inOtherRegion = (home: string): string =>
+  `Nothing was stored. Submit the request in the console of the home region ${home}.`;
+
+/** The advice of the cluster for these refusals is for the command line. If a protection has changed, the button gets its other title. */
+async function withNextStep(cause: unknown, isRequest: boolean): Promise<unknown> {
+  const { reason, metadata } = problemOf(cause);
+  const { environment = '', home = '' } = metadata;
+  if (reason === 'NOT_HOME' && isRequest) return new Error(inOtherRegion(home), { cause });
+  if (reason !== 'PROTECTED' && reason !== 'NOT_PROTECTED') return cause;
+  const isOffered = await rereadProtections(environment);
+  if (isRequest) return new Error(`${environment} is no longer protected. You can make the change without a request.`, { cause });
+  // A region without a copy does not know the protection, and a forwarded write is never exempt.
+  const next = isOffered ? `Choose “${requestAction}”.` : 'Make the change in the console of its home region.';
+  return new Error(`${environment} is protected, and nothing was saved. ${next}`, { cause });
+}
+
+/** Stores the write as one request, however often the call is repeated. */
+async function submit(content: Omit<Write, 'isRequest'>): Promise<ChangeRequestsSubmitResponse> {
+  if (content.home !== '') throw new Error(inOtherRegion(content.home));
+  const request = { write: requestOf(content), submissionId: crypto.getRandomValues(new Uint8Array(16)) };
+  return await retriedChange(() => api.requests.submit(request), 'The cluster may have stored the request. Check the requests.');
+}
+
 /** Sends one write in a session of its own, so that the cluster applies it once, however often it is repeated. */
-export async function write(content: Write): Promise<WriteResponse> {
+async function apply(content: Omit<Write, 'isRequest'>): Promise<WriteResponse> {
   const sessionId = crypto.getRandomValues(new Uint8Array(16));
   const request = {
     ...requestOf(content),
     session: create(SessionWriteSchema, { sessionId, sequence: 1n, firstIncomplete: 1n }),
   };
   await retried(() => api.sessions.open({ sessionId }));
-  let mayBeApplied = false;
   try {
     // A member of level 2 would store an empty value. This preview succeeds only in a cluster that can have no such member.
     if (request.operations.some(hasTemplate)) await retried(() => api.environments.preview({ write: request }));
-    return await retried(() =>
-      api.environments.write(request).catch((error: unknown) => {
-        mayBeApplied ||= ['OUTCOME_UNKNOWN', 'CONNECTION_LOST'].includes(problemOf(error).reason ?? '');
-        throw error;
-      }),
+    return await retriedChange(
+      () => api.environments.write(request),
+      'The cluster may have saved the change. Check the history.',
     );
-  } catch (error) {
-    const { reason, message } = problemOf(error);
-    // A refusal can have a cause that is newer than the preview on screen.
-    void queries.invalidateQueries({ queryKey: ['effects'] });
-    if (!mayBeApplied || reason === 'CONDITION_FAILED' || reason === 'REPLAYED_REFUSAL') throw error;
-    throw new Error(`The cluster may have saved the change. Check the history. The last attempt failed: ${message}`, {
-      cause: error,
-    });
   } finally {
     // A session that stays open expires.
     api.sessions.close({ sessionId }).catch(() => undefined);
@@ -89,8 +127,8 @@ export function writeIfUnchanged(
   seen: Shown,
   actions: readonly ActionInit[],
   reason: string,
-  { freezes } = { freezes: false },
-): Promise<WriteResponse> {
+  { freezes = false, isRequest }: Pick<Write, 'freezes' | 'isRequest'>,
+): Promise<WriteResponse | null> {
   const { name: environment, home } = seen;
   return write({
     operations: actions.map((action) => ({ environment, action })),
@@ -98,11 +136,29 @@ export function writeIfUnchanged(
     reason,
     home,
     freezes,
+    isRequest,
   });
 }
 
 function hasTemplate({ action }: Operation): boolean {
   return action.case === 'set' && action.value.variables.some(({ template }) => template !== undefined);
+}
+
+/** Like {@link retried}. If an attempt had no response, a later failure starts with `doubt`. */
+async function retriedChange<Result>(call: () => Promise<Result>, doubt: string): Promise<Result> {
+  let mayBeApplied = false;
+  try {
+    return await retried(() =>
+      call().catch((error: unknown) => {
+        mayBeApplied ||= ['OUTCOME_UNKNOWN', 'CONNECTION_LOST'].includes(problemOf(error).reason ?? '');
+        throw error;
+      }),
+    );
+  } catch (error) {
+    const { reason, message } = problemOf(error);
+    if (!mayBeApplied || reason === 'CONDITION_FAILED' || reason === 'REPLAYED_REFUSAL') throw error;
+    throw new Error(`${doubt} The last attempt failed: ${message}`, { cause: error });
+  }
 }
 
 async function retried<Result>(call: () => Promise<Result>): Promise<Result> {

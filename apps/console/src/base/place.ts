@@ -7,6 +7,9 @@ const inUrl = /^\/ui\/n\/([a-z0-9-]+)(?:\/|$)/.exec(location.pathname)?.[1];
 export const namespace = inUrl ?? 'default';
 export const routeBase = inUrl === undefined ? '/ui' : `/ui/n/${inUrl}`;
 
+/** The start page of a namespace. */
+export const pageOf = (name: string): string => (name === 'default' ? '/ui/' : `/ui/n/${name}/`);
+
 /** The route of an environment, or of a folder. A folder is empty or ends with `/`. */
 export function routeOf(name: string, parameters: Readonly<Record<string, string>> = {}): string {
   const query = new URLSearchParams(parameters).toString();

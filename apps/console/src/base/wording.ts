@@ -25,6 +25,19 @@ export function formatDuration(duration: Duration): string {
 /** The day in UTC, such as `2027-01-31`. */
 export const formatDay = (seconds: bigint): string => new Date(Number(seconds) * 1000).toISOString().slice(0, 10);
 
+const times = new Intl.DateTimeFormat('en', {
+  year: 'numeric',
+  month: 'short',
+  day: 'numeric',
+  hour: '2-digit',
+  minute: '2-digit',
+  hourCycle: 'h23',
+  timeZoneName: 'short',
+});
+
+/** The minute in the zone of the browser, such as `Jan 9, 2027, 03:00 UTC`. */
+export const formatTime = (date: Date): string => times.format(date);
+
 const unitsMs = [
   ['day', 86_400_000],
   ['hour', 3_600_000],

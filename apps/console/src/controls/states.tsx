@@ -1,4 +1,4 @@
-import { CircleAlert, Info, Lock, type LucideIcon, TriangleAlert } from 'lucide-react';
+import { CircleAlert, CircleCheck, Clock, Info, Lock, type LucideIcon, TriangleAlert } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { isTemporary, needsLogin, problemOf } from '../api/problem.ts';
@@ -6,7 +6,7 @@ import type { Pages } from '../api/queries.ts';
 import { Button } from './button.tsx';
 import { Command } from './command.tsx';
 
-const icons = { bad: CircleAlert, warn: TriangleAlert, neutral: Info };
+const icons = { bad: CircleAlert, warn: TriangleAlert, neutral: Info, good: CircleCheck, accent: Clock };
 
 export function Callout({
   tone,

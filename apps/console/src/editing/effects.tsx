@@ -1,4 +1,4 @@
-import type { Change } from '@env-cli/wire/messages';
+import type { Change, PreviewResponse } from '@env-cli/wire/messages';
 import { type ReactNode, useState } from 'react';
 
 import type { Preview } from '../api/preview.ts';
@@ -16,14 +16,7 @@ interface EffectsProps {
 }
 
 /** The refusal of a write, or its changes through links. */
-export function Effects({ preview, named, isShown = () => true }: EffectsProps): ReactNode {
-  const { changes = [], frozen = [], dependents, truncated } = preview.result ?? {};
-  const others = changes.filter(({ environment }) => !named.includes(environment));
-  const derived = changes
-    .filter(({ environment }) => named.includes(environment))
-    .map((change) => ({ ...change, variables: change.variables.filter(({ name }) => !isShown(change.environment, name)) }))
-    .filter(({ variables }) => variables.length > 0);
-  const hidden = (dependents?.changed ?? 0) - others.length;
+export function Effects({ preview, ...selection }: EffectsProps): ReactNode {
   return (
     <div className="effects stack tight" role="group" aria-label="Effects" aria-live="polite">
       {preview.isRefused && <Failure error={preview.error} retry={preview.retry} />}
@@ -38,6 +31,26 @@ export function Effects({ preview, named, isShown = () => true }: EffectsProps):
           onChange={({ target }) => preview.setFreezes(target.checked)}
         />
       )}
+      <IndirectChanges result={preview.result} {...selection} />
+    </div>
+  );
+}
+
+/** The changes of a write through links. */
+export function IndirectChanges({
+  result,
+  named,
+  isShown = () => true,
+}: Omit<EffectsProps, 'preview'> & { readonly result: PreviewResponse | undefined }): ReactNode {
+  const { changes = [], frozen = [], dependents, truncated } = result ?? {};
+  const others = changes.filter(({ environment }) => !named.includes(environment));
+  const derived = changes
+    .filter(({ environment }) => named.includes(environment))
+    .map((change) => ({ ...change, variables: change.variables.filter(({ name }) => !isShown(change.environment, name)) }))
+    .filter(({ variables }) => variables.length > 0);
+  const hidden = (dependents?.changed ?? 0) - others.length;
+  return (
+    <>
       {dependents !== undefined && dependents.frozen > 0 && (
         <Callout tone="warn">
           Freezes {counted(dependents.frozen, 'dependent')}
@@ -57,7 +70,7 @@ export function Effects({ preview, named, isShown = () => true }: EffectsProps):
       {dependents?.pending && (
         <Callout tone="warn">Further dependents change in later revisions. Those that cannot be resolved are frozen.</Callout>
       )}
-    </div>
+    </>
   );
 }
 

@@ -2,7 +2,7 @@ import { keyOf, type PendingChange, type PendingChanges, planWrite, rebased, wit
 import type { Dependents, VariableType } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
-import { type ConditionInit, type OperationInit, write, type Write } from '../api/write.ts';
+import { type ConditionInit, type OperationInit, submitted, write, type Write } from '../api/write.ts';
 import { Store } from '../base/store.ts';
 
 /** Edits stay here until they are saved or discarded, also across screens and logins. They never reach a storage. */
@@ -14,8 +14,13 @@ export const saving = new Store<ReadonlySet<PendingChange>>(new Set());
 export const savedNames = new Store<readonly string[]>([]);
 export const savedDependents = new Store<Dependents | undefined>(undefined);
 
-export function stage(changes: readonly PendingChange[]): void {
+export function closeReceipt(): void {
   savedNames.set([]);
+  submitted.set(null);
+}
+
+export function stage(changes: readonly PendingChange[]): void {
+  closeReceipt();
   pending.set(withEdits(pending.get(), changes));
 }
 
@@ -36,7 +41,7 @@ export function environmentsOf(changes: Iterable<PendingChange>): string[] {
 }
 
 /** The write for the changes of these environments. */
-export function writeOf(changes: readonly PendingChange[], present: readonly Shown[]): Omit<Write, 'reason'> {
+export function writeOf(changes: readonly PendingChange[], present: readonly Shown[]): Omit<Write, 'reason' | 'isRequest'> {
   const { home } = present[0]!;
   if (present.some((each) => each.home !== home))
     throw new Error('These environments have different home regions. Save each of them alone.');
@@ -60,15 +65,16 @@ export function writeOf(changes: readonly PendingChange[], present: readonly Sho
   return { operations, conditions, home };
 }
 
-/** Saves the pending changes of these environments in one revision. */
-export async function save(present: readonly Shown[], options: Pick<Write, 'reason' | 'freezes'>): Promise<void> {
+/** Saves the pending changes of these environments in one revision, or submits them as one request. */
+export async function save(present: readonly Shown[], options: Pick<Write, 'reason' | 'freezes' | 'isRequest'>): Promise<void> {
   const changes = [...pending.get().values()].filter(({ environment }) => present.some(({ name }) => name === environment));
   const planned = writeOf(changes, present);
   saving.set(new Set(changes));
   try {
-    savedDependents.set((await write({ ...planned, ...options })).dependents);
+    const response = await write({ ...planned, ...options });
+    savedDependents.set(response?.dependents);
     discard(changes);
-    savedNames.set(environmentsOf(changes));
+    savedNames.set(response === null ? [] : environmentsOf(changes));
   } finally {
     saving.set(new Set());
   }

@@ -1,16 +1,17 @@
-import { CircleCheck, X } from 'lucide-react';
+import type { ChangeRequest } from '@env-cli/wire/messages';
+import { CircleCheck, GitPullRequestArrow, X } from 'lucide-react';
 import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
+import { submitted } from '../api/write.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
 import { DependentDeliveries } from '../mirrors/dependent-mirrors.tsx';
-import { savedDependents, savedNames } from './pending.ts';
-
-const onClose = (): void => savedNames.set([]);
+import { RequestLink } from '../requests/request-labels.tsx';
+import { closeReceipt, savedDependents, savedNames } from './pending.ts';
 
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
 export function Receipt(): ReactNode {
@@ -18,7 +19,9 @@ export function Receipt(): ReactNode {
   const dependents = useStore(savedDependents);
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
-  useEffect(() => onClose(), [route]);
+  const submission = useStore(submitted);
+  useEffect(() => closeReceipt(), [route]);
+  if (submission !== null) return <Submission request={submission.request} />;
   if (names.length === 0) return null;
   return (
     <aside className="receipt stack tight" aria-label="Last save" aria-live="polite">
@@ -27,7 +30,7 @@ export function Receipt(): ReactNode {
         <strong className="grow" role="alert">
           Saved {names.join(', ')}
         </strong>
-        <Button look="quiet" icon={X} label="Close" onClick={onClose} />
+        <Button look="quiet" icon={X} label="Close" onClick={closeReceipt} />
       </div>
       {dependents && (
         <small>
@@ -39,6 +42,27 @@ export function Receipt(): ReactNode {
         <Deliveries key={each.name} environment={each} isNamed={names.length > 1} />
       ))}
       {(dependents || data.some(({ grants }) => grants.length > 0)) && <DependentDeliveries sources={data} />}
+    </aside>
+  );
+}
+
+function Submission({ request }: { readonly request: ChangeRequest | undefined }): ReactNode {
+  return (
+    <aside className="receipt stack tight" aria-label="Last request">
+      <div className="line">
+        <GitPullRequestArrow />
+        <strong className="grow" role="alert">
+          {request ? (
+            <>
+              Submitted <RequestLink title="request" number={request.number} />
+            </>
+          ) : (
+            'No request was stored'
+          )}
+        </strong>
+        <Button look="quiet" icon={X} label="Close" onClick={closeReceipt} />
+      </div>
+      <small>{request ? 'Nothing changes until it is approved.' : 'The write would change nothing.'}</small>
     </aside>
   );
 }

@@ -8,6 +8,7 @@ import { type Shown, useEachEnvironment } from '../api/environments.ts';
 import { useIdentity } from '../api/identity.ts';
 import { loginState } from '../api/login.ts';
 import { problemOf } from '../api/problem.ts';
+import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { hasCommandKey, isNarrow, useWindowEvent } from '../base/browser-state.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
@@ -44,9 +45,12 @@ export function ReviewPanel(): ReactNode {
     ...useMirrorsOfDependents([...present.values()], preview.result),
   ]);
   const isPreviewed = (saved: readonly string[]): boolean => saved.join() === preview.names.join();
+  const needsRequest = useNeedsRequest(names);
   const write = useMutation({
-    mutationFn: (environments: readonly Shown[]): Promise<void> =>
-      save(environments, { reason, freezes: preview.freezes && isPreviewed(environments.map(({ name }) => name)) }),
+    mutationFn: (environments: readonly Shown[]): Promise<void> => {
+      const saved = environments.map(({ name }) => name);
+      return save(environments, { reason, freezes: preview.freezes && isPreviewed(saved), isRequest: needsRequest(saved) });
+    },
   });
   const [isEmpty, { isError, reset }] = [changes.length === 0, write];
   useEffect(() => {
@@ -68,7 +72,7 @@ export function ReviewPanel(): ReactNode {
       (change) => saved.includes(change.environment) && stateOf(change, present.get(change.environment), sent) === 'Conflict',
     );
     return [
-      write.isPending && 'Saving…',
+      write.isPending && (needsRequest(saved) ? 'Submitting…' : 'Saving…'),
       identity.isError && 'No connection',
       !identity.data!.hasLeader && 'The cluster has no leader',
       conflicts.length > 0 && `Resolve ${counted(conflicts.length, 'conflict')} to save`,
@@ -103,11 +107,11 @@ export function ReviewPanel(): ReactNode {
     names.length > 1 && (
       <Button
         look="small"
-        aria-label={`Save only ${name}`}
+        aria-label={`${needsRequest([name]) ? 'Request' : 'Save'} only ${name}`}
         blocked={obstacleFor([name])}
         onClick={() => write.mutate([present.get(name)!])}
       >
-        Save only this
+        {needsRequest([name]) ? 'Request' : 'Save'} only this
       </Button>
     );
   // The cards show a failed condition.
@@ -147,16 +151,18 @@ export function ReviewPanel(): ReactNode {
         <Input
           ref={reasonField}
           label="Reason"
-          placeholder="Shown in the history"
+          placeholder={needsRequest() ? 'Shown to the approvers' : 'Shown in the history'}
           value={reason}
           onChange={({ target }) => setReason(target.value)}
         />
         <p className="line note">
           <CloudUpload />
-          <span className="grow">One revision. {mirrors.size > 0 && `Mirrors: ${[...mirrors].join(', ')}`}</span>
+          <span className="grow">
+            One {needsRequest() ? 'request' : 'revision'}. {mirrors.size > 0 && `Mirrors: ${[...mirrors].join(', ')}`}
+          </span>
         </p>
         <Button look="filled" aria-live="polite" blocked={blocked} onClick={saveAll}>
-          {blocked ?? `Save ${counted(changes.length, 'change')}`}
+          {blocked ?? (needsRequest() ? requestAction : `Save ${counted(changes.length, 'change')}`)}
         </Button>
       </div>
     </aside>

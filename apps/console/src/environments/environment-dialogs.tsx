@@ -3,8 +3,9 @@ import { useLocation } from 'wouter';
 
 import { readEnvironments, type Shown } from '../api/environments.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
+import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { type ActionInit, type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
-import { routeOf } from '../base/place.ts';
+import { isFolder, routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { Field, type FormFields, Input, namesIn } from '../controls/fields.tsx';
@@ -27,19 +28,21 @@ function labelsIn(fields: FormFields): Record<string, string> {
 
 export function CreateDialog({ name }: { readonly name: string }): ReactNode {
   const [, navigate] = useLocation();
+  const [typed, setTyped] = useState(name);
+  const environment = typed.trim();
+  const isRequest = useNeedsRequest(isFolder(environment) ? [] : [environment])([environment]);
   const submit = async (fields: FormFields): Promise<void> => {
-    const environment = fields('environment').trim();
     const [present] = await readEnvironments([environment]);
     const action = { case: 'create', value: { labels: labelsIn(fields), description: fields('description') } } as const;
     const operations: OperationInit[] = [{ environment, action }];
     const parents = namesIn(fields('parents'));
     // In the same write, because a schema can require the variables of a parent.
     if (parents.length > 0) operations.push({ environment, action: { case: 'setParents', value: { parents } } });
-    await write({ operations, conditions: [], reason: '', home: present!.home });
-    navigate(routeOf(environment));
+    await write({ operations, conditions: [], reason: fields('reason'), home: present!.home, isRequest });
+    if (!isRequest) navigate(routeOf(environment));
   };
   return (
-    <Dialog title="New environment" action="Create" onSubmit={submit}>
+    <Dialog title="New environment" action={isRequest ? requestAction : 'Create'} onSubmit={submit}>
       <Input
         label="Name"
         name="environment"
@@ -47,18 +50,21 @@ export function CreateDialog({ name }: { readonly name: string }): ReactNode {
         placeholder="payments/prod"
         hint="Lower case. A slash makes a folder."
         required
-        defaultValue={name}
+        value={typed}
+        onChange={({ target }) => setTyped(target.value)}
         onFocus={({ target }) => target.value === name && target.setSelectionRange(name.length, name.length)}
       />
       <Input {...parentsField} name="parents" />
       <Input {...labelsField} />
       <Input label="Description" name="description" />
+      {isRequest && <Input label="Reason" name="reason" />}
     </Dialog>
   );
 }
 
 export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [description, setDescription] = useState(seen.description);
+  const isRequest = useNeedsRequest([seen.name])();
   const submit = async (fields: FormFields): Promise<void> => {
     const labels = labelsIn(fields);
     const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
@@ -69,10 +75,10 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
     const [present] = await readEnvironments([seen.name]);
     const [before, now] = [seen, present!].map((each) => JSON.stringify([each.labels, each.description]));
     if (before !== now) throw new Error('Another write has changed the labels or the description. Open this dialog again.');
-    await writeIfUnchanged(present!, actions, fields('reason'));
+    await writeIfUnchanged(present!, actions, fields('reason'), { isRequest });
   };
   return (
-    <Dialog title="Labels and description" action="Save" onSubmit={submit}>
+    <Dialog title="Labels and description" action={isRequest ? requestAction : 'Save'} onSubmit={submit}>
       <Input
         {...labelsField}
         hint="Mirrors can select environments by their labels."
@@ -91,19 +97,20 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
 export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [typed, setTyped] = useState('');
   const mirrors = useMirrorsOf([seen]);
+  const isRequest = useNeedsRequest([seen.name])();
   const action = { case: 'delete', value: {} } as const;
   const preview = usePreview(`delete ${seen.name}`, () => ({
     operations: [{ environment: seen.name, action }],
     home: seen.home,
   }));
   const submit = async (fields: FormFields): Promise<void> => {
-    await writeIfUnchanged(seen, [action], fields('reason'), preview);
-    announce(`Deleted ${seen.name}.`);
+    await writeIfUnchanged(seen, [action], fields('reason'), { freezes: preview.freezes, isRequest });
+    if (!isRequest) announce(`Deleted ${seen.name}.`);
   };
   return (
     <Dialog
       title={`Delete ${seen.name}?`}
-      action="Delete"
+      action={isRequest ? requestAction : 'Delete'}
       isDangerous
       blocked={typed === seen.name ? (seen.grants.length > 0 ? obstacleOf(preview) : null) : 'Type the name first.'}
       onSubmit={submit}

@@ -5,6 +5,7 @@ import { Link } from 'wouter';
 import { Grants } from '../access/grants.tsx';
 import { useEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
+import { useProtections } from '../api/protections.ts';
 import { commandOf, routeOf } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { Checks } from '../checks/checks.tsx';
@@ -19,6 +20,7 @@ import { environmentsOf, pending } from '../editing/pending.ts';
 import { Timeline } from '../history/timeline.tsx';
 import { LinksTab } from '../links/links-tab.tsx';
 import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
+import { EnvironmentRequests } from '../requests/environment-requests.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
 import { CreateDialog, DeleteDialog, LabelsDialog } from './environment-dialogs.tsx';
 import { Usage } from './usage.tsx';
@@ -29,6 +31,7 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
   const query = useEnvironments(noRead === null ? [name] : []);
   const shown = query.data?.[0];
   const exists = shown !== undefined && shown.modifyRevision > 0n;
+  const isProtected = useProtections([name]).length > 0;
   const hasPending = environmentsOf(useStore(pending).values()).includes(name);
   const loaded = (content: ReactNode): ReactNode => (
     <Allowed missing={noRead}>
@@ -57,6 +60,7 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
       tags={
         shown && (
           <>
+            {isProtected && <Tag tone="accent">protected</Tag>}
             {shown.parents.length > 0 && <Tag>inherits {shown.parents.join(', ')}</Tag>}
             <Labels labels={shown.labels} />
           </>
@@ -92,7 +96,14 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
         )
       }
       tabs={{
-        Variables: loaded(shown && (exists || hasPending ? <VariablesView environments={query.data!} /> : absent)),
+        Variables: loaded(
+          shown && (
+            <>
+              <EnvironmentRequests name={name} />
+              {exists || hasPending ? <VariablesView environments={query.data!} /> : absent}
+            </>
+          ),
+        ),
         History: loaded(shown && <Timeline present={shown} />),
         Links: loaded(exists ? <LinksTab seen={shown} /> : absent),
         Checks: loaded(<Checks scope={name} />),

@@ -8,6 +8,7 @@ import { readEnvironments } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
+import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { read } from '../api/read.ts';
 import { writeIfUnchanged } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
@@ -71,6 +72,7 @@ export function RollbackDialog({
     },
   });
   const action = { case: 'restore', value: { revision } } as const;
+  const isRequest = useNeedsRequest([name])();
   const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
   const preview = usePreview(
     `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
@@ -84,19 +86,19 @@ export function RollbackDialog({
   const hasLinks = links !== undefined || [...(query.data?.seen.variables.values() ?? [])].some(isDerived);
   const submit = async (fields: FormFields): Promise<void> => {
     try {
-      await writeIfUnchanged(query.data!.seen, [action], fields('reason'), preview);
+      await writeIfUnchanged(query.data!.seen, [action], fields('reason'), { freezes: preview.freezes, isRequest });
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();
       throw new Error('The environment has changed, and nothing was written. Review the new differences.', { cause: error });
     }
-    announce(`Rolled back ${name}.`);
+    if (!isRequest) announce(`Rolled back ${name}.`);
   };
   return (
     <Dialog
       title={`Roll back to revision ${formatNumber(revision)}`}
       isWide
-      action="Roll back"
+      action={isRequest ? requestAction : 'Roll back'}
       blocked={query.isSuccess ? obstacleOf(preview) : 'The differences are not loaded.'}
       onSubmit={submit}
     >

@@ -3,6 +3,7 @@ import { type ReactNode, useState } from 'react';
 
 import { readEnvironments, type Shown } from '../api/environments.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
+import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { type ActionInit, writeIfUnchanged } from '../api/write.ts';
 import { folderOf } from '../base/place.ts';
 import { Dialog, staysOpen } from '../controls/dialog.tsx';
@@ -15,7 +16,7 @@ interface LinkDialogProps {
   readonly title: string;
   readonly seen: Shown;
   readonly action: ActionInit;
-  /** A revocation has no input, so it starts with the review. */
+  /** A revocation has no input, so it starts with the review. It needs no request. */
   readonly isRevocation?: boolean;
   readonly children?: ReactNode;
 }
@@ -27,6 +28,7 @@ function LinkDialog({ title, seen, action, isRevocation = false, children }: Lin
   const [reviewed, setReviewed] = useState(isRevocation ? key : '');
   const isReviewed = reviewed === key;
   const preview = usePreview(key, isReviewed ? () => ({ operations: [{ environment: name, action }], home }) : null);
+  const isRequest = useNeedsRequest([name])() && !isRevocation;
   const own = preview.result?.changes.find(({ environment }) => environment === name);
   const submit = async (fields: FormFields): Promise<unknown> => {
     setReviewed(key);
@@ -35,15 +37,16 @@ function LinkDialog({ title, seen, action, isRevocation = false, children }: Lin
     const [present] = await readEnvironments([name]);
     const [before, now] = [seen, present!].map(({ parents, grants }) => JSON.stringify([parents, grants]));
     if (before !== now) throw new Error('Another write has changed the links. Open this dialog again.');
-    await writeIfUnchanged(present!, [action], fields('reason'), preview);
-    return announce(`Saved the links of ${name}.`);
+    await writeIfUnchanged(present!, [action], fields('reason'), { freezes: preview.freezes, isRequest });
+    return isRequest || announce(`Saved the links of ${name}.`);
   };
+  const saveAction = isRequest ? requestAction : 'Save';
   return (
     <Dialog
       title={title}
       isWide
       isDangerous={isRevocation}
-      action={isRevocation ? 'Revoke' : isReviewed ? 'Save' : 'Review'}
+      action={isRevocation ? 'Revoke' : isReviewed ? saveAction : 'Review'}
       blocked={obstacleOf(preview)}
       onSubmit={submit}
     >

@@ -5,12 +5,11 @@ import { useQueries, useQuery, type UseQueryResult } from '@tanstack/react-query
 import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
-import { pollMs, slowPollMs } from '../api/queries.ts';
+import { pollMs, quickPollMs, slowPollMs } from '../api/queries.ts';
 import { read } from '../api/read.ts';
 import { namespace } from '../base/place.ts';
 
 /** A delivery usually takes less than a second, so the first polls are quick. */
-const quickPollMs = 400;
 const quickPollsMax = 10;
 
 export function useMirrors(intervalMs: number | false = false): UseQueryResult<Mirror[]> {

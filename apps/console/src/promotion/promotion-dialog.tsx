@@ -4,13 +4,14 @@ import { type ReactNode, useState } from 'react';
 import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
+import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { writeIfUnchanged } from '../api/write.ts';
 import { counted } from '../base/wording.ts';
 import { Segments } from '../controls/button.tsx';
 import { Dialog } from '../controls/dialog.tsx';
 import { type FormFields, Input, Select } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
-import { Loaded } from '../controls/states.tsx';
+import { Callout, Loaded } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { Choice, Plan } from './plan.tsx';
 import { promotionActions, readPromotion, stepsOf } from './promotion.ts';
@@ -25,6 +26,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
   const [[source, target], setPair] = useState([names.at(-2)!, names.at(-1)!] as const);
   const [chosen, choose] = useState<readonly string[] | null>(null);
   const missing = useMissingRight();
+  const isRequest = useNeedsRequest([target])();
   const query = useQuery({
     queryKey: ['promotion', source, target],
     queryFn: () => readPromotion([source, target]),
@@ -52,17 +54,22 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
         })
       : null,
   );
+  const usualAction =
+    moved.length === 0 && chosen === null ? 'Record the promotion' : `Promote ${counted(moved.length, 'change')}`;
   const usualReason = promotion ? `promotion of ${source} at revision ${promotion.from.modifyRevision}` : '';
 
   const submit = async (fields: FormFields): Promise<void> => {
     try {
-      await writeIfUnchanged(promotion!.to, await promotionActions(promotion!, chosen), fields('reason') || usualReason, preview);
+      await writeIfUnchanged(promotion!.to, await promotionActions(promotion!, chosen), fields('reason') || usualReason, {
+        freezes: preview.freezes,
+        isRequest,
+      });
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();
       throw new Error(`${target} has changed, and nothing was written. Review the new differences.`, { cause: error });
     }
-    announce(`Promoted ${source} to ${target}.`);
+    if (!isRequest) announce(`Promoted ${source} to ${target}.`);
   };
   const changePair = (from: string, to: string): void => {
     setPair(from === to ? [target, source] : [from, to]);
@@ -73,7 +80,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
     <Dialog
       title="Promote"
       isWide
-      action={moved.length === 0 && chosen === null ? 'Record the promotion' : `Promote ${counted(moved.length, 'change')}`}
+      action={isRequest ? requestAction : usualAction}
       blocked={obstacle ?? obstacleOf(preview) ?? (preview.result?.changes.length === 0 ? 'There is nothing to promote.' : null)}
       onSubmit={submit}
     >
@@ -97,6 +104,14 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
           <>
             {chosen && <Choice promotion={loaded} chosen={chosen} onChange={choose} />}
             <Plan target={loaded.to} steps={steps} preview={preview} />
+            {loaded.temporary.names.length > 0 && (
+              <Callout tone="neutral">
+                {loaded.temporary.home === ''
+                  ? `The promotion skips the temporary values of ${source}: `
+                  : `The promotion skips values that end soon. Only the region ${loaded.temporary.home} knows whether they are temporary: `}
+                <code>{loaded.temporary.names.join(', ')}</code>
+              </Callout>
+            )}
           </>
         )}
       </Loaded>

@@ -1,3 +1,4 @@
+import { timestampMs } from '@bufbuild/protobuf/wkt';
 import {
   planPromotion,
   planSelection,
@@ -15,9 +16,13 @@ import { readPolicies } from '../api/findings.ts';
 import { problemOf } from '../api/problem.ts';
 import { read } from '../api/read.ts';
 import { readRevealed } from '../api/revealed.ts';
+import { readTemporaryValues } from '../api/temporary-values.ts';
 import type { ActionInit } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
 import { capitalized } from '../base/wording.ts';
+
+/** The longest duration of a temporary value. */
+const temporaryMsMax = 30 * 86_400_000;
 
 /** The masked states that decide a promotion. */
 export interface Promotion {
@@ -26,6 +31,8 @@ export interface Promotion {
   /** The source at the last promotion. Null if there was none, or if that state was compacted. */
   readonly earlier: readonly Variable[] | null;
   readonly local: ReadonlySet<string>;
+  /** The variables of the source that the promotion skips, because their values would stay in the target. `home` is empty at the home. */
+  readonly temporary: { readonly names: readonly string[]; readonly home: string };
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -48,8 +55,23 @@ export async function readPromotion(names: readonly [source: string, target: str
     to,
     earlier: (await promotedState(record.revision, (revision) => readAt(from, BigInt(revision)), problemOf))?.variables ?? null,
     local: new Set(rules.filter(({ local }) => local).map(({ name }) => name)),
+    temporary: await temporaryOf(from),
     labels: record.labels,
   };
+}
+
+/** Only the home knows temporary values. In other regions, each value that ends soon enough counts as one. */
+async function temporaryOf({ name, variables }: Shown): Promise<Promotion['temporary']> {
+  const expiring = [...variables.values()].filter(({ expireTime, origin }) => expireTime !== undefined && origin === undefined);
+  try {
+    const values = expiring.length === 0 ? [] : await readTemporaryValues(name);
+    return { names: values.map(({ variable }) => variable), home: '' };
+  } catch (error) {
+    const { reason, metadata } = problemOf(error);
+    if (reason !== 'NOT_HOME') throw error;
+    const ending = expiring.filter(({ expireTime }) => timestampMs(expireTime!) <= Date.now() + temporaryMsMax);
+    return { names: ending.map((each) => each.name), home: metadata['home']! };
+  }
 }
 
 async function readAt({ name, home }: Shown, revision: bigint): Promise<Environment> {
@@ -61,11 +83,16 @@ async function readAt({ name, home }: Shown, revision: bigint): Promise<Environm
 }
 
 /** `chosen` is null for all changes since the last promotion. */
-export function stepsOf({ from, to, earlier, local }: Promotion, chosen: readonly string[] | null): PromotionStep<Variable>[] {
+export function stepsOf(
+  { from, to, earlier, local, temporary }: Promotion,
+  chosen: readonly string[] | null,
+): PromotionStep<Variable>[] {
   const states = { source: from.variables, target: to.variables, local, sameParents: from.parents.join() === to.parents.join() };
-  return chosen === null
-    ? planPromotion({ ...states, earlier: new Map(earlier?.map((each) => [each.name, each])) })
-    : planSelection(states, chosen);
+  const steps =
+    chosen === null
+      ? planPromotion({ ...states, earlier: new Map(earlier?.map((each) => [each.name, each])) })
+      : planSelection(states, chosen);
+  return steps.filter(({ name }) => !temporary.names.includes(name));
 }
 
 /** Reveals the chosen secrets. A promotion of chosen variables is not recorded in the labels. */

@@ -1,3 +1,4 @@
+import { RequestState } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import { ChevronsUpDown, Ellipsis, Keyboard, LogOut, Monitor, Moon, Search, Sun, User } from 'lucide-react';
 import type { ReactNode } from 'react';
@@ -7,7 +8,8 @@ import { api } from '../api/clients.ts';
 import { useIdentity, useMissingRight } from '../api/identity.ts';
 import { loginState, logOut } from '../api/login.ts';
 import { slowPollMs, usePages } from '../api/queries.ts';
-import { namespace } from '../base/place.ts';
+import { useRequests } from '../api/requests.ts';
+import { namespace, pageOf } from '../base/place.ts';
 import { authorOf, counted } from '../base/wording.ts';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { Input } from '../controls/fields.tsx';
@@ -45,6 +47,7 @@ function confirmLogout(): void {
 export function Navigation(): ReactNode {
   const [[current], region, { principal }] = [useLocation(), useOwnRegion(), useIdentity().data!];
   const failedCount = useMirrors().data?.filter((mirror) => mirrorHealth(mirror).tone === 'bad').length ?? 0;
+  const waitingCount = useRequests({}).data?.requests.filter(({ state }) => state === RequestState.WAITING).length ?? 0;
   const logout = loginState.get()?.mode === 'open' ? [] : [{ title: 'Log out', icon: LogOut, run: confirmLogout }];
   return (
     <nav className="navigation" aria-label="Main">
@@ -70,6 +73,7 @@ export function Navigation(): ReactNode {
           >
             <Icon />
             <span className="grow">{title}</span>
+            {title === 'Requests' && waitingCount > 0 && <Tag tone="accent">{waitingCount} waiting</Tag>}
             {title === 'Mirrors' && failedCount > 0 && <Tag tone="bad">{failedCount} failed</Tag>}
           </Link>
         ))}
@@ -110,8 +114,6 @@ function Connection(): ReactNode {
     </Light>
   );
 }
-
-const pageOf = (name: string): string => (name === 'default' ? '/ui/' : `/ui/n/${name}/`);
 
 function NamespaceDialog(): ReactNode {
   const query = usePages(['namespaces'], (pageToken) => api.environments.namespaces({ pageToken }), {

@@ -24,6 +24,8 @@ import { MirrorPage } from '../mirrors/mirror-page.tsx';
 import { useMirrors } from '../mirrors/mirror-queries.ts';
 import { MirrorsPage } from '../mirrors/mirrors-page.tsx';
 import { RegionsPage } from '../regions/regions-page.tsx';
+import { RequestPage } from '../requests/request-page.tsx';
+import { RequestsPage } from '../requests/requests-page.tsx';
 import { KeysDialog } from './keys-dialog.tsx';
 import { Navigation } from './navigation.tsx';
 import { Palette } from './palette.tsx';
@@ -31,6 +33,7 @@ import { StatusBars } from './status-bars.tsx';
 
 const pages: Readonly<Record<string, ReactNode>> = {
   '/': <FolderPage prefix="" />,
+  '/requests': <RequestsPage />,
   '/mirrors': <MirrorsPage />,
   '/cluster': <ClusterPage />,
   '/regions': <RegionsPage />,
@@ -46,6 +49,8 @@ function pageAt(route: string): ReactNode {
   const [name, mirror] = [nameIn(route), /^\/mirrors\/([a-z0-9][a-z0-9._-]*)$/.exec(route)?.[1]];
   if (name !== '') return isFolder(name) ? <FolderPage prefix={name} /> : <EnvironmentPage name={name} />;
   if (mirror !== undefined) return <MirrorPage name={mirror} />;
+  const request = /^\/requests\/([1-9]\d{0,14})$/.exec(route)?.[1];
+  if (request !== undefined) return <RequestPage number={request} />;
   return (
     pages[route] ?? (
       <Page title="Not found">

@@ -1,7 +1,7 @@
 import type { SeenVariable } from '@env-cli/editing';
 import { VariableType } from '@env-cli/wire/messages';
 import { diffLines } from 'diff';
-import { memo, type ReactNode } from 'react';
+import { createContext, memo, type ReactNode, use } from 'react';
 
 import { counted, enumName, formatBytes, formatDay } from '../base/wording.ts';
 import { Tag } from '../controls/labels.tsx';
@@ -13,8 +13,12 @@ const equalLinesMax = 3;
 
 export const typeName = (type: number): string => (type === VariableType.UNSPECIFIED ? 'none' : enumName(VariableType, type));
 
+/** Whether the user has revealed the secrets of the differences inside. */
+export const ShowsSecrets = createContext(false);
+
 export function MaskedValue({ variable }: { readonly variable: SeenVariable | undefined }): ReactNode {
   if (variable === undefined) return <span className="muted">not set</span>;
+  const isMasked = variable.secret && (variable.value === undefined || !use(ShowsSecrets));
   if (variable.template !== undefined) {
     const {
       template: { text },
@@ -25,12 +29,12 @@ export function MaskedValue({ variable }: { readonly variable: SeenVariable | un
       <span>
         {text === undefined ? <Mask /> : <Value value={text} isBlock />} <Tag>template</Tag>
         {text !== undefined && (secret || value !== undefined) && (
-          <small className="result">Result: {secret ? <Mask /> : <Value value={value!} isBlock />}</small>
+          <small className="result">Result: {isMasked ? <Mask /> : <Value value={value!} isBlock />}</small>
         )}
       </span>
     );
   }
-  if (!variable.secret && variable.value !== undefined) return <Value value={variable.value} isBlock />;
+  if (!isMasked && variable.value !== undefined) return <Value value={variable.value} isBlock />;
   return (
     <span>
       {variable.secret && <Mask />} <code className="muted">{formatBytes(variable.valueBytes)}</code>

@@ -1,5 +1,5 @@
 import { type CellRelation, hasContent } from '@env-cli/editing';
-import { Braces, CornerDownRight, Ellipsis, Equal, Lock, Plus, TriangleAlert } from 'lucide-react';
+import { Braces, CornerDownRight, Ellipsis, Equal, Lock, Plus, Timer, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useRef, useState } from 'react';
 
 import { useNow } from '../base/browser-state.ts';
@@ -21,7 +21,7 @@ interface CellContentProps {
 }
 
 export function CellContent({
-  cell: { variable, stored, change, finding },
+  cell: { variable, stored, change, finding, temporary },
   relation,
   tags,
   revealed,
@@ -95,6 +95,7 @@ export function CellContent({
             </Braces>
           )}
           {variable.secret && <Lock />}
+          {temporary && <Timer role="img" aria-label="temporary" />}
           {relation.kind === 'equal-to-left' && variable.origin === undefined && (
             <Equal role="img" aria-label="equal to the left" />
           )}

@@ -1,5 +1,5 @@
 import { keyOf, type PendingChange, type PendingChanges, type SeenVariable } from '@env-cli/editing';
-import type { Finding } from '@env-cli/wire/messages';
+import type { Finding, TemporaryValue } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
 import { folderOf, lastSegmentOf } from '../base/place.ts';
@@ -18,6 +18,8 @@ export interface Cell {
   /** The last parent that has this variable, among those that the user can read. */
   readonly parent: string | undefined;
   readonly finding: Finding | undefined;
+  /** Undefined for a permanent value, and if a pending change replaces the value or its end. */
+  readonly temporary: TemporaryValue | undefined;
 }
 
 interface CellSources {
@@ -27,14 +29,17 @@ interface CellSources {
   readonly known: ReadonlyMap<string, Shown>;
   /** By the key of the cell. */
   readonly findings: ReadonlyMap<string, readonly Finding[]>;
+  /** By the key of the cell that defines the value. */
+  readonly temporaries: ReadonlyMap<string, TemporaryValue>;
 }
 
-export function cellOf(environment: Shown, name: string, { changes, sent, known, findings }: CellSources): Cell {
+export function cellOf(environment: Shown, name: string, { changes, sent, known, findings, temporaries }: CellSources): Cell {
   const key = keyOf({ environment: environment.name, name });
   const [stored, change] = [environment.variables.get(name), changes.get(key)];
   const variable = change === undefined ? stored : (variableAfter(change) ?? stored ?? change.base);
   const parent = environment.parents.findLast((each) => known.get(each)?.variables.has(name));
   const finding = change === undefined ? findings.get(key)?.[0] : undefined;
+  const temporary = temporaries.get(keyOf({ environment: stored?.origin ?? environment.name, name }));
   return {
     key,
     name,
@@ -44,6 +49,7 @@ export function cellOf(environment: Shown, name: string, { changes, sent, known,
     variable,
     parent,
     finding,
+    temporary: temporary?.endTime?.seconds === variable?.expireTime?.seconds ? temporary : undefined,
     state: change && stateOf(change, environment, sent),
   };
 }

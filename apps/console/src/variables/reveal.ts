@@ -25,10 +25,9 @@ export interface Reveal {
   readonly hide: () => void;
 }
 
-/** Holds at most one secret, until its time ends, the tab is hidden, or the screen closes. */
-export function useReveal(): Reveal {
-  const [revealed, setRevealed] = useState<Revealed | null>(null);
-  const wanted = useRef<Cell>(null);
+/** Holds revealed content until its time ends, the tab is hidden, or the screen closes. */
+export function useRevealed<Content>(): [Content | null, (content: Content | null) => void] {
+  const [revealed, setRevealed] = useState<Content | null>(null);
   useEffect(() => {
     const timer = setTimeout(() => setRevealed(null), revealMs);
     const unsubscribe = isTabVisible.subscribe(() => setRevealed(null));
@@ -37,6 +36,13 @@ export function useReveal(): Reveal {
       unsubscribe();
     };
   }, [revealed]);
+  return [revealed, (content) => setRevealed(isTabVisible.get() ? content : null)];
+}
+
+/** Holds at most one secret. */
+export function useReveal(): Reveal {
+  const [revealed, setRevealed] = useRevealed<Revealed>();
+  const wanted = useRef<Cell>(null);
   return {
     of: ({ key, change, stored }) =>
       revealed?.cell.key === key &&
@@ -48,7 +54,7 @@ export function useReveal(): Reveal {
       wanted.current = cell;
       try {
         const value = await valueOf(cell);
-        if (wanted.current === cell && isTabVisible.get()) setRevealed({ cell, value, untilMs: Date.now() + revealMs });
+        if (wanted.current === cell) setRevealed({ cell, value, untilMs: Date.now() + revealMs });
       } catch (error) {
         showFailure(`Cannot reveal ${cell.name}`, error);
       }

@@ -1,11 +1,13 @@
 import { type ComparedRow, compareLinkedRow, keyOf } from '@env-cli/editing';
-import { FilePlus, Plus, SearchX, TriangleAlert } from 'lucide-react';
+import { FilePlus, Plus, SearchX, ShieldCheck, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react';
 import { Link } from 'wouter';
 
 import { type Shown, useOtherParents, useRecentChanges } from '../api/environments.ts';
 import { useFindings } from '../api/findings.ts';
 import { useMissingRight } from '../api/identity.ts';
+import { useProtections } from '../api/protections.ts';
+import { useTemporaryValues } from '../api/temporary-values.ts';
 import { commandOf, routeOf, useParameter } from '../base/place.ts';
 import { useStore } from '../base/store.ts';
 import { counted, formatNumber } from '../base/wording.ts';
@@ -50,6 +52,7 @@ export function VariablesView({
     useFindings(environments),
     useParameter('tab'),
   ];
+  const temporaries = useTemporaryValues(environments);
   // The row of an open editor stays, even if another write deletes its variable.
   const kept = edited !== null && environments.every(({ variables }) => !variables.has(edited.name)) ? edited.name : null;
   const all = useMemo(() => {
@@ -59,6 +62,7 @@ export function VariablesView({
       sent,
       known: new Map([...environments, ...(parents ?? [])].map((each) => [each.name, each])),
       findings: Map.groupBy(findings, ({ environment, variable }) => keyOf({ environment, name: variable })),
+      temporaries: new Map(temporaries.map((each) => [keyOf({ environment: each.environment, name: each.variable }), each])),
     };
     return (kept === null || names.includes(kept) ? names : [...names, kept].toSorted()).map((name) => {
       const cells = environments.map((each) => cellOf(each, name, sources));
@@ -73,7 +77,7 @@ export function VariablesView({
         ),
       };
     });
-  }, [environments, changes, sent, kept, parents, findings]);
+  }, [environments, changes, sent, kept, parents, findings, temporaries]);
   const word = useDeferredValue(filter).trim().toLowerCase();
   const rows = all.filter(
     ({ name, compared, cells }) =>
@@ -162,10 +166,16 @@ export function VariablesView({
 
 function ColumnHead({ environment, title }: { readonly environment: Shown; readonly title: string }): ReactNode {
   const [last] = useRecentChanges(environment, 1);
+  const isProtected = useProtections([environment.name]).length > 0;
   return (
     <>
       <Link className="clipped" title={environment.name} href={routeOf(environment.name)}>
         {title}
+        {isProtected && (
+          <ShieldCheck className="shield" role="img" aria-label="protected">
+            <title>Protected</title>
+          </ShieldCheck>
+        )}
       </Link>
       <MirrorLight environment={environment} isShort />
       <small className="clipped">

@@ -1,0 +1,43 @@
+import type { Protection } from '@env-cli/wire/messages';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+
+import { namespace } from '../base/place.ts';
+import { api } from './clients.ts';
+import { lastIdentity, useIdentity, useMissingRight } from './identity.ts';
+import { allPages, queries, slowPollMs } from './queries.ts';
+import { needsRequest } from './request-rules.ts';
+
+/** The title of each button that submits a request in place of a write. */
+export const requestAction = 'Request approval';
+
+async function readProtections(environment: string): Promise<Protection[]> {
+  const pages = await allPages((pageToken) => api.protections.list({ namespace, environment, pageToken }));
+  return pages.flatMap(({ protections }) => protections);
+}
+
+/** The protections of these environments. Empty while they are unknown: the cluster then refuses a write, which reads them again. */
+export function useProtections(names: readonly string[]): readonly Protection[] {
+  const { data = [] } = useQuery({
+    queryKey: ['protections', names],
+    queryFn: async () => (await Promise.all(names.map(readProtections))).flat(),
+    enabled: useMissingRight()('read') === null,
+    placeholderData: keepPreviousData,
+    refetchInterval: slowPollMs,
+    retry: false,
+  });
+  return data;
+}
+
+/** Returns whether the user's write to some of these environments must be a request. It defaults to all of them. */
+export function useNeedsRequest(names: readonly string[]): (written?: readonly string[]) => boolean {
+  const [protections, { principal }] = [useProtections(names), useIdentity().data!];
+  return (written = names) => needsRequest(protections, principal, written);
+}
+
+/** Reads the protections on screen again. Returns whether the buttons then offer a request for this environment. */
+export async function rereadProtections(environment: string): Promise<boolean> {
+  const filter = { queryKey: ['protections'] };
+  await queries.invalidateQueries(filter);
+  const protections = queries.getQueriesData<Protection[]>(filter).flatMap(([, data = []]) => data);
+  return needsRequest(protections, lastIdentity()!.principal, [environment]);
+}

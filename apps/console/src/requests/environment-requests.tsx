@@ -1,0 +1,51 @@
+import { ShieldCheck } from 'lucide-react';
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+
+import { problemOf } from '../api/problem.ts';
+import { useNeedsRequest, useProtections } from '../api/protections.ts';
+import { useRequests } from '../api/requests.ts';
+import { authorOf, counted } from '../base/wording.ts';
+import { RequestLink, StateTag } from './request-labels.tsx';
+
+const requestsShownMax = 3;
+
+/** The protection of an environment, and its open requests. A scheduled request needs no protection. */
+export function EnvironmentRequests({ name }: { readonly name: string }): ReactNode {
+  const [isProtected, isRequest] = [useProtections([name]).length > 0, useNeedsRequest([name])()];
+  const { data, error } = useRequests({ scope: name });
+  const requests = data?.requests ?? [];
+  const { reason, metadata } = error === null ? {} : problemOf(error);
+  if (!isProtected && requests.length === 0) return null;
+  return (
+    <div className="protection stack tight" role="group" aria-label="Protection and requests">
+      {isProtected && (
+        <p className="line">
+          <ShieldCheck />
+          <span className="grow">
+            <strong>Protected.</strong>{' '}
+            {reason === 'NOT_HOME'
+              ? `Changes need an approval. Submit and review requests in the console of its home region ${metadata!['home']}.`
+              : isRequest
+                ? 'Changes need an approval.'
+                : 'You are exempt, so your changes need no approval.'}
+          </span>
+        </p>
+      )}
+      {requests.slice(0, requestsShownMax).map((request) => (
+        <p key={request.number} className="line">
+          <RequestLink number={request.number} />
+          <StateTag request={request} />
+          <span className="muted clipped grow">
+            {authorOf(request.author)} {request.reason && <q>{request.reason}</q>}
+          </span>
+        </p>
+      ))}
+      {requests.length > requestsShownMax && (
+        <Link className="link" href="/requests">
+          {counted(requests.length - requestsShownMax, 'more open request')}
+        </Link>
+      )}
+    </div>
+  );
+}
