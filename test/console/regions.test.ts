@@ -51,6 +51,8 @@ describeWhere('the console of a federation', chromiumMissing, () => {
   if (isFullRun)
     test('a copy shows the protection of an environment, names the home for requests, and keeps the edit', async () => {
       const home = federation.client('eu');
+      // The placements of the example have not made its request outdated.
+      expect((await home.requests.show(1)).request.state).toBe('waiting');
       await home.protections.put([{ scope: 'payments/prod', selfApproval: true }]);
       await visitor.visit('/environments/payments/prod');
       await visitor.sees('in the console of its home region eu');
