@@ -10,7 +10,7 @@ export interface VerbGroup {
 const namesByTitle: Readonly<Record<string, readonly string[]>> = {
   Read: ['list', 'get', 'history', 'diff', 'compare', 'explain', 'uses', 'check', 'watch'],
   Change: ['create', 'set', 'unset', 'edit', 'import', 'rollback', 'mark', 'copy', 'promote', 'delete'],
-  Review: ['request', 'protect', 'unprotect'],
+  Review: ['request', 'protect', 'unprotect', 'notify'],
   Run: ['run', 'export', 'setup', 'agent'],
   Organise: ['link', 'schema', 'apply', 'seal', 'mirror', 'cloud'],
   Connect: ['join', 'login', 'logout', 'context', 'who-am-i', 'can-i', 'console'],

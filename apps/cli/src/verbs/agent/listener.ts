@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Server } from 'node:net';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import type { Address } from './address.ts';
@@ -20,11 +20,20 @@ export interface Listener {
 }
 
 /** Serves a site by HTTP, or by HTTPS with a certificate. */
-export async function listen({ host, port }: Address, site: Site, certificate: SiteCertificate | null = null): Promise<Listener> {
+export async function listen(address: Address, site: Site, certificate: SiteCertificate | null = null): Promise<Listener> {
   const secure =
     certificate && createSecureServer({ ...certificate, requestTimeout: requestMsMax, handshakeTimeout: requestMsMax });
   const server = secure ?? createServer({ requestTimeout: requestMsMax });
   server.on('request', (request: IncomingMessage, response: ServerResponse) => void respond(request, response, site));
+  return {
+    url: `${secure === null ? 'http' : 'https'}://${await bind(server, address)}`,
+    replaceCertificate: (next) => secure?.setSecureContext(next),
+    close: () => server.close().closeAllConnections(),
+  };
+}
+
+/** Starts a server, and returns its `host:port`. */
+export async function bind(server: Server, { host, port }: Address): Promise<string> {
   server.maxConnections = connectionsMax;
   try {
     await once(server.listen(port, host.replaceAll(/[[\]]/g, '')), 'listening');
@@ -33,11 +42,7 @@ export async function listen({ host, port }: Address, site: Site, certificate: S
       `cannot listen on ${host}:${port} (${(error as NodeJS.ErrnoException).code}). Use a free port and an address of this machine`,
     );
   }
-  return {
-    url: `${secure === null ? 'http' : 'https'}://${host}:${(server.address() as AddressInfo).port}`,
-    replaceCertificate: (next) => secure?.setSecureContext(next),
-    close: () => server.close().closeAllConnections(),
-  };
+  return `${host}:${(server.address() as AddressInfo).port}`;
 }
 
 async function respond(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {

@@ -13,6 +13,7 @@ import { addAgentVerb } from '../agent/agent-command.ts';
 import { shells, type Shell } from '../completion/shell-scripts.ts';
 import { addConsoleVerb } from '../console/console-command.ts';
 import { addDeployVerbs } from '../deploy/deploy-commands.ts';
+import { addNotifyVerb } from '../notify/notify-command.ts';
 import type { CertsFlags, MemberCertsFlags, UserCertsFlags } from './certs.ts';
 import type { RegionCertsFlags } from './region-certs.ts';
 import type { StartFlags } from './start.ts';
@@ -20,6 +21,7 @@ import type { StartFlags } from './start.ts';
 /** Registers the verbs for the program itself: its settings, certificates, trial cluster, version and help. */
 export function addProgramVerbs(program: Command, state: ProgramState): void {
   addAgentVerb(program, state);
+  addNotifyVerb(program, state);
   addConsoleVerb(program, state);
   addDeployVerbs(program, state);
   addContextVerbs(program, state);

@@ -1,0 +1,155 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate as turn } from 'node:timers/promises';
+
+import { afterAll, describe, expect, test } from '@jest/globals';
+
+import type { Event } from './event.ts';
+import { EventQueue, queuedEventsMax } from './event-queue.ts';
+import { type Format, slackFormat, webhookFormat } from './formats.ts';
+import { Health } from './health.ts';
+import type { Position } from './position.ts';
+import type { Outcome } from './receiver.ts';
+import { rejectionsMax, sendEvents } from './sender.ts';
+import { StateFile } from './state-file.ts';
+
+const eventOf = (id: string): Event => ({ type: 'test', id, time: new Date(0), data: { id }, text: id });
+const ignore = (): void => undefined;
+
+function newQueue(): { readonly queue: EventQueue; readonly saved: Partial<Position> } {
+  const saved = {};
+  return { queue: new EventQueue((advance) => void Object.assign(saved, advance), new AbortController().signal), saved };
+}
+
+describe('the queue', () => {
+  test('the position of a source is saved after its own events, and does not wait for other sources', async () => {
+    const { queue, saved } = newQueue();
+    await queue.add('changes', ['a', 'b'].map(eventOf), 'after b');
+    await queue.add('changes', [], 'progress');
+    await queue.add('expiries', [], 5);
+    queue.confirm(1);
+    expect(saved).toEqual({ expiries: 5 });
+    queue.confirm(1);
+    expect(saved).toEqual({ expiries: 5, changes: 'progress' });
+  });
+
+  test('a source waits while the queue is full, and loses no event', async () => {
+    const { queue, saved } = newQueue();
+    const events = Array.from({ length: queuedEventsMax + 1 }, (_, index) => eventOf(String(index)));
+    const adding = queue.add('changes', events, 'end');
+    await turn();
+    expect(await queue.peek(Infinity)).toHaveLength(queuedEventsMax);
+    queue.confirm(queuedEventsMax);
+    await adding;
+    expect([await queue.peek(Infinity), saved]).toEqual([events.slice(-1), {}]);
+  });
+});
+
+const delivered: Outcome = { kind: 'delivered' };
+const failure = (kind: 'gone' | 'rejected' | 'failed', retryAfterMs = 0): Outcome => ({ kind, problem: kind, retryAfterMs });
+
+/** Sends the events `a` and `b`, until the position is saved or the sender fails. */
+async function send(reply: (body: string, attempt: number) => Outcome, format: Format = webhookFormat(Buffer.alloc(32))) {
+  const stop = new AbortController();
+  const [bodies, pausesMs, log]: [string[], number[], string[]] = [[], [], []];
+  const queue = new EventQueue(({ changes }) => void (changes !== undefined && stop.abort()), stop.signal);
+  await queue.add('changes', ['a', 'b'].map(eventOf), 'end');
+  const error = await sendEvents(
+    queue,
+    { format, post: ({ body }) => Promise.resolve(reply(body, bodies.push(body))) },
+    {
+      signal: stop.signal,
+      health: new Health(0, ignore),
+      now: () => new Date(0),
+      pause: (ms) => Promise.resolve(void pausesMs.push(ms)),
+      log: (line) => void log.push(line),
+    },
+  ).catch((thrown: unknown) => thrown);
+  const sent = bodies.map((body) => /"(a|b|gap|a\\nb)"/.exec(body)![1]);
+  return { sent, pausesMs, log, error, isSaved: stop.signal.aborted };
+}
+
+describe('the sender', () => {
+  test('a failed message is repeated before later ones, with growing pauses of at most a minute', async () => {
+    const { sent, pausesMs } = await send((_, attempt) => (attempt <= 20 ? failure('failed') : delivered));
+    expect(sent).toEqual([...Array.from({ length: 21 }, () => 'a'), 'b']);
+    expect([pausesMs[0]! <= 500, pausesMs[19]! >= 30_000, Math.max(...pausesMs) <= 60_000]).toEqual([true, true, true]);
+  });
+
+  test('Slack gets events combined, and the sender respects Retry-After and the rate limit', async () => {
+    const replies = [failure('failed'), failure('failed', 90_000), delivered];
+    expect(await send(() => replies.shift()!, slackFormat)).toMatchObject({
+      sent: ['a\\nb', 'a\\nb', 'a\\nb'],
+      pausesMs: [1_000, 90_000, 1_000],
+    });
+  });
+
+  test('after 410, the sender ends with code 3 and keeps its position', async () => {
+    expect(await send(() => failure('gone'))).toMatchObject({ sent: ['a'], error: { exitCode: 3 }, isSaved: false });
+  });
+
+  test('a gap replaces a message that the receiver keeps rejecting, and the log names its event', async () => {
+    const { sent, log } = await send((body) => (body.includes('"a"') ? failure('rejected') : delivered));
+    expect(sent).toEqual([...Array.from({ length: rejectionsMax }, () => 'a'), 'gap', 'b']);
+    expect(log).toEqual(['the receiver got a gap in place of this event: a']);
+  });
+
+  test('a receiver that rejects all messages for a time loses none', async () => {
+    const { sent, log } = await send((_, attempt) => (attempt <= rejectionsMax + 7 ? failure('rejected') : delivered));
+    expect([sent.slice(-3), log]).toEqual([['gap', 'a', 'b'], []]);
+  });
+});
+
+test('the notifier is unhealthy until each source has worked, and while a part has failed for too long', () => {
+  let nowMs = 0;
+  const log: string[] = [];
+  const health = new Health(
+    100,
+    (line) => void log.push(line),
+    () => nowMs,
+  );
+  for (const part of ['changes', 'requests', 'expiries', 'mirrors'] as const) health.worked(part);
+  expect(health.unhealthyParts).toEqual(['alarms']);
+  health.worked('alarms');
+  const seen = [0, 99, 100].map((ms) => {
+    nowMs = ms;
+    health.failed('deliveries', 'HTTP 500');
+    return health.unhealthyParts;
+  });
+  health.worked('deliveries');
+  expect([...seen, health.unhealthyParts]).toEqual([[], [], ['deliveries'], []]);
+  expect(log).toEqual(['ready', 'deliveries are delayed: HTTP 500', 'deliveries have resumed']);
+});
+
+describe('the state file', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-notify-'));
+  const path = join(folder, 'notify.json');
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  function edited(edit: (text: string) => string): string {
+    rmSync(path, { force: true });
+    new StateFile(path, 1, ignore).save({ changes: 'token' });
+    const text = edit(readFileSync(path, 'utf8'));
+    writeFileSync(path, text);
+    return text;
+  }
+
+  test('the position survives an editor that adds a byte order mark and CRLF', () => {
+    edited((text) => `\uFEFF${text.replace('\n', '\r\n')}`);
+    expect(new StateFile(path, 2, ignore).position).toMatchObject({ changes: 'token', damage: null });
+  });
+
+  test.each<[string, (text: string) => string]>([
+    ['empty', () => ''],
+    ['cut', (text) => text.slice(0, 40)],
+    ['changed', (text) => text.replace('token', 'taken')],
+    ['foreign', () => 'null'],
+  ])('a state file that is %s is kept as a copy, and its gap survives a restart', (_what, edit) => {
+    const text = edited(edit);
+    for (const nowMs of [2, 3]) expect(new StateFile(path, nowMs, ignore).position).toMatchObject({ changes: '', damage: 2 });
+    expect(readFileSync(`${path}.damaged`, 'utf8')).toBe(text);
+  });
+
+  test('a folder is refused as the state file', () => expect(() => new StateFile(folder, 1, ignore)).toThrow('cannot use'));
+});

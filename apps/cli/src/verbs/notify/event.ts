@@ -1,0 +1,70 @@
+import { createHash } from 'node:crypto';
+
+export type EventType =
+  | 'environment.changed'
+  | 'dependents.changed'
+  | `request.${'submitted' | 'approved' | 'applied' | 'closed' | 'failed'}`
+  | 'secrets.expiring'
+  | 'mirror.failed'
+  | 'alarm.raised'
+  | 'gap'
+  | 'test';
+
+/** One notification. It never contains the value of a variable or a label, a comment, or the description of an environment. */
+export interface Event {
+  readonly type: EventType;
+  /** The same in each attempt, also after a restart. */
+  readonly id: string;
+  readonly time: Date;
+  /** For programs. */
+  readonly data: Readonly<Record<string, unknown>>;
+  /** For people. It contains text of users, which the formats escape. */
+  readonly text: string;
+  readonly link?: string;
+}
+
+/** These two limits keep a webhook below 20 KB. */
+export const namesMax = 10;
+const textCharactersMax = 500;
+
+/** Why events may be missing. */
+const gapTexts = {
+  compacted: 'the cluster has compacted changes that were not sent yet',
+  restored: 'the cluster was restored or replaced',
+  'requests-forgotten': 'the cluster no longer has all requests that were not sent yet',
+  'state-damaged': 'the state file was damaged',
+  rejected: 'this receiver has rejected a message',
+} as const;
+
+export type GapCause = keyof typeof gapTexts;
+
+/** `key` must identify the event, and must not depend on the time at which this process has seen it. */
+export function idOf(...key: readonly unknown[]): string {
+  return `msg_${createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 32)}`;
+}
+
+export function gapEvent(cause: GapCause, lostPosition: unknown, time: Date): Event {
+  const text = `Notifications may be missing, because ${gapTexts[cause]}. See 'env-cli history' and 'env-cli request list'.`;
+  return { type: 'gap', id: idOf('gap', cause, lostPosition), time, data: { cause }, text };
+}
+
+/** Never splits a pair of surrogates. */
+export function clip(text: string, charactersMax = textCharactersMax): string {
+  return text.length <= charactersMax ? text : `${text.slice(0, charactersMax - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
+}
+
+/** `A, B and 12 more`. */
+export function listText(names: readonly string[], count = names.length): string {
+  const shown = names.slice(0, namesMax);
+  return `${shown.join(', ')}${count > shown.length ? ` and ${count - shown.length} more` : ''}`;
+}
+
+/** Joins the parts that are not empty. Events of the usual namespace do not name it. */
+export function textOf(namespace: string, ...parts: readonly string[]): string {
+  return [namespace === 'default' ? '' : `[${namespace}]`, ...parts].filter((part) => part !== '').join(' ');
+}
+
+/** `Reason: …`, or nothing for an empty text. */
+export function labelled(label: string, text: string): string {
+  return text === '' ? '' : `${label}: ${text}`;
+}

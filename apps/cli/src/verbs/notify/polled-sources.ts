@@ -1,0 +1,146 @@
+import { type ChangeRequest, EnvCliError, type Finding, type Reason } from '@env-cli/client';
+
+import { type Event, namesMax } from './event.ts';
+import type { Part } from './health.ts';
+import { expiryIntervalMs } from './position.ts';
+import { alarmEvent, expiryEvent, mirrorEvent, newProblems } from './problem-events.ts';
+import { requestEvents } from './request-events.ts';
+import { isDenial, isFolder, recover, type SourceContext } from './source.ts';
+
+const pollIntervalMs = 5_000;
+
+/** Reads a source once, and queues its events. Returns null, or the reason for which this source has no events here. */
+type Poll = () => Promise<string | null>;
+
+/** These refusals are no failures. They end with an upgrade, or with a move of the home. */
+const absences: Partial<Record<Reason, string>> = {
+  NOT_HOME: 'another region is the home of the scope. Run a notifier there for them',
+  EARLIER_VERSION: 'the cluster runs an earlier version',
+  FEATURE_LEVEL_TOO_LOW: 'the feature level of the cluster is too low',
+};
+
+/** Starts a loop for each source that has no watch. */
+export function pollSources(context: SourceContext): readonly Promise<void>[] {
+  return [
+    repeat(context, 'requests', requestPoll(context)),
+    repeat(context, 'expiries', expiryPoll(context)),
+    repeat(context, 'mirrors', mirrorPoll(context)),
+    repeat(context, 'alarms', alarmPoll(context)),
+  ];
+}
+
+async function repeat(context: SourceContext, part: Part, poll: Poll): Promise<void> {
+  let reported: string | null = null;
+  for (let failures = 1; ; failures++) {
+    try {
+      const absence = await poll().catch(absenceOf);
+      if (absence !== reported) context.log(absence === null ? `${part} are sent now` : `${part} are not sent: ${absence}`);
+      [reported, failures] = [absence, 0];
+      context.health.worked(part);
+      await context.pause(pollIntervalMs);
+    } catch (error) {
+      await recover(context, part, error, failures);
+    }
+  }
+}
+
+/** Throws all other errors again. */
+function absenceOf(error: unknown): string {
+  const absence = error instanceof EnvCliError ? absences[error.reason] : undefined;
+  if (absence === undefined) throw error;
+  return absence;
+}
+
+function requestPoll({ client, scope, consoleUrl, start, queue, signal, now }: SourceContext): Poll {
+  let position = start.requests;
+  return async () => {
+    const requests: ChangeRequest[] = [];
+    let versions: { readonly version: number; readonly forgottenVersion: number } | undefined;
+    let absence: string | null = null;
+    try {
+      const selection = { scope, closed: position !== null, afterVersion: position?.version ?? 0, signal };
+      for await (const { items, version, forgottenVersion } of client.requests.list(selection).pages()) {
+        versions ??= { version, forgottenVersion };
+        requests.push(...items);
+      }
+    } catch (error) {
+      absence = absenceOf(error);
+      if (position !== null) return absence;
+    }
+    // If there are no requests here yet, all later ones are new.
+    const list = { requests, ...(versions ?? { version: 0, forgottenVersion: 0 }) };
+    const next = requestEvents(position, list, { consoleUrl, now: now() });
+    await queue.add('requests', next.events, (position = next.position));
+    return absence;
+  };
+}
+
+function expiryPoll({ client, namespace, scope, start, queue, signal, now }: SourceContext): Poll {
+  let checkedMs = start.expiries;
+  return async () => {
+    const time = now();
+    // The last check is in the future if the clock was set back.
+    if (Math.abs(time.getTime() - checkedMs) < expiryIntervalMs) return null;
+    const temporary = new Set<string>();
+    try {
+      for await (const value of client.requests.temporaryValues({ scope, signal }))
+        temporary.add(`${value.environment} ${value.variable}`);
+    } catch (error) {
+      // A copy and an earlier version have no list.
+      absenceOf(error);
+    }
+    // A temporary value ends by itself. It is a problem only after its time.
+    const isDue = ({ kind, environment, variable }: Finding): boolean =>
+      kind === 'expired' || kind === 'old' || (kind === 'expiring' && !temporary.has(`${environment} ${variable}`));
+    let [first, count]: [readonly Finding[], number] = [[], 0];
+    for await (const { items } of client.schemas.check({ scope, consistency: 'eventual', signal }).pages()) {
+      const due = items.filter(isDue);
+      count += due.length;
+      first = [...first, ...due].toSorted((a, b) => Number(a.expireTime) - Number(b.expireTime)).slice(0, namesMax);
+    }
+    const events = count === 0 ? [] : [expiryEvent({ namespace, first, count }, checkedMs, time)];
+    await queue.add('expiries', events, (checkedMs = time.getTime()));
+    return null;
+  };
+}
+
+/** The cluster lists only the mirrors that the caller can see, and denies nothing. */
+function mirrorPoll(context: SourceContext): Poll {
+  const { client, scope, signal, now } = context;
+  const report = problemReporter(context, 'mirrors');
+  return async () => {
+    const { mirrors } = await client.mirrors.list({ signal });
+    const inScope = mirrors.filter(({ prefix }) => scope.startsWith(prefix) || (isFolder(scope) && prefix.startsWith(scope)));
+    await report(inScope.flatMap((mirror) => mirrorEvent(mirror, now()) ?? []));
+    return null;
+  };
+}
+
+/** Asks for the right first, because the audit log records a denied call, also in a dry run. */
+function alarmPoll(context: SourceContext): Poll {
+  const { client, signal, now } = context;
+  const report = problemReporter(context, 'alarms');
+  const absence = 'they need the right inspect, which the role auditor contains';
+  // Only a denial shows that the caller needs grants while access control is off, as a token does.
+  let needsGrants = false;
+  return async () => {
+    const { allowed, mode } = await client.access.canI('inspect', { namespace: '*', signal });
+    if (!allowed && (mode !== 'off' || needsGrants)) return absence;
+    try {
+      await report((await client.cluster.alarms([], { signal })).alarms.map((alarm) => alarmEvent(alarm, now())));
+      return null;
+    } catch (error) {
+      if (allowed || !(error instanceof EnvCliError && isDenial(error))) throw error;
+      needsGrants = true;
+      return absence;
+    }
+  };
+}
+
+function problemReporter({ start, queue }: SourceContext, source: 'mirrors' | 'alarms'): (active: Event[]) => Promise<void> {
+  let position = start[source];
+  return async (active) => {
+    const next = newProblems(position, active);
+    await queue.add(source, next.events, (position = next.position));
+  };
+}

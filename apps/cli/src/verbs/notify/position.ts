@@ -1,0 +1,58 @@
+import { idOf } from './event.ts';
+
+export interface RequestPosition {
+  /** The `version` of the list of requests. */
+  readonly version: number;
+  /** The number of reported steps of each open request. */
+  readonly open: readonly (readonly [key: string, steps: number])[];
+}
+
+export interface ProblemPosition {
+  /** The reported problems that have not ended. */
+  readonly active: readonly string[];
+  /** Rises when a problem ends, so that its return has another id. */
+  readonly round: number;
+}
+
+/** For each source of events: the place up to which the receiver has confirmed them. */
+export interface Position {
+  /** A resume token. Empty before the first watch. */
+  readonly changes: string;
+  /** Null before the first list. */
+  readonly requests: RequestPosition | null;
+  /** The time of the last check, in milliseconds since 1970. */
+  readonly expiries: number;
+  readonly mirrors: ProblemPosition;
+  readonly alarms: ProblemPosition;
+  /** When a damaged state file was found, in milliseconds since 1970. Null if there was none, or if its gap was sent. */
+  readonly damage: number | null;
+}
+
+export const expiryIntervalMs = 24 * 3_600_000;
+
+/** Part of the checksum. Raise it when `Position` changes. */
+const formatVersion = 1;
+
+/** The counters start at the time, so that a new state file repeats no id of an earlier one. */
+export function firstPosition(nowMs: number): Position {
+  const none = { active: [], round: nowMs };
+  return { changes: '', requests: null, expiries: nowMs - expiryIntervalMs, mirrors: none, alarms: none, damage: null };
+}
+
+export function encodePosition(position: Position): string {
+  return `${JSON.stringify({ position, checksum: checksumOf(position) })}\n`;
+}
+
+/** Null if the text is damaged. */
+export function decodePosition(text: string): Position | null {
+  try {
+    const { position, checksum } = JSON.parse(text.trim()) as { readonly position: Position; readonly checksum: unknown };
+    return checksum === checksumOf(position) ? position : null;
+  } catch {
+    return null;
+  }
+}
+
+function checksumOf(position: Position): string {
+  return idOf(formatVersion, position).slice(-16);
+}
