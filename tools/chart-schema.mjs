@@ -99,7 +99,7 @@ const schema = complete({
   rbac: complete({ aggregate: boolean, tokenPolicy: boolean }),
 });
 
-// It is optional, because `helm upgrade --reuse-values` adds no new defaults.
+// These two are optional, because `helm upgrade --reuse-values` adds no new defaults.
 const dnsName = matching('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?)?$');
 schema.properties.console = object({
   enabled: boolean,
@@ -111,6 +111,22 @@ schema.properties.console = object({
   trustedProxies: listOf(matching('^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)(/[0-9]{1,3})?$')),
   clientSecretName: dnsName,
 });
+schema.properties.notifiers = listOf(
+  object(
+    {
+      name: matching('^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$'),
+      format: { enum: ['slack', 'teams', 'webhook'] },
+      secretName: { ...dnsName, minLength: 1 },
+      tlsSecretName: { ...dnsName, minLength: 1 },
+      scope: string,
+      namespace: string,
+      consoleUrl: matching('^(https?://[^\\s@]+)?$'),
+      storageClassName: string,
+      env: listOf(anyObject),
+    },
+    ['name', 'format', 'secretName', 'tlsSecretName'],
+  ),
+);
 
 const text = JSON.stringify({
   $schema: 'http://json-schema.org/draft-07/schema#',

@@ -76,6 +76,18 @@ console:
   # A Secret whose key client-secret has a line "ISSUER CLIENT_ID SECRET" for each issuer that needs one.
   clientSecretName: ''
 
+# Each entry runs 'env-cli notify' in one pod, with a volume for its position (docs/notifications.md).
+notifiers: []
+#  - name: payments
+#    scope: payments/
+#    # slack, teams or webhook
+#    format: slack
+#    # A Secret with the key url. The format webhook also needs the key secret.
+#    secretName: payments-hook
+#    # A Secret with the keys ca.crt, tls.crt and tls.key: the identity of the notifier.
+#    tlsSecretName: payments-notifier
+#    # Optional: namespace (of the environments), consoleUrl (defaults to console.host), storageClassName, env.
+
 # Each enabled cloud has a mirror of the environments with the label mirror/NAME.
 cloudProviders:
   aws: { enabled: false }

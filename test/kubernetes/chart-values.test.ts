@@ -4,6 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, expect, test } from '@jest/globals';
 import { PodMonitor } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PodMonitor';
 import { PrometheusRule } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PrometheusRule';
+import { Deployment } from 'kubernetes-models/apps/v1/Deployment';
+import { PersistentVolumeClaim } from 'kubernetes-models/v1/PersistentVolumeClaim';
 import { parse } from 'yaml';
 
 import { renderChart } from './support/chart.ts';
@@ -15,6 +17,10 @@ const withPrometheus = ['PodMonitor', 'PrometheusRule'].map((kind) => `--api-ver
 
 const yamlOf = (path: string): object => parse(readFileSync(path, 'utf8')) as object;
 const ofKind = (objects: readonly Manifest[], kind: string): Manifest[] => objects.filter((each) => each.kind === kind);
+
+const runs = (container: object): object => ({
+  spec: { replicas: 1, strategy: { type: 'Recreate' }, template: { spec: { containers: [container] } } },
+});
 
 function dataOf(objects: readonly Manifest[], name: string): Record<string, string> | undefined {
   return objects.find(({ metadata }) => metadata.name === name)?.['data'] as Record<string, string> | undefined;
@@ -103,6 +109,7 @@ describeKubernetes('the values of the chart', {}, () => {
       { console: { host: 'a.example' }, store: { options: { 'security.client_certificates': 'required' } } },
     ],
     ['store.external', { console: { enabled: true }, store: { external: { endpoint: 'a.example:7371', tlsSecretName: 'a' } } }],
+    ['tlsSecretName', { notifiers: [{ name: 'a', format: 'slack', secretName: 'a' }] }],
     ['keepcount', { store: { backup: { keepcount: 3 } } }],
     ['replicationFactor', { store: { replicationFactor: 2 } }],
     ['size', { store: { storage: { size: '20GB' } } }],
@@ -185,6 +192,27 @@ describeKubernetes('the values of the chart', {}, () => {
       volumes: [{ name: 'own' }, { secret: { secretName: 'oidc', defaultMode: 0o440 } }],
       volumeMounts: [{ mountPath: '/etc/env-cli/console' }],
     });
+  });
+
+  test.each([{}, { notifiers: null }])('the values %j start no notifier', async (values) => {
+    expect(JSON.stringify(await renderChart(values))).not.toContain('env-cli-notify');
+  });
+
+  test('each notifier gets one pod with a volume, reads its URL from a Secret, and can reach the API', async () => {
+    const example = parse(/```yaml\n([^`]+)/.exec(readFileSync('docs/notifications.md', 'utf8'))![1]!) as { notifiers: object[] };
+    const env = [{ name: 'HTTPS_PROXY', value: 'http://proxy:3128' }];
+    const own = { name: 'own', format: 'webhook', secretName: 'a', tlsSecretName: 'b', env };
+    const objects = await renderChart({ notifiers: [...example.notifiers, own], console: { host: 'env.example.com' } });
+    const [slack, webhook] = ofKind(objects, 'Deployment').filter(({ metadata }) => metadata.name.includes('notify'));
+    const claims = ofKind(objects, 'PersistentVolumeClaim');
+    for (const each of [slack, webhook]) new Deployment(each as never).validate();
+    for (const each of claims) new PersistentVolumeClaim(each as never).validate();
+    const args = ['payments/', '--format=slack', '--console-url=https://env.example.com'];
+    expect(slack).toMatchObject(runs({ args: expect.arrayContaining(args) }) as never);
+    const secret = '--secret-file=/etc/env-cli/receiver/secret';
+    expect(webhook).toMatchObject(runs({ args: expect.arrayContaining([secret]), env: expect.arrayContaining(env) }) as never);
+    expect(claims.map(({ metadata }) => metadata.name)).toEqual(['env-cli-notify-payments', 'env-cli-notify-own']);
+    expect(JSON.stringify(ofKind(objects, 'NetworkPolicy'))).toContain('env-cli-notify');
   });
 
   test('Prometheus gets the CA and no key', async () => {

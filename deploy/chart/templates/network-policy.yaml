@@ -15,6 +15,11 @@ spec:
         - podSelector: { matchLabels: { {{ include "env-cli.operatorLabel" . }} } }
         - podSelector: { matchLabels: { env-cli.io/job: {{ $store }} } }
         - podSelector: { matchLabels: { app.kubernetes.io/name: env-cli-test } }
+    {{- if .Values.notifiers }}
+    - ports: [{ port: 7371 }]
+      from:
+        - podSelector: { matchLabels: { app.kubernetes.io/name: env-cli-notify } }
+    {{- end }}
     - ports: [{ port: 7371 }]
       {{- with .Values.networkPolicy.apiFrom }}
       from: {{ toJson . }}
