@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -68,7 +69,7 @@ beforeAll(async () => {
     ['create', certs, '--members', String(memberCount), '--user', 'root'],
     ['user', 'lea', 'leo', 'dev', 'robot', '--directory', certs],
   ])
-    expect(await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).toMatchObject({ exitCode: 0 });
+    assert.equal((await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).exitCode, 0);
   cluster = await LocalCluster.start({ memberCount, memberFlags });
   for (const command of [
     `set payments/prod POOL_SIZE=10 OLD=1 --create`,
@@ -210,6 +211,19 @@ test('an own, an outdated and a closed request cannot be approved, and `request 
   });
   expect((await attempt('lea', 'request show 999')).exitCode).toBe(3);
   expect(await valueOf('payments/prod', 'TOKEN')).toBe('lion');
+});
+
+test('a review shows whole values, and each property that changes together with its value', async () => {
+  const long = `https://${'a'.repeat(300)}.example.com`;
+  const shown = await output(
+    'lea',
+    `request show ${await submit(`set payments/prod OLD=${long} NEW=${long} --type url --comment why --expires 2099-01-01 --request`)}`,
+  );
+  const properties = 'type none → url, comment none → why, expires never → 2099-01-01 00:00:00Z';
+  expect(shown).toContain(`+ NEW=${long}\n ${properties}\n~ OLD: 1 → ${long}\n ${properties}\n`);
+  expect(await output('lea', `request show ${await submit('set payments/prod --template URL=x${OLD} --request')}`)).toContain(
+    'template x${OLD}',
+  );
 });
 
 test('the token of an approver is an unlisted author, and only an exempt certificate writes at once', async () => {

@@ -156,7 +156,7 @@ describe.each(pairs)('$title', ({ build, released }) => {
         });
         expect([(await cli('set', 'guarded', 'A=3')).code, await output('get', 'guarded', 'A')]).toEqual([1, '2\n']);
         expect((await client.cluster.alarms()).alarms).toMatchObject([{ kind: 'unknown' }]);
-        if (levelOf(build) >= linksLevel) expect(await all(client.schemas.list())).toEqual([]);
+        expect(levelOf(build) < linksLevel ? [] : await all(client.schemas.list())).toEqual([]);
       } finally {
         await present.cluster.alarms([{ kind: 'emergency-write', memberId: 0 }]);
         await present.close();

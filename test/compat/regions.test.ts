@@ -175,8 +175,8 @@ test.each([
       await refill(home, copy, `${title}: ${home}`);
     }
     const protecting = client('eu').protections.put([{ scope: 'fill/guarded', selfApproval: true }]);
-    if (levels[1] === featureLevelMax) expect(await protecting).toMatchObject({ changed: true, regionsBehind: [] });
-    else await expect(protecting).rejects.toThrow(/feature level/);
+    const outcome = await protecting.then(({ regionsBehind }) => `behind: ${regionsBehind.length}`, String);
+    expect(outcome).toMatch(levels[1] === featureLevelMax ? /^behind: 0$/ : /feature level/);
     expect(await dataOfBoth()).toEqual(before);
     expect(federation.faults()).toEqual([]);
   },

@@ -33,8 +33,9 @@ export function changeLines(
     ...links
   }: Pick<Change, 'linksBefore' | 'linksAfter' | 'variables' | 'labelsBefore' | 'labelsAfter' | 'description'>,
   style: Style,
+  formatVariable = variableLine,
 ): string {
-  const lines = variables.map((variable) => variableLine(variable, style)).join('');
+  const lines = variables.map((variable) => formatVariable(variable, style)).join('');
   const described = description === null ? '' : `${style.yellow('~ description')}: ${oneLine(description) || 'none'}\n`;
   return lines + labelLines(labelsBefore, labelsAfter, style) + described + linkLines(links, style);
 }
@@ -67,6 +68,27 @@ export function variableLine({ name, before, after }: VariableChange, style: Sty
   const attributeChanges =
     before.value === after.value && before.valueHash === after.valueHash ? formatAttributeChanges(before, after) : '';
   return `${style.yellow(`~ ${shownName}`)}: ${attributeChanges === '' ? values : attributeChanges}${originNote([before, after], style)}\n`;
+}
+
+/** Like {@link variableLine}, with whole values and all changed properties, because an approver must see everything that will run. */
+export function wholeVariableLine({ name, before, after }: VariableChange, style: Style): string {
+  if (after === null) return variableLine({ name, before, after }, style);
+  const [from, to] = [before, after].map((side) => side && formatValue(side, style, Infinity));
+  const isSame = before !== null && after.value !== null && before.value === after.value;
+  const text = after.template?.text;
+  const parts = [
+    before === null
+      ? `${style.green(`+ ${oneLine(name)}`)}=${to}`
+      : `${style.yellow(`~ ${oneLine(name)}`)}: ${isSame ? to : `${from} → ${to}`}`,
+    originNote(before === null ? [after] : [before, after], style),
+  ];
+  const { template: _template, expireTime: _expireTime, ...plain } = after;
+  const properties = [
+    formatAttributeChanges(before ?? { ...plain, secret: false, type: null, comment: '' }, after),
+    text && !before?.template?.text ? `template ${oneLine(text)}` : '',
+  ].filter(Boolean);
+  // The properties have their own line, so that a value cannot imitate them.
+  return `${parts.join('')}\n${properties.length === 0 ? '' : `    ${properties.join(', ')}\n`}`;
 }
 
 function markChanges(before: Variable, after: Variable): string[] {

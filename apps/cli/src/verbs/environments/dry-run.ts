@@ -5,7 +5,7 @@ import { formatDataLine, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { oneLine } from '../../output/text.ts';
-import { changeLines } from './change-lines.ts';
+import { changeLines, variableLine } from './change-lines.ts';
 
 /** Prints the result of `--dry-run` for a single write. */
 export async function printDryRun(invocation: Invocation, response: WriteAnswer): Promise<void> {
@@ -18,12 +18,13 @@ export async function printDryRun(invocation: Invocation, response: WriteAnswer)
 export async function printPreview(
   { io, output, style, settings }: Invocation,
   { preview, dependents }: Pick<WriteAnswer, 'preview' | 'dependents'>,
+  formatVariable = variableLine,
 ): Promise<void> {
   for (const change of preview?.changes ?? []) {
     await printData(
       io,
       (await formatDataLine(output, change)) ??
-        `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style)}`,
+        `${style.bold(change.environment)} would be ${change.kind}\n${changeLines(change, style, formatVariable)}`,
     );
     const plain = change.variables.filter(({ after }) => after?.value === null && !after.secret).map(({ name }) => name);
     if (plain.length > 0)

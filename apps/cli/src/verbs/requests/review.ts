@@ -1,4 +1,4 @@
-import type { Client, EnvCliError, RequestReview } from '@env-cli/client';
+import type { Client, EnvCliError, RequestReview, VariableChange } from '@env-cli/client';
 
 import { confirm, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -6,6 +6,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
+import { wholeVariableLine } from '../environments/change-lines.ts';
 import { printPreview } from '../environments/dry-run.ts';
 import { formatSpan, formatState, formatTargets } from './request-text.ts';
 import { printResult } from './result.ts';
@@ -68,7 +69,17 @@ async function printReview(invocation: Invocation, review: RequestReview): Promi
   if (noPreview !== '') await printMessage(io, oneLine(noPreview));
   if (preview === undefined) return;
   await printData(io, '\n');
-  await printPreview({ ...invocation, settings: { ...settings, namespace } }, review);
+  await printPreview({ ...invocation, settings: { ...settings, namespace } }, review, (change, style) =>
+    wholeVariableLine(temporaryMs === 0 ? change : withoutExpiry(change), style),
+  );
   if (!settings.reveal && preview.changes.some(({ variables }) => variables.some(({ after }) => after?.secret === true)))
     await printMessage(io, 'To see the values of secrets, add --reveal.');
+}
+
+/** The preview counts the end of a temporary value from now, and not from the execution. */
+function withoutExpiry({ name, ...sides }: VariableChange): VariableChange {
+  const [before = null, after = null] = [sides.before, sides.after].map(
+    (side) => side && (({ expireTime: _end, ...rest }) => rest)(side),
+  );
+  return { name, before, after };
 }
