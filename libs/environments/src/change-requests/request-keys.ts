@@ -1,5 +1,5 @@
 import { binaryString, bytesOfBinaryString, type CachedTable, keyAfter, type ReadTables, type Row } from '@env-cli/keyspace';
-import { ByteReader, ByteWriter, hexOf } from '@env-cli/support';
+import { ByteReader, ByteWriter, encodeUtf8, hexOf } from '@env-cli/support';
 
 /** The keys of the table `requests`. Those of change requests begin with `q`, and those of reverts with `v`. */
 export const requestKeys = {
@@ -9,7 +9,7 @@ export const requestKeys = {
   forgottenVersion: 'nf',
   openCount: 'qn',
   closedCount: 'qc',
-  countOfAuthor: (principal: string): string => `qa${principal}`,
+  countOfAuthor: (principal: string): string => `qa${binaryString(encodeUtf8(principal))}`,
   revertCount: 'vn',
   open: 'qo',
   closed: 'qz',
