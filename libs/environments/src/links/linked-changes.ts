@@ -24,7 +24,16 @@ import { type Definition, definitionOf, frozenDefinitionOf } from './definition.
 import { LinkBudget } from './link-budget.ts';
 import { type LinkFailureCode, type LinkRefusal, Unresolved } from './link-failure.ts';
 import { type LinkEdit, LinkIndex } from './link-index.ts';
-import { type Cause, hasLinkGrants, hasLinks, isMarkedFrozen, parentsOf, withCauses, withFrozenMark } from './link-properties.ts';
+import {
+  type Cause,
+  hasLinkGrants,
+  hasLinks,
+  isInScope,
+  isMarkedFrozen,
+  parentsOf,
+  withCauses,
+  withFrozenMark,
+} from './link-properties.ts';
 import { Resolution } from './resolution.ts';
 
 export interface LinkedCommand {
@@ -227,10 +236,14 @@ export class LinkedChanges {
     const { namespace, settings, transaction } = this.#command;
     const placementOf = (name: string): number | undefined => placedAt(settings.federation!, namespace, name)?.placement.id;
     if (settings.federation !== null && placementOf(source) !== placementOf(dependent)) return 'link-crosses-placement';
-    const strength = (name: string): number => strengthOf(settings.policies.protectionsOf(transaction.tables, namespace, name));
-    if (!settings.policies.isEmpty && strength(source) < strength(dependent)) return 'source-unprotected';
+    const definition = this.#definitionOf(source);
     // A missing environment looks like a missing grant, because the caller may have no right to list it.
-    return this.#definitionOf(source) ?? (this.#written.has(source) ? 'source-in-use' : 'link-not-granted');
+    if (definition === null) return this.#written.has(source) ? 'source-in-use' : 'link-not-granted';
+    const strength = (name: string): number => strengthOf(settings.policies.protectionsOf(transaction.tables, namespace, name));
+    const isWeaker = !settings.policies.isEmpty && strength(source) < strength(dependent);
+    if (!isWeaker) return definition;
+    // Without a link grant, the refusal must not show whether the source is protected.
+    return definition.grants.some(({ scope }) => isInScope(scope, dependent)) ? 'source-unprotected' : 'link-not-granted';
   }
 
   #definitionOf(name: string): Definition | null {
