@@ -65,8 +65,12 @@ export class TemporaryValues {
       const before = byEnvironment.get(environment) ?? revertsOf(table, { namespace, environment });
       const [reverts, finder] = [new Map(before.map((each) => [each.variable, each])), live && new VariableFinder(live)];
       for (const { name: variable, secret } of variables) {
-        // A second temporary value keeps the definition from before the first one.
-        const { previous } = reverts.get(variable) ?? { previous: definitionOf(finder?.find(variable) ?? null, environment) };
+        const [earlier, present] = [reverts.get(variable), finder?.find(variable) ?? null];
+        // A second temporary value keeps the definition from before the first one. It must not remove a secret mark from that.
+        const kept = earlier && present ? withPresentMark(earlier, present) : { previous: definitionOf(present, environment) };
+        if (kept === null)
+          return refused(violation(`is not possible, because ${variable} has become a secret. Give it a permanent value first`));
+        const { previous } = kept;
         if (secret === true && previous !== null && !canBeSecret(previous))
           return refused(violation(`cannot make ${variable} a secret for a while. Mark it as a secret first`));
         reverts.set(variable, { variable, endMs, dueMs: endMs, principal, previous });
