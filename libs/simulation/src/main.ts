@@ -6,7 +6,7 @@ import { inNeither, missedOf, RoleCoverage, type Uncovered } from './coverage.ts
 import { findMutants, type Found, inPlantingOrder, recordedIn, tableOf, writeRecorded } from './mutant-table.ts';
 import { inParts, type Part, partOf, sumOf } from './parallel-parts.ts';
 import { readProgress, sourcesDigest, writeProgress } from './saved-progress.ts';
-import { plantBugs, showSeeds, type SimulationName } from './seed-program.ts';
+import { plantBugs, showSeeds, type SimulationName, simulationNames } from './seed-program.ts';
 import type { Seeds } from './seeds.ts';
 import { unreduced, type Reduction } from './shrink.ts';
 
@@ -26,6 +26,7 @@ const usage = `Runs simulated clusters with faults, one per seed, and checks all
                       --regions --seed X [--trace]
                       --regions --mutants [--name TEXT] [--within N] [--from S]
                                                        does the same for a federation of regions
+  npm run simulate -- --requests …                     adds protections, change requests and temporary values to --regions
   npm run simulate -- --links …                        does the same for links and schemas, with the flags of --regions
 
 docs/simulator.md describes the checks, the trace and the page.
@@ -66,6 +67,7 @@ const { values } = parseArgs({
     shrink: { type: 'boolean', default: false },
     standard: { type: 'boolean', default: false },
     regions: { type: 'boolean', default: false },
+    requests: { type: 'boolean', default: false },
     links: { type: 'boolean', default: false },
     minutes: { type: 'string' },
     part: { type: 'string' },
@@ -285,12 +287,13 @@ async function withoutRaft(simulation: SimulationName): Promise<void> {
 }
 
 const part = partOf(values.part);
+const simulations = simulationNames.filter((name) => values[name]);
 const selectedModes =
   [values.seed, values.seeds].filter((value) => value !== undefined).length + Number(values.mutants) + Number(values.standard);
 if (values.help) process.stdout.write(usage);
-else if (values.regions && values.links) refuse('use only one of --regions and --links');
-else if (values.regions || values.links) await withoutRaft(values.links ? 'links' : 'regions');
-else if (values.minutes !== undefined) refuse('--minutes needs --regions or --links');
+else if (simulations.length > 1) refuse('use only one of --regions, --requests and --links');
+else if (simulations[0] !== undefined) await withoutRaft(simulations[0]);
+else if (values.minutes !== undefined) refuse('--minutes needs --regions, --requests or --links');
 else if (selectedModes !== 1) refuse('use exactly one of --seeds, --seed, --mutants and --standard');
 else if (values.seed !== undefined) await one(number('seed', values.seed));
 else if (values.seeds !== undefined) await many(number('seeds', values.seeds), number('from', values.from));

@@ -11,13 +11,22 @@ interface Simulation {
   readonly lateSeeds?: Readonly<Record<string, number>>;
 }
 
-/** The folder of a simulation, and its flag. */
-export type SimulationName = 'regions' | 'links';
+/** The flags of the simulations. */
+export const simulationNames = ['regions', 'requests', 'links'] as const;
+
+export type SimulationName = (typeof simulationNames)[number];
 
 export async function loadSimulation(name: SimulationName): Promise<Simulation> {
   if (name === 'links') {
     const [{ runLinkSeeds }, { linkMutants }] = await Promise.all([import('./links/seeds.ts'), import('./links/mutants.ts')]);
     return { run: runLinkSeeds, mutants: linkMutants, canFind: () => true };
+  }
+  if (name === 'requests') {
+    const [{ runRequestSeeds }, { requestMutants }] = await Promise.all([
+      import('./regions/seeds.ts'),
+      import('./regions/protected/mutants.ts'),
+    ]);
+    return { run: runRequestSeeds, mutants: requestMutants, canFind: () => true };
   }
   const [{ runRegionSeeds, isSharedSeed, isSpreadSeed }, { regionMutants, lateSeeds }] = await Promise.all([
     import('./regions/seeds.ts'),

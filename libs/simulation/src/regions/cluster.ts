@@ -13,6 +13,7 @@ import type { Scheduler } from './scheduler.ts';
 export interface Applied {
   readonly cluster: Cluster;
   readonly body: CommandBody;
+  readonly principal: string;
   readonly result: CommandResult;
   readonly before: Federation | null;
 }
@@ -111,7 +112,7 @@ export class Cluster {
     if (this.isFull && grows) return { kind: 'refused', refusal: { code: 'no-space', stateBytes: 1, quotaBytes: 1 } };
     const before = this.federation;
     const result = this.#append([commandBytes(body, principal)])[0]!;
-    this.#surroundings.observe({ cluster: this, body, result, before });
+    this.#surroundings.observe({ cluster: this, body, principal, result, before });
     return result;
   }
 

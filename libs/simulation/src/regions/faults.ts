@@ -112,7 +112,7 @@ export const faults: Readonly<Record<string, (target: Target) => unknown>> = {
 };
 
 /** Some outages last longer than the time after which a region counts as silent. */
-async function later({ world, random }: Target, end: () => unknown): Promise<void> {
+export async function later({ world, random }: Target, end: () => unknown): Promise<void> {
   await world.scheduler.sleep(random.below(random.pick([2_000, 8_000, 18_000])));
   end();
 }

@@ -115,7 +115,7 @@ export class Invariants {
       for (const name of source === null ? [] : [...source.names(placement), ...own.names(placement)])
         demand(own.at(name) === source!.at(name, previous!.to), 'a move loses no write before its end', `${what}: ${name}`);
     }
-    if ((body.kind !== 'write' && body.kind !== 'resolve') || steps.length === 0 || isLocal(holding)) return;
+    if (!steps.some(({ isOwn }) => isOwn) || isLocal(holding)) return;
     const known = this.#tenures.get(key);
     demand(known?.home === cluster && !known.hasEnded, 'one region writes in an epoch', what);
   }
@@ -210,6 +210,6 @@ function where({ name }: Cluster, { prefix }: KnownPlacement): string {
   return `${prefix} in ${name}`;
 }
 
-function demand(holds: boolean, rule: string, what: string): void {
+export function demand(holds: boolean, rule: string, what: string): void {
   if (!holds) throw new Violation(rule, what);
 }

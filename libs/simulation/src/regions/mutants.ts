@@ -1,9 +1,9 @@
 import type { Mutant } from '../mutants.ts';
 
-type RegionMutant = Pick<Mutant, 'name' | 'edits'>;
+export type RegionMutant = Pick<Mutant, 'name' | 'edits'>;
 
 /** `place` is a library and one of its functions. */
-function bug(name: string, place: string, find: string, replace: string): RegionMutant {
+export function bug(name: string, place: string, find: string, replace: string): RegionMutant {
   const [library, within] = place.split(' ') as [string, string];
   return { name, edits: [{ library, function: within, find, replace }] };
 }

@@ -1,4 +1,4 @@
-import { PolicySet } from '@env-cli/environments';
+import { isSchemaHead, PolicySet } from '@env-cli/environments';
 import {
   addRegion,
   adoptPlacement,
@@ -87,8 +87,12 @@ async function recoverPlacements(world: World, cluster: Cluster): Promise<void> 
     if (holding.kind === 'blocked') {
       if (holding.by === 'placement') continue;
       // The refusal of `adopt` asks for this.
-      for (const { name, scope } of new PolicySet(cluster.first.tables).overlapping(placement))
-        cluster.commit({ kind: 'set-policy', name, policy: null, scopeBefore: scope });
+      for (const head of new PolicySet(cluster.first.tables).overlapping(placement))
+        cluster.commit(
+          isSchemaHead(head)
+            ? { kind: 'set-policy', name: head.name, policy: null, scopeBefore: head.scope }
+            : { kind: 'set-protections', put: [], remove: [head.scope] },
+        );
       if (isSlot(placement) || isAllowed(settings, cluster.identity))
         await request(world, cluster, 'adopt', (operation) => adoptPlacement(operation, placement));
     } else if (hasNoHome && isWithin(settings, cluster.identity))

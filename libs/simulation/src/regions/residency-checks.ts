@@ -1,4 +1,4 @@
-import { allPlaced, type PlacementSettings, type RegionIdentity, type Scope, selects } from '@env-cli/regions';
+import { allPlaced, isSlot, type PlacementSettings, type RegionIdentity, type Scope, selects } from '@env-cli/regions';
 
 import { Violation } from '../checks.ts';
 import type { Sent } from './links.ts';
@@ -23,6 +23,8 @@ export function leakIn({ from, to, method, isResponse, json }: Sent, hasHeld: (i
     const isHidden = settings.outside === 'hide' && !isWithin(settings, to.identity);
     if (isResponse && isHidden && json.includes(`"id":${id},"namespace":"default"`))
       return new Violation('a hidden prefix is not sent', what);
+    // Each region of a spread placement gets all its policies, whose scopes can be names in any slot.
+    if (method === 'policies' && isSlot(placement) && isWithin(settings, to.identity)) continue;
     // A request can return a name to the source from which it came.
     const isChecked =
       (holding.kind === 'home' || holding.kind === 'copy' || holding.kind === 'shared') && (isResponse || !hasHeld(id));

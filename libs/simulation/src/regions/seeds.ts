@@ -10,6 +10,8 @@ import { CombinedWorld } from './combined/combined-world.ts';
 import { idleMirrors, namespace } from './commands.ts';
 import { damage } from './damage.ts';
 import { anySpread, faults, furtherFaults } from './faults.ts';
+import { faultsOfRequests, protectedFaults } from './protected/protected-faults.ts';
+import { ProtectedWorld } from './protected/protected-world.ts';
 import { isManager, playShared, recoverShared, sharedFaults } from './shared/play-shared.ts';
 import { sharedScope, SharedWorld } from './shared/shared-world.ts';
 import { World } from './world.ts';
@@ -29,7 +31,12 @@ const sharedEvery = 4;
 /** One of this many other seeds has only plain writes, in regions with different feature levels. */
 const plainEvery = 3;
 
+/** One run with requests of this many has only planned moves and leader changes. */
+const onlyMovesEvery = 4;
+
 const shared = { ...sharedScope, merge: 'variable' } as const;
+
+type Trace = (line: string) => void;
 
 export interface RegionSeeds {
   runs: number;
@@ -49,18 +56,29 @@ export function isSpreadSeed(seed: number): boolean {
 }
 
 /** Runs one federation for each seed, until a rule breaks. */
-export async function runRegionSeeds(
+export function runRegionSeeds(firstSeed: number, goesOn: (runs: number) => boolean, trace?: Trace): Promise<RegionSeeds> {
+  return runSeeds(firstSeed, goesOn, (seed) => worldOf(seed, trace));
+}
+
+/** Like {@link runRegionSeeds}. Each run has all features, also protections, change requests and temporary values. */
+export function runRequestSeeds(firstSeed: number, goesOn: (runs: number) => boolean, trace?: Trace): Promise<RegionSeeds> {
+  return runSeeds(firstSeed, goesOn, (seed) => new ProtectedWorld(seed, trace));
+}
+
+async function runSeeds(
   firstSeed: number,
   goesOn: (runs: number) => boolean,
-  trace?: (line: string) => void,
+  create: (seed: number) => World,
 ): Promise<RegionSeeds> {
   const seeds: RegionSeeds = { runs: 0, events: 0, virtualMs: 0, counts: {}, failed: null };
   while (seeds.failed === null && goesOn(seeds.runs)) {
     const seed = firstSeed + seeds.runs++;
-    const world = worldOf(seed, trace);
+    const world = create(seed);
     const { scheduler } = world;
     try {
-      await scheduler.run(world instanceof SharedWorld && isSharedSeed(seed) ? playShared(world) : play(world, seed));
+      await scheduler.run(
+        world instanceof SharedWorld && !(world instanceof CombinedWorld) ? playShared(world) : play(world, seed),
+      );
     } catch (error) {
       seeds.failed = {
         seed,
@@ -76,7 +94,7 @@ export async function runRegionSeeds(
   return seeds;
 }
 
-function worldOf(seed: number, trace?: (line: string) => void): World {
+function worldOf(seed: number, trace?: Trace): World {
   if (isSharedSeed(seed)) return new SharedWorld(seed, trace);
   if ((seed + 1) % plainEvery !== 0) return new CombinedWorld(seed, trace);
   const world = new World(seed, trace);
@@ -94,7 +112,7 @@ async function play(world: World, seed: number): Promise<void> {
   const isSpread = isSpreadSeed(seed);
   await prepare(world, writers, isSpread);
   const state = { hasFaults: true };
-  scheduler.spawn(injectFaults(world, isSpread).then(() => (state.hasFaults = false)));
+  scheduler.spawn(injectFaults(world, seed).then(() => (state.hasFaults = false)));
   for (
     const pauseMsMax = scheduler.random.pick([200, 600, 2_000]);
     state.hasFaults;
@@ -121,7 +139,8 @@ async function prepare(world: World, writers: Writers, isSpread: boolean): Promi
   await world.federate(['eu', 'us', 'eu-2', 'ap'].slice(0, random.pick([2, 3, 3, 3, 4])));
   for (const cluster of world.clusters) {
     cluster.commitMsMax = random.pick([2, 8, 60]);
-    if (random.chance(0.25)) for (const mirror of idleMirrors) cluster.commit(mirror);
+    // They would double the time of a run with requests.
+    if (random.chance(0.25) && !(world instanceof ProtectedWorld)) for (const mirror of idleMirrors) cluster.commit(mirror);
   }
   for (const prefix of prefixes.slice(0, 2)) {
     const home = random.pick(world.clusters);
@@ -140,12 +159,18 @@ async function prepare(world: World, writers: Writers, isSpread: boolean): Promi
 }
 
 /** Each run has only some kinds of faults, so that these meet each other often. */
-async function injectFaults(world: World, isSpread: boolean): Promise<void> {
+async function injectFaults(world: World, seed: number): Promise<void> {
+  const [isSpread, hasOnlyMoves] = [isSpreadSeed(seed), seed % onlyMovesEvery === 1];
   const { scheduler } = world;
   const { random } = scheduler;
   const kinds = Array.from({ length: random.between(2, 12) }, () => random.pick(Object.keys(faults)));
   if (random.chance(0.5)) kinds.push(...faultsOfHomes.filter(() => random.chance(0.7)));
   if (world instanceof CombinedWorld && random.chance(0.5)) kinds.push('away longer than the log', 'home lost during a fill');
+  if (world instanceof ProtectedWorld) {
+    // Among all other faults, few planned moves succeed.
+    if (hasOnlyMoves) kinds.splice(0, Infinity, 'move and return', 'planned move', 'leader change');
+    else kinds.push(...faultsOfRequests.filter(() => random.chance(0.6)));
+  }
   if (isSpread) kinds.push('new spread', 'new spread', 'removed region');
   const pauseMsMax = random.pick([500, 1_500, 4_000]);
   const running: Promise<unknown>[] = [];
@@ -162,7 +187,7 @@ async function injectFaults(world: World, isSpread: boolean): Promise<void> {
     scheduler.trace?.(`fault ${kind}: ${prefix} home ${home.name}, other ${other.name}, any ${any.name}`);
     const isShared = world instanceof CombinedWorld && sharedFaults.has(kind) && isManager(home) && random.chance(0.25);
     const target = { world, random, scope: isShared ? shared : { namespace, prefix }, home, other, any };
-    running.push(Promise.resolve((faults[kind] ?? furtherFaults[kind]!)(target)));
+    running.push(Promise.resolve((faults[kind] ?? furtherFaults[kind] ?? protectedFaults[kind]!)(target)));
     scheduler.spawn(running.at(-1)!);
   }
   await Promise.all(running);

@@ -8,6 +8,9 @@ export function traceOf({ cluster, body, result, before }: Applied): string {
   if (body.kind === 'change-regions')
     what = body.event.kind === 'learn' ? `learn from ${body.event.sender.name}` : body.event.kind;
   if (body.kind === 'write') what = `write ${[...new Set(body.operations.map(({ environment }) => environment))].join()}`;
+  if (body.kind === 'submit-request') what += ` ${body.write.operations.map(({ environment }) => environment).join()}`;
+  if (body.kind === 'revert') what += ` ${body.environment}`;
+  if ('number' in body) what += ` ${body.number}`;
   if (body.kind === 'take-changes') what = `take ${body.changes.map(({ name, principal }) => `${name}:${principal}`).join()}`;
   if (body.kind === 'merge-shared') what = `${JSON.stringify(body.step)} ${body.states.map(({ name }) => name).join()}`;
   const known = new Set(linesOf(before));

@@ -110,6 +110,9 @@ export class World {
     this.#invariants.check(applied);
   }
 
+  /** Changes the tables with which the members of a new cluster start. */
+  protected prepare(_tables: MemoryTables): void {}
+
   /** Returns what the regions still have to do, or null. */
   protected checkRest(problemIn = problemOf): string | null {
     const unrest = unrestOf(this.clusters, this.record, problemIn);
@@ -133,6 +136,7 @@ export class World {
   #start(identity: RegionIdentity, tables: MemoryTables, history: ClusterHistory): Cluster {
     const { scheduler, record } = this;
     const lost = this.#clusters.get(identity.name);
+    this.prepare(tables);
     const cluster = new Cluster(
       { scheduler, portsOf: (own, member) => this.#portsOf(own, member), observe: (applied) => this.#observe(applied) },
       identity,

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import { getEnvironment, linksOf } from '@env-cli/environments';
+import { findRequest, getEnvironment, linksOf } from '@env-cli/environments';
 import {
   environmentKeyBytes,
   type EnvironmentReader,
@@ -17,7 +17,7 @@ import { Violation } from '../checks.ts';
 import type { Applied, Cluster } from './cluster.ts';
 import { namespace, sharedPrefix } from './commands.ts';
 
-/** An acknowledged state of one environment. Each write has a principal of its own, so the record needs no marks. */
+/** An acknowledged state of one environment. Each write has a principal or a content of its own, so the record needs no marks. */
 export interface Write {
   readonly id: number;
   readonly command: Applied['body'];
@@ -85,25 +85,28 @@ export class WriteRecord {
   }
 
   /** Records and returns the changes of a command. */
-  add({ cluster, body }: Applied): Step[] {
+  add(applied: Applied): Step[] {
+    const { cluster, body } = applied;
     const history = this.of(cluster);
     const { tables } = cluster.first;
     const newest = cluster.progress.revision;
     const { changes } = readChangesAfter(tables, toRevision(history.revision), newest, { rowsMax: Infinity, bytesMax: Infinity });
     history.revision = newest;
-    const isOwn = body.kind === 'write' || body.kind === 'resolve';
+    const named = namesWrittenBy(applied);
+    const isOwn = named.length > 0 || body.kind === 'resolve';
     return changes
       .filter(({ name }) => !name.startsWith(sharedPrefix))
       .map(({ name, revision, head: { modifiedBy: principal } }) => {
         const before = history.at(name);
         const state = stateAt(cluster, name, revision);
-        const isDefined = body.kind === 'write' && body.operations.some(({ environment }) => environment === name);
+        const isDefined = named.includes(name);
         const definition = before?.definition ?? before;
         if (isDefined && definition !== null) definition.isSeen = true;
         if (isOwn && state !== null) {
           const content = contentOf(cluster, state);
-          // A resolution has no principal of its own.
-          const key = isDefined ? `${name} ${principal}` : `${name} ${principal} ${content}`;
+          // A resolution has no principal of its own, and neither has the write of a principal that a protection lists.
+          const isFirst = isDefined && (this.writes.get(`${name} ${principal}`)?.content ?? content) === content;
+          const key = isFirst ? `${name} ${principal}` : `${name} ${principal} ${content}`;
           const fate = { isSeen: false, destroyed: 'none', isDropped: false } as const;
           const origin = { id: this.writes.size, command: body, replaced: before, definition: isDefined ? null : definition };
           if (!this.writes.has(key)) this.writes.set(key, { name, principal, content, ...origin, ...fate });
@@ -140,6 +143,13 @@ export class WriteRecord {
   }
 }
 
+/** The environments whose definitions a command can change. */
+function namesWrittenBy({ cluster, body }: Applied): string[] {
+  if (body.kind === 'revert') return [body.environment];
+  if (body.kind === 'run-request') return findRequest(cluster.first.tables, body.number)!.targets.map((each) => each.environment);
+  return body.kind === 'write' ? body.operations.map(({ environment }) => environment) : [];
+}
+
 export function conflictsOf(cluster: Cluster, prefix = ''): Conflict[] {
   return [...conflictsIn(cluster.first.tables, { namespace, prefix })];
 }
@@ -166,8 +176,9 @@ export function contentOf(cluster: Cluster, environment: EnvironmentReader): str
   const { parents, grants } = linksOf(environment.properties) ?? {};
   const parts: unknown[] = [environment.version, environment.labels(), decodeUtf8(environment.description), parents, grants];
   for (const cursor = environment.variables(); cursor.next();) {
-    const { name, secret, sealed, type, comment } = cursor;
-    parts.push([name, textsOf(cluster, environment.name, cursor.variable()), secret, sealed, type, decodeUtf8(comment)]);
+    const { name, secret, sealed, type, comment, details } = cursor;
+    const texts = textsOf(cluster, environment.name, cursor.variable());
+    parts.push([name, texts, secret, sealed, type, decodeUtf8(comment), details?.expireMs ?? 0]);
   }
   return JSON.stringify(parts);
 }

@@ -1,0 +1,48 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import { expect, test } from '@jest/globals';
+
+import { isFullRun } from '../../../../../test/support/full-run.ts';
+import { locateEdit } from '../../source-edit.ts';
+import { runRequestSeeds } from '../seeds.ts';
+import { requestMutants } from './mutants.ts';
+import { faultsOfRequests } from './protected-faults.ts';
+
+const seedCount = isFullRun ? 40 : 1;
+
+const frequent = [
+  ...['request applied', 'schedule applied', 'request closed', 'request failed: condition-failed', 'run of a closed request'],
+  ...['refused write', 'refused import', 'exempt write', 'emergency'],
+  ...['temporary value ended', 'temporary value replaced', 'second temporary value'],
+];
+const rare = [
+  ...faultsOfRequests.map((kind) => `fault ${kind}`),
+  ...['author-denied', 'expired', 'late', 'moved', 'no-space', 'protections-changed'].map((code) => `request failed: ${code}`),
+  ...['approved schedule applied', 'approval withdrawn', 'request dropped by a restore'],
+  ...['change from a source', 'revocation', 'moved protection', 'revert dropped by a former home', 'revert postponed'],
+  ...['move: done', 'move with abandon: done', 'force: done'],
+];
+
+test(`${seedCount} simulated federations with protections break no rule, and reach the expected situations`, async () => {
+  const { failed, counts } = await runRequestSeeds(1, (runs) => runs < seedCount);
+  expect(failed).toBeNull();
+  expect([...frequent, ...(isFullRun ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+}, 900_000);
+
+test('every planted bug of protections, requests and temporary values has exactly one place in the sources', () => {
+  for (const edit of requestMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
+});
+
+if (isFullRun)
+  test('the simulation of requests finds every planted bug', async () => {
+    const program = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning', 'libs/simulation/src/main.ts'];
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      ...program,
+      '--requests',
+      '--mutants',
+      '--within',
+      `${seedCount}`,
+    ]);
+    expect(stdout.match(/^seed \d+: /gm)).toHaveLength(requestMutants.length);
+  }, 900_000);
