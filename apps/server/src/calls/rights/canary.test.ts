@@ -3,14 +3,19 @@ import { env } from 'node:process';
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { readProgress } from '@env-cli/keyspace';
 import {
   Access,
   AccessMode,
+  ChangeRequests,
   Environments,
   Mirrors,
   type PipelineRequest,
   PipelineRequestSchema,
   Policies,
+  Protections,
+  RequestState,
   StatusSchema,
   View,
   type WatchRequest,
@@ -27,11 +32,12 @@ import {
   schemaPolicy,
   templateOperation,
 } from '../../testing/link-operations.ts';
-import { setOperation, unsetOperation } from '../../testing/operations.ts';
+import { keepOperation, restoreOperation, setOperation, unsetOperation } from '../../testing/operations.ts';
 import { RandomMessages, SeededRandom } from '../../testing/random-message.ts';
 import { type FaultSink, statusOf } from '../errors/faults.ts';
 import { Refused } from '../errors/refusal.ts';
 import { rpcStatusOf } from '../errors/status.ts';
+import { internalProposal } from '../requests/internal-proposal.ts';
 import { plainSecrets } from '../secrets/secrets.ts';
 
 /** Random requests of each caller to each method. `CANARY_REQUESTS=10000` runs the long form. */
@@ -48,6 +54,8 @@ const sink: FaultSink = {
   broken: (error) => faults.push(String(error.stack)),
 };
 const member = FakeMember.alone();
+// The API compares the times of requests with the real clock.
+member.nowMs = Date.now();
 const secrets = { ...plainSecrets, hashKey: plainSecrets.hashKeyIn(member.tables) };
 const inProcess = await InProcessApi.of(member, { deadlineMs: 20, faults: sink, hasTls: true, secrets });
 /** For calls whose result must not depend on the load. */
@@ -238,6 +246,91 @@ test('a link shows only what a link grant gives to its environment', async () =>
     for (const method of [get, explain])
       expect(await inspected(method, { name, variable: 'A', options: { view: View.FULL } }, 'max')).toBe('ok');
   }
+  expect([...leaks]).toEqual([]);
+});
+
+const submitAs = async (principal: string, ...operations: ReturnType<typeof setOperation>[]): Promise<bigint> => {
+  const request = { write: { operations }, runTime: timestampFromMs(member.nowMs + 1_000_000) };
+  return (await patient.call(ChangeRequests.method.submit, request, principal)).request!.number;
+};
+
+/** Returns the numbers of the requests that the callers can see, and of the others. */
+async function addRequests(): Promise<{ readonly visible: bigint[]; readonly hidden: bigint[] }> {
+  const [root, name, dependent] = [`root-${marker}`, 'payments/guarded', `guarded-${marker}`];
+  await writeAs(
+    'chief',
+    setOperation(name, { KEY: '1' }, false),
+    setOperation(name, { PASS: `present ${marker}` }, true),
+    grantOperation(name, '', 'KEY'),
+  );
+  await writeAs(root, templateOperation(dependent, marker, `${marker}\${${name}:KEY}`));
+  const before = BigInt(member.revision);
+  const temporary = (operation: ReturnType<typeof setOperation>, principal: string) =>
+    patient.call(Environments.method.write, { operations: [operation], temporarySeconds: 1_000_000n }, principal);
+  await temporary(setOperation(dependent, { [`T${marker}`]: marker }), root);
+  await temporary(setOperation('payments/prod', { DB_URL: `temporary ${marker}` }), 'chief');
+  const protections = [
+    { scope: name, approvers: ['eve', 'ed', 'chief'] },
+    ...[`a/${marker}`, 'b'].map((scope) => ({ scope, approvers: [root, `lead-${marker}`, `second-${marker}`] })),
+  ];
+  await patient.call(Protections.method.put, { protections }, root);
+  const visible = [
+    await submitAs('chief', setOperation(name, { KEY: '2' })),
+    await submitAs('chief', setOperation(name, { PASS: `next ${marker}` })),
+    await submitAs('chief', setOperation(name, { NEW: `new ${marker}` }, true)),
+    await submitAs('chief', keepOperation(name, 'PASS', { secret: false }), templateOperation(name, 'COPY', '${PASS}')),
+    await submitAs('chief', templateOperation('payments/prod', 'COPY', '${a:DB_URL}')),
+    await submitAs('chief', restoreOperation('payments/prod', before)),
+  ];
+  const hidden = [
+    await submitAs(root, setOperation('b', { [marker]: marker })),
+    await submitAs(root, setOperation(name, { KEY: marker }), setOperation(`a/${marker}`, { KEY: marker })),
+  ];
+  const policy = schemaPolicy(`guard-${marker}`, dependent, { variables: [{ name: marker, allowed: [`${marker}1`] }] });
+  await patient.call(Policies.method.put, { policy }, root);
+  return { visible, hidden };
+}
+
+test('no call for requests shows a secret, a hidden request or a hidden dependent, before or after a failure', async () => {
+  const { submit, list, show, approve, close } = ChangeRequests.method;
+  const { visible, hidden } = await addRequests();
+  const readAll = async (caller: string): Promise<void> => {
+    for (const number of [...visible, ...hidden])
+      for (const view of [View.MASKED, View.FULL])
+        expect(await inspected(show, { number, view }, caller)).toBe(visible.includes(number) ? 'ok' : 'request-not-found');
+    for (const filter of [{}, { closed: true }, { temporaryValues: true }])
+      expect(await inspected(list, filter, caller)).toBe('ok');
+    expect(await inspected(Protections.method.list, {}, caller)).toBe('ok');
+  };
+  for (const caller of Object.keys(callers)) {
+    await readAll(caller);
+    for (const number of [...visible, ...hidden]) {
+      const { nonce } = await patient.call(show, { number }, 'chief');
+      await inspected(approve, { number, nonce }, caller);
+    }
+    for (const number of hidden) expect(await inspected(close, { number }, caller)).toBe('request-not-found');
+    for (const operation of [
+      setOperation('payments/guarded', { KEY: '3', PASS: 'a guess' }),
+      unsetOperation('payments/guarded', 'KEY'),
+    ])
+      await inspected(submit, { write: { operations: [operation] } }, caller);
+  }
+  // The hidden dependent refuses this request.
+  const failing = { write: { operations: [unsetOperation('payments/guarded', 'KEY')], freezeDependents: false } };
+  expect(await inspected(submit, failing, 'ed')).toBe('reference-missing');
+  await writeAs(`root-${marker}`, templateOperation(`guarded-${marker}`, marker, `${marker}1`));
+  const { number } = (await patient.call(submit, failing, 'ed')).request!;
+  await writeAs(`root-${marker}`, templateOperation(`guarded-${marker}`, `U${marker}`, '${payments/guarded:KEY}'));
+  for (const approver of ['eve', 'chief'])
+    await patient.call(approve, { number, nonce: (await patient.call(show, { number }, 'chief')).nonce }, approver);
+  visible.push(number);
+  await readAll('ed');
+  const run = internalProposal({ kind: 'run-request', number: Number(number), denied: [], checks: [] }, { principal: 'worker' });
+  await member.propose({ ...run, authorisationRevision: readProgress(member.tables).accessVersion }, Infinity);
+  const { state, problem } = (await patient.call(show, { number }, 'chief')).request!;
+  expect([state, problem]).toEqual([RequestState.FAILED, expect.stringContaining(marker)]);
+  for (const caller of Object.keys(callers)) await readAll(caller);
+  expect(await inspected(close, { number }, 'ed')).toBe('ok');
   expect([...leaks]).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { env } from 'node:process';
 
 import type { Role } from '@env-cli/access';
-import { Access, Clouds, Environments, Mirrors, Policies, View } from '@env-cli/wire';
+import { Access, ChangeRequests, Clouds, Environments, Mirrors, Policies, View } from '@env-cli/wire';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
@@ -9,6 +9,7 @@ import { grantOf } from '../../testing/access-rules.ts';
 import { GuardedApi, outcomeOf, textOf } from '../../testing/guarded-api.ts';
 import { childOperations, grantOperation, schemaPolicy, templateOperation } from '../../testing/link-operations.ts';
 import { keepOperation, restoreOperation, setOperation, unsetOperation } from '../../testing/operations.ts';
+import { ProtectedApi } from '../../testing/protected-api.ts';
 import { Refused } from '../errors/refusal.ts';
 
 /** `ACCESS_SEQUENCES=5000` runs more sequences, with a random seed. */
@@ -53,10 +54,20 @@ const adminSteps = fc.oneof(
   fc.record({ kind: kind('admin-parents'), parents }),
   fc.record({ kind: kind('admin-template'), environment: written, template }),
   fc.record({ kind: kind('admin-schema') }),
+  fc.record({
+    kind: kind('admin-request'),
+    environment,
+    secret: fc.boolean(),
+    shows: fc.constantFrom('unmark', 'restore', 'copy'),
+  }),
+  fc.record({ kind: kind('admin-protect'), environment: written }),
+  fc.record({ kind: kind('admin-wait') }),
   fc.record({ kind: kind('admin-grant'), subject: serviceSubject, role, scope }),
 );
 /** `as` selects a user, or a token that a user has got. */
 const as = fc.nat(7);
+/** A schedule is due at once, and a temporary value ends at the next wait. */
+const how = fc.constantFrom('write', 'write', 'schedule', 'temporary');
 const userSteps = fc.oneof(
   fc.record({ kind: kind('token'), as, service }),
   fc.record({ kind: kind('delete-token'), as }),
@@ -67,14 +78,15 @@ const userSteps = fc.oneof(
     role: fc.oneof(role, kind('admin')),
     scope,
   }),
-  fc.record({ kind: kind('set'), as, environment: written, secret: fc.constantFrom(undefined, false, true) }),
-  fc.record({ kind: kind('mark'), as, environment: written, secret: fc.boolean() }),
+  fc.record({ kind: fc.constantFrom('approve', 'close'), as, number: fc.bigInt(1n, 6n) }),
+  fc.record({ kind: kind('set'), as, how, environment: written, secret: fc.constantFrom(undefined, false, true) }),
+  fc.record({ kind: kind('mark'), as, how, environment: written, secret: fc.boolean() }),
   fc.record({ kind: kind('unset'), as, environment: written }),
   fc.record({ kind: kind('delete'), as, environment: written }),
-  fc.record({ kind: kind('restore'), as, environment: written, revision }),
+  fc.record({ kind: kind('restore'), as, how, environment: written, revision }),
   fc.record({ kind: kind('mirror'), as, scope }),
   fc.record({ kind: kind('parents'), as, environment: kind(child), parents }),
-  fc.record({ kind: kind('template'), as, environment: written, template }),
+  fc.record({ kind: kind('template'), as, how, environment: written, template }),
   fc.record({ kind: kind('schema'), as, scope: kind(child) }),
 );
 const steps = fc.oneof(adminSteps, userSteps, userSteps);
@@ -88,22 +100,30 @@ interface Given {
   readonly scope: string;
 }
 
+const waitSeconds = 60n;
+const dayMs = 86_400_000;
+
 const folder = (path: string) => ({ provider: { case: 'file', value: { directory: `/srv/${path}` } } }) as const;
 
 /** Two users who work together. Whatever they do, they have only the rights that the administrator gave them at the start. */
 class Scenario {
   /** What the users did or saw beyond their rights. */
   readonly violations: string[] = [];
+  readonly #app: ProtectedApi;
   readonly #api: GuardedApi;
   readonly #given: readonly Given[];
   readonly #callers: string[] = [...users];
   readonly #tokenIds: string[] = [];
   /** The values that the administrator wrote, and whether it has made their variable a secret since. */
   readonly #values: { readonly environment: string; readonly value: string; isSecret: boolean }[] = [];
-  #revision = 0n;
+  /** The values in its requests. They have variables of their own, which no step marks. */
+  readonly #requested: { readonly environment: string; readonly value: string; readonly isSecret: boolean }[] = [];
+  /** The responses to the steps for requests. */
+  readonly #responses: unknown[] = [];
 
-  constructor(api: GuardedApi, given: readonly Given[]) {
-    this.#api = api;
+  constructor(app: ProtectedApi, given: readonly Given[]) {
+    this.#app = app;
+    this.#api = app.api;
     this.#given = given;
   }
 
@@ -122,10 +142,14 @@ class Scenario {
     const { calls } = this.#api;
     const { method } = Environments;
     const reads: Promise<unknown>[] = [];
+    const { list, show } = ChangeRequests.method;
+    const { requests } = await calls.call(list, { closed: true }, 'root');
     for (const caller of this.#callers) {
+      for (const filter of [{ closed: true }, { temporaryValues: true }]) reads.push(calls.call(list, filter, caller));
       for (const view of [View.MASKED, View.FULL]) {
+        for (const { number } of requests) reads.push(calls.call(show, { number, view }, caller));
         reads.push(this.#api.watched(caller, view));
-        for (let at = 0n; at <= this.#revision; at++)
+        for (let at = 0n; at <= this.#api.member.revision; at++)
           reads.push(calls.call(method.list, { options: { view, revision: at } }, caller));
         for (const name of [...environments, child]) {
           reads.push(calls.call(method.history, { name, options: { view } }, caller));
@@ -133,12 +157,14 @@ class Scenario {
         }
       }
     }
-    const seen = textOf(await Promise.all(reads.map((read) => read.catch(refusalOf))));
-    const hidden = this.#values.filter(({ environment: name, isSecret }) => {
+    const seen = textOf([this.#responses, await Promise.all(reads.map((read) => read.catch(refusalOf)))]);
+    const hidden = [...this.#values, ...this.#requested].filter(({ environment: name, isSecret }) => {
       const right = isSecret ? 'reveal' : 'read';
       return !this.#may(right, name) && !(sources.includes(name) && this.#may(right, child));
     });
     for (const { value, environment: name } of hidden) if (seen.includes(value)) this.violations.push(`saw ${value} of ${name}`);
+    // The users have no right for hr/, so neither the names in its requests nor their reason may appear.
+    if (seen.includes('NEXT_HR')) this.violations.push('saw a request for hr/');
     // This member has no store, so a call that passes the check of the rights fails later.
     for (const caller of this.#may('reveal', 'hr/') ? [] : this.#callers) {
       const place = { place: { case: 'target', value: folder('env/hr') } } as const;
@@ -179,15 +205,41 @@ class Scenario {
   async #call(step: Step): Promise<unknown> {
     const { calls } = this.#api;
     const caller = 'as' in step ? this.#callers[step.as % this.#callers.length]! : 'root';
-    const write = async (...operations: Operation[]): Promise<void> => {
-      this.#revision = await this.#api.write(caller, ...operations);
-    };
+    const app = this.#app;
+    const way = 'how' in step ? step.how : 'write';
+    const write = (...operations: Operation[]): Promise<unknown> =>
+      way === 'schedule'
+        ? app.submit(caller, operations, { inMs: 0 })
+        : app.writeAs(caller, operations, way === 'temporary' ? { temporarySeconds: waitSeconds } : {});
     switch (step.kind) {
       case 'admin-set': {
         const value = `<value ${this.#values.length}>`;
         this.#values.push({ environment: step.environment, value, isSecret: false });
         return await write(setOperation(step.environment, { KEY: value }, step.secret));
       }
+      case 'admin-request': {
+        const { environment: name, secret: isSecret } = step;
+        const [value, variable] = [`<requested ${this.#requested.length}>`, name === 'hr/prod' ? 'NEXT_HR' : 'NEXT'];
+        this.#requested.push({ environment: name, value, isSecret });
+        const shown = {
+          unmark: keepOperation(name, 'KEY', { secret: false }),
+          restore: restoreOperation(name, 4n),
+          copy: templateOperation(name, 'COPY', '${KEY}'),
+        }[step.shows];
+        // It never becomes due, so its preview is the only way to its values.
+        return await app.submit(caller, [shown, setOperation(name, { [variable]: value }, isSecret)], {
+          inMs: dayMs,
+          reason: variable,
+        });
+      }
+      case 'admin-protect':
+        return await app.protect(step.environment, { selfApproval: true });
+      case 'admin-wait':
+        return await app.work(Number(waitSeconds) * 1_000);
+      case 'approve':
+        return this.#responses.push(await app.approve(caller, step.number));
+      case 'close':
+        return this.#responses.push(await calls.call(ChangeRequests.method.close, { number: step.number }, caller));
       case 'admin-mark':
         return await write(keepOperation(step.environment, 'KEY', { secret: true }));
       case 'admin-parents':
@@ -258,8 +310,10 @@ test('no sequence of calls shows or changes more than the documented roles of it
       const api = await GuardedApi.start(
         given.map((each) => grantOf(each.subject, each.role, each.scope, each.role === 'maintainer' ? ['file/srv/env/'] : [])),
       );
+      api.member.nowMs = Date.now();
+      const app = new ProtectedApi(api);
       try {
-        const scenario = new Scenario(api, given);
+        const scenario = new Scenario(app, given);
         await api.calls.call(Mirrors.method.create, { mirror: { name: 'hr', prefix: 'hr/', target: folder('env/hr') } }, 'root');
         for (const name of environments) await scenario.run({ kind: 'admin-set', environment: name, secret: false });
         await api.write(
@@ -269,11 +323,12 @@ test('no sequence of calls shows or changes more than the documented roles of it
           setOperation(child, { PIN: '4711' }, true),
         );
         for (const step of sequence) await scenario.run(step);
+        await scenario.run({ kind: 'admin-wait' });
         await scenario.check();
         await scenario.checkPreviews();
         expect(scenario.violations).toEqual([]);
       } finally {
-        await api.close();
+        await app.close();
       }
     }),
     runs,
