@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { readIntegrity } from '@env-cli/environments';
@@ -40,9 +42,11 @@ export class ProtectedApi extends LinkedApi {
   /** The clock of the process follows that of the log, as at a real leader. Each entry takes a second. */
   readonly #clock = jest.spyOn(Date, 'now').mockImplementation(() => this.api.member.nowMs);
 
-  close(): Promise<void> {
+  /** Fails if the worker could not execute a command. */
+  async close(): Promise<void> {
     this.#clock.mockRestore();
-    return this.api.close();
+    await this.api.close();
+    assert.deepEqual(this.warnings, []);
   }
 
   /** By default, `lea` and `leo` approve the requests of `eve` and `max`. */

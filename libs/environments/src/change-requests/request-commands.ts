@@ -2,16 +2,15 @@ import type { StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, encodeUtf8, equalBytes, unreachable } from '@env-cli/support';
 
 import type { StateCaches } from '../apply/state-caches.ts';
-import type { Command } from '../commands/command.ts';
+import type { Command, RequestBody } from '../commands/command.ts';
 import { refusalOfQuota } from '../limits/state-quota.ts';
 import type { WorkMeter } from '../limits/work-meter.ts';
 import { canApprove } from '../protections/protection.ts';
 import { asksForAnotherAttempt, type Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
-import type { Write } from '../writes/write-applier.ts';
+import type { Write } from '../writes/write.ts';
 import { writeSettingsOf } from '../writes/write-settings.ts';
 import type { ChangeRequest, Obstacle } from './change-request.ts';
-import type { RequestBody } from './request-bodies.ts';
 import { findRequest, findSubmission, RequestRows, writeOfRequest } from './request-rows.ts';
 import {
   expireMsOf,

@@ -1,7 +1,7 @@
 import type { StateTransaction } from '@env-cli/keyspace';
 import { ByteWriter, sha256 } from '@env-cli/support';
 
-import type { Command } from '../commands/command.ts';
+import type { Command, RequestBody } from '../commands/command.ts';
 import { isGroup } from '../protections/protection-rules.ts';
 import { approvalsFor, type Person, type Protection } from '../protections/protection.ts';
 import { refusalOfHomes, unsteadyPlacementOf } from '../regions/region-rules.ts';
@@ -9,7 +9,7 @@ import type { Refusal } from '../results/command-refusal.ts';
 import { aboveRequestLimit, refusalAt, type Violation, violation } from '../validation/violation.ts';
 import { type ChangeRequest, encodeRequest } from './change-request.ts';
 import { namesOf, pinsOf, targetsOf } from './pins.ts';
-import { encodeWrite, type RequestBody } from './request-bodies.ts';
+import { encodeWrite } from './request-codec.ts';
 import { requestKeys } from './request-keys.ts';
 import { requestLimits } from './request-limits.ts';
 import { RequestRows } from './request-rows.ts';

@@ -13,7 +13,7 @@ import {
 import { readCustodyChange, readDefinition, writeCustodyChange, writeDefinition } from '@env-cli/mirroring';
 import { assert, type ByteReader, type ByteWriter, MalformedBytes, unreachable } from '@env-cli/support';
 
-import { readRequestBody, writeRequestBody } from '../change-requests/request-bodies.ts';
+import { readRequestBody, writeRequestBody } from '../change-requests/request-codec.ts';
 import { readSchema, writePolicy } from '../policies/policy.ts';
 import { readChecks, writeChecks } from '../policies/value-check.ts';
 import { readProtection, writeProtection } from '../protections/protection.ts';

@@ -2,7 +2,7 @@ import type { AccessEdit } from '@env-cli/access';
 import type { MemberIdentity, Revision, VariableValue } from '@env-cli/keyspace';
 import type { CustodyChange, MirrorDefinition } from '@env-cli/mirroring';
 
-import type { RequestBody } from '../change-requests/request-bodies.ts';
+import type { NeededRight } from '../change-requests/change-request.ts';
 import type { AlarmKind } from '../integrity/integrity-row.ts';
 import type { SchemaPolicy } from '../policies/policy.ts';
 import type { ValueCheck } from '../policies/value-check.ts';
@@ -104,6 +104,29 @@ export interface SetProtectionsBody {
   /** Scopes. */
   readonly remove: readonly string[];
 }
+
+/** The commands of change requests. They need feature level 5. `groups` are those of the principal of the command. */
+export type RequestBody =
+  /** Changes nothing if a request has this `submission`. */
+  | {
+      readonly kind: 'submit-request';
+      readonly submission: Uint8Array;
+      readonly groups: readonly string[];
+      readonly rights: readonly NeededRight[];
+      /** 0 for no schedule. */
+      readonly runMs: number;
+      readonly write: WriteBody;
+    }
+  | { readonly kind: 'approve-request'; readonly number: number; readonly nonce: Uint8Array; readonly groups: readonly string[] }
+  | { readonly kind: 'close-request'; readonly number: number }
+  /** Executes a request that is due, or lets it fail. */
+  | {
+      readonly kind: 'run-request';
+      readonly number: number;
+      /** The author and the approvers that have lost a right. */
+      readonly denied: readonly string[];
+      readonly checks: readonly ValueCheck[];
+    };
 
 /** Ends the temporary values of an environment that are due. Feature level 5. */
 export interface RevertBody {

@@ -81,17 +81,18 @@ function authorRowAt(featureLevel: number): Uint8Array {
   return member.tables.get('policies', encodeUtf8('h\0default\0shop\0shop/'))!;
 }
 
+const submit = (number: number, name: string, options?: WriteOptions): CommandBody => ({
+  kind: 'submit-request',
+  submission: fill(16, number),
+  groups: ['corp/dev'],
+  rights: [{ verb: 'write', environment: 'a' }],
+  runMs: 0,
+  write: { kind: 'write', conditions: [], operations: [setOf('a', input(name, 'new'))], ...(options && { options }) },
+});
+
 /** A protection, an applied request with a temporary value, an open request, a closed one and a failed one. */
 function rowsOfRequests(): Record<string, Uint8Array> {
   const member = TestMember.bootstrapped();
-  const submit = (number: number, name: string, options?: WriteOptions): CommandBody => ({
-    kind: 'submit-request',
-    submission: fill(16, number),
-    groups: ['corp/dev'],
-    rights: [{ verb: 'write', environment: 'a' }],
-    runMs: 0,
-    write: { kind: 'write', conditions: [], operations: [setOf('a', input(name, 'new'))], ...(options && { options }) },
-  });
   const lists = { approvers: [], authors: [], exempt: [] };
   const run = (number: number, denied: string[]): void => {
     member.apply({ kind: 'approve-request', number, nonce: findRequest(member.tables, number)!.nonce, groups: [] });

@@ -2,7 +2,7 @@ import type { ReadTables } from '@env-cli/keyspace';
 
 import type { Operation } from '../commands/operation.ts';
 import type { Refusal } from '../results/command-refusal.ts';
-import type { Write } from '../writes/write-applier.ts';
+import type { Write } from '../writes/write.ts';
 
 /**
  * Refuses a write that names a protected environment. It depends only on the names: if an unchanged value passed, a writer could test

@@ -8,6 +8,8 @@ import { validatePrefix } from '../validation/name-rules.ts';
 import { aboveRequestLimit, firstViolation, refusalAt, type Violation, violation } from '../validation/violation.ts';
 import type { Protection } from './protection.ts';
 
+const unless = (holds: boolean, problem: string): Violation | null => (holds ? null : violation(problem));
+
 /** Checks the command without the state. */
 export function refusalOfProtections({ put, remove }: SetProtectionsBody, limits: Limits): Refusal | null {
   const scopes = [...put.map(({ scope }) => scope), ...remove];
@@ -23,7 +25,6 @@ export function refusalOfProtections({ put, remove }: SetProtectionsBody, limits
 export function refusalOfProtection(protection: Protection, field: string, limits: Limits): Refusal | null {
   const { scope, approvals, approvers, authors, exempt, isSelfApproved } = protection;
   const at = (part: string, found: Violation | null): Refusal | null => found && refusalAt(`${field}.${part}`, found);
-  const unless = (holds: boolean, problem: string): Violation | null => (holds ? null : violation(problem));
   const { approvalsMax } = requestLimits;
   const names = approvers.length + authors.length + exempt.length;
   const common =

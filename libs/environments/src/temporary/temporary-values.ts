@@ -11,13 +11,16 @@ import { refusalOfHome, unsteadyPlacementOf } from '../regions/region-rules.ts';
 import { asksForAnotherAttempt, type Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { aboveRequestLimit, refusalAt, type Violation, violation } from '../validation/violation.ts';
-import type { Write, WriteApplier } from '../writes/write-applier.ts';
+import type { WriteApplier } from '../writes/write-applier.ts';
+import type { Write } from '../writes/write.ts';
 import type { WriteSettings } from '../writes/write-settings.ts';
 import { encodeReverts, type Revert, revertsOf, storeReverts } from './revert-rows.ts';
 
 type SetOperation = Extract<Operation, { readonly kind: 'set' | 'replace' }>;
 
 const reason = encodeUtf8('the end of a temporary value');
+
+const refused = (found: Violation | null): Refusal | null => found && refusalAt('temporary_seconds', found);
 
 /** Starts and ends temporary values. Both are ordinary writes. */
 export class TemporaryValues {
@@ -55,7 +58,6 @@ export class TemporaryValues {
     endMs: number,
   ): Refusal | null {
     const { requests: table, environments } = this.#transaction;
-    const refused = (found: Violation | null): Refusal | null => found && refusalAt('temporary_seconds', found);
     const names = operations.map(({ environment }) => environment);
     const unsteady = federation && unsteadyPlacementOf(federation, namespace, names);
     if (unsteady !== null) return refused(unsteady);

@@ -37,14 +37,15 @@ export function refusalOfWrite(body: WriteBody, bytes: number, limits: Limits): 
   return excess === null ? refusalOfSize(body, bytes - length * (checkIdBytes + 1), limits) : refusalAt('operations', excess);
 }
 
+const setsValues = (operation: Operation): boolean =>
+  operation.kind === 'set' &&
+  operation.variables.length > 0 &&
+  operation.variables.every(({ expireMs }) => expireMs === undefined);
+
 function validateTemporary({ operations, options }: WriteBody): Violation | null {
   if (options?.temporaryMs === undefined) return null;
   if (options.temporaryMs < 1_000 || options.temporaryMs > requestLimits.waitMsMax)
     return violation('must be from 1 second to 30 days');
-  const setsValues = (operation: Operation): boolean =>
-    operation.kind === 'set' &&
-    operation.variables.length > 0 &&
-    operation.variables.every(({ expireMs }) => expireMs === undefined);
   return operations.every(setsValues) ? null : violation('is allowed only for a write that sets variables, without an expiry');
 }
 

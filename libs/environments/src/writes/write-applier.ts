@@ -7,7 +7,6 @@ import {
   type WriteStamp,
 } from '@env-cli/keyspace';
 
-import type { WriteCause } from '../changes/change-cause.ts';
 import { applies, isUnderPolicy } from '../changes/change-rules.ts';
 import type { ChangeGate } from '../changes/commit-changes.ts';
 import type { Command, ResolveBody, WriteBody } from '../commands/command.ts';
@@ -28,16 +27,8 @@ import type { Refusal } from '../results/command-refusal.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import { excessOfChange, ownChangeOf } from './own-change.ts';
+import type { Write } from './write.ts';
 import type { WriteSettings } from './write-settings.ts';
-
-/** A write with its author, and what its rules need. */
-export interface Write {
-  readonly cause: WriteCause;
-  readonly author: Pick<Command, 'namespace' | 'principal' | 'reason'>;
-  readonly body: WriteBody;
-  readonly settings: WriteSettings;
-  readonly work: WorkMeter;
-}
 
 /** Applies writes. Each write is applied completely at one revision, or not at all. */
 export class WriteApplier {

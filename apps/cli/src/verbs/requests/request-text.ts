@@ -8,12 +8,13 @@ const actionNames: Readonly<Record<string, string>> = {
   'link-grants': 'link grants',
 };
 
+const formatTarget = ({ environment, actions, variables, variableCount }: RequestTarget): string => {
+  const more = variableCount > variables.length ? ` and ${variableCount - variables.length} more` : '';
+  return `${environment}: ${actions.map((action) => actionNames[action] ?? action).join(', ')} ${variables.join(', ')}${more}`.trimEnd();
+};
+
 /** `payments/prod: set POOL_SIZE`. */
 export function formatTargets({ targets }: ChangeRequest): string {
-  const formatTarget = ({ environment, actions, variables, variableCount }: RequestTarget): string => {
-    const more = variableCount > variables.length ? ` and ${variableCount - variables.length} more` : '';
-    return `${environment}: ${actions.map((action) => actionNames[action] ?? action).join(', ')} ${variables.join(', ')}${more}`.trimEnd();
-  };
   return targets
     .filter(({ actions }) => actions.length > 0)
     .map(formatTarget)

@@ -59,8 +59,9 @@ function subjectOfResult(action: string, response: Uint8Array): Subject {
   );
 }
 
+const cut = (text: string): string => text.slice(0, nameLengthMax).toWellFormed();
+
 function subjectOf(namespace: string, object: string, names: readonly string[]): Subject {
-  const cut = (text: string): string => text.slice(0, nameLengthMax).toWellFormed();
   return {
     namespace: cut(namespace) || defaultNamespace,
     object: object.slice(0, objectLengthMax).toWellFormed(),

@@ -4,7 +4,7 @@ import { anyHome, type ClusterReason, clusterReasons } from '@env-cli/wire';
 import { promotionLagEntriesMax } from '../../member/membership/change-check.ts';
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
 import type { RefusalRow, Rows } from './refusal-row.ts';
-import type { ApiRefusal, ApiRefusalCode, ShownEnvironment } from './refusal.ts';
+import type { ApiRefusalCode, ShownEnvironment } from './refusal.ts';
 import { requestRows } from './request-rows.ts';
 
 const failureRow = { problem: problemOfFailure, metadata: metadataOfFailure };

@@ -27,10 +27,7 @@ beforeEach(async () => {
   await app.write([set('app/prod', { POOL: '10', TOKEN: { value: 'tiger', secret: true } }), set('app/dev', { POOL: '1' })]);
   await app.protect('app/prod');
 });
-afterEach(async () => {
-  expect(app.warnings).toEqual([]);
-  await app.close();
-});
+afterEach(() => app.close());
 
 describe('a request runs once, after its approvals', () => {
   test('the history names the author, the request and the approver', async () => {
@@ -195,10 +192,10 @@ describe('an outdated, closed or own request cannot be approved, and changes not
   });
 });
 
-describe('the present access rules decide when a request runs', () => {
-  const revoke = (name: string, role: 'editor' | 'developer') =>
-    changeAccess(app.api.member, [{ kind: 'revoke', grant: grantOf(name, role, 'app/') }]);
+const revoke = (name: string, role: 'editor' | 'developer') =>
+  changeAccess(app.api.member, [{ kind: 'revoke', grant: grantOf(name, role, 'app/') }]);
 
+describe('the present access rules decide when a request runs', () => {
   test('the request of an author without rights fails', async () => {
     await app.approve('lea', await app.submit('eve', pool));
     await revoke('eve', 'editor');

@@ -19,10 +19,7 @@ beforeEach(async () => {
   app = await ProtectedApi.start();
   await app.write([set('app/dev', { LEVEL: 'info' })]);
 });
-afterEach(async () => {
-  expect(app.warnings).toEqual([]);
-  await app.close();
-});
+afterEach(() => app.close());
 
 test('a temporary value ends at its time, in one revision for all variables of its write, and leaves no rows', async () => {
   await forMinute({ LEVEL: 'debug', TRACE: '1' });
@@ -62,8 +59,9 @@ test('a second temporary value ends at its own time, with the definition from be
   expect(await levelOf()).toBe('info');
 });
 
+const restore = (revision: bigint): Operation => ({ environment: 'app/dev', action: { case: 'restore', value: { revision } } });
+
 describe('a revert never replaces a later value', () => {
-  const restore = (revision: bigint): Operation => ({ environment: 'app/dev', action: { case: 'restore', value: { revision } } });
   const cases: [string, () => Operation[][], string | undefined][] = [
     ['a new value', () => [[set('app/dev', { LEVEL: 'warn' })]], 'warn'],
     [

@@ -1,33 +1,10 @@
 import { ByteReader, ByteWriter, unreachable } from '@env-cli/support';
 
-import type { WriteBody } from '../commands/command.ts';
+import type { RequestBody, WriteBody } from '../commands/command.ts';
 import { readStrings, writeStrings } from '../commands/operation-codec.ts';
 import { readWrite, writeWrite } from '../commands/write-codec.ts';
-import { readChecks, type ValueCheck, writeChecks } from '../policies/value-check.ts';
-import { type NeededRight, readRights, writeRights } from './change-request.ts';
-
-/** The commands of change requests. They need feature level 5. `groups` are those of the principal of the command. */
-export type RequestBody =
-  /** Changes nothing if a request has this `submission`. */
-  | {
-      readonly kind: 'submit-request';
-      readonly submission: Uint8Array;
-      readonly groups: readonly string[];
-      readonly rights: readonly NeededRight[];
-      /** 0 for no schedule. */
-      readonly runMs: number;
-      readonly write: WriteBody;
-    }
-  | { readonly kind: 'approve-request'; readonly number: number; readonly nonce: Uint8Array; readonly groups: readonly string[] }
-  | { readonly kind: 'close-request'; readonly number: number }
-  /** Executes a request that is due, or lets it fail. */
-  | {
-      readonly kind: 'run-request';
-      readonly number: number;
-      /** The author and the approvers that have lost a right. */
-      readonly denied: readonly string[];
-      readonly checks: readonly ValueCheck[];
-    };
+import { readChecks, writeChecks } from '../policies/value-check.ts';
+import { readRights, writeRights } from './change-request.ts';
 
 export function encodeWrite(write: WriteBody): Uint8Array {
   return writeWrite(new ByteWriter(), write).take();
