@@ -1,5 +1,5 @@
 import pc from 'picocolors';
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 
 import { formatTable, type Column, type TableOutput } from './table.ts';
 import { truncate, width } from './text.ts';
@@ -59,4 +59,14 @@ test('a long string is truncated between two characters', () => {
   expect(truncate('日本語', 5)).toBe('日本');
   expect(truncate('a👩‍👩‍👧b', 2)).toBe('a');
   expect(truncate('a👩‍👩‍👧b', 3)).toBe('a👩‍👩‍👧');
+});
+
+test('a long text is segmented in short pieces, and each character stays whole', () => {
+  const segment = jest.spyOn(Intl.Segmenter.prototype, 'segment');
+  for (let offset = 0; offset < 8; offset++) expect(width(`${'é'.repeat(offset)}${'👩‍👩‍👧'.repeat(1000)}`)).toBe(offset + 2000);
+  expect(Math.max(...segment.mock.calls.map(([text]) => text.length))).toBe(256);
+  segment.mockClear();
+  expect(truncate('x'.repeat(100_000), 3)).toBe('xxx');
+  expect(segment).toHaveBeenCalledTimes(1);
+  segment.mockRestore();
 });

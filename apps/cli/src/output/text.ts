@@ -36,7 +36,9 @@ export function width(text: string): number {
   if (/^[\x20-\x7E]*$/.test(text)) return text.length;
   const plain = stripVTControlCharacters(text);
   if (/^[\x20-\x7E]*$/.test(plain)) return plain.length;
-  return graphemesOf(plain).reduce((sum, segment) => sum + segmentWidth(segment), 0);
+  let sum = 0;
+  for (const segment of graphemesOf(plain)) sum += segmentWidth(segment);
+  return sum;
 }
 
 /** Cuts a text without colours to a maximum width. */
@@ -51,12 +53,22 @@ export function truncate(text: string, maxWidth: number): string {
   return truncated;
 }
 
+/** Node.js 20 copies the whole input for each segment, so a long text is segmented in pieces of this length. */
+const pieceLength = 256;
+
 let graphemes: Intl.Segmenter | null = null;
 
 /** Splits a text into characters as users see them. The segmenter is created on first use, because its tables load slowly. */
-function graphemesOf(text: string): readonly string[] {
+function* graphemesOf(text: string): Generator<string> {
   graphemes ??= new Intl.Segmenter();
-  return [...graphemes.segment(text)].map(({ segment }) => segment);
+  for (let start = 0; start < text.length;) {
+    const segments = [...graphemes.segment(text.slice(start, start + pieceLength))].map(({ segment }) => segment);
+    // The end of a piece can cut a code point in two. The last two segments can then be one character.
+    for (const segment of start + pieceLength < text.length && segments.length > 2 ? segments.slice(0, -2) : segments) {
+      start += segment.length;
+      yield segment;
+    }
+  }
 }
 
 /** An emoji sequence is two columns wide. Combining marks and joiners have no width. */

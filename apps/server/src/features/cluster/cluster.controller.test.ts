@@ -73,6 +73,7 @@ describe('the status of the cluster', () => {
       'shared',
       'links',
       'policies',
+      'requests',
     ]);
     await write('2');
     expect((await client.call(Cluster, 'status', {})).hashes).not.toEqual(there.hashes);
