@@ -23,12 +23,16 @@ export function leakIn({ from, to, method, isResponse, json }: Sent, hasHeld: (i
     const isHidden = settings.outside === 'hide' && !isWithin(settings, to.identity);
     if (isResponse && isHidden && json.includes(`"id":${id},"namespace":"default"`))
       return new Violation('a hidden prefix is not sent', what);
-    // Each region of a spread placement gets all its policies, whose scopes can be names in any slot.
-    if (method === 'policies' && isSlot(placement) && isWithin(settings, to.identity)) continue;
+    // The settings of the head apply to all policies of a spread placement. Their scopes can be names in any slot.
+    const isPolicy = method === 'policies';
+    if (isPolicy && isSlot(placement)) continue;
     // A request can return a name to the source from which it came.
     const isChecked =
       (holding.kind === 'home' || holding.kind === 'copy' || holding.kind === 'shared') && (isResponse || !hasHeld(id));
-    if (isChecked && namesIn(json, placement, isWithin(settings, to.identity)).some((name) => selects(placement, name)))
+    if (
+      isChecked &&
+      namesIn(json, placement, isWithin(settings, to.identity)).some((name) => isPolicy || selects(placement, name))
+    )
       return new Violation('no data is sent to an excluded region', what);
   }
   return null;

@@ -163,7 +163,7 @@ class Scenario {
       return !this.#may(right, name) && !(sources.includes(name) && this.#may(right, child));
     });
     for (const { value, environment: name } of hidden) if (seen.includes(value)) this.violations.push(`saw ${value} of ${name}`);
-    // The users have no right for hr/, so neither the names in its requests nor their reason may appear.
+    // The users have no right for hr/, so no name from its requests may appear.
     if (seen.includes('NEXT_HR')) this.violations.push('saw a request for hr/');
     // This member has no store, so a call that passes the check of the rights fails later.
     for (const caller of this.#may('reveal', 'hr/') ? [] : this.#callers) {

@@ -78,7 +78,6 @@ export class ProtectedClients {
     const random = this.#random;
     const environment = folder + random.pick(['base', 'base', unlinked, unlinked, unlinked, ...dependents]);
     const text = (): string => `${environment} #${++this.#count}`;
-    const writeOf = (...operations: Operation[]): WriteBody => ({ kind: 'write', conditions: [], operations });
     if (liveIn(cluster, environment) === null)
       return writeOf(setOf(folder + unlinked, 'OWN', `${folder + unlinked} #${++this.#count}`));
     const variable = random.pick(['A', 'B']);
@@ -122,11 +121,11 @@ export class ProtectedClients {
   /** Writes a new value on the direct path. Then writes the present value, sometimes without its expiry. */
   #guess(cluster: Cluster, environment: string): void {
     const direct = setOf(environment, 'OWN', `${environment} #${++this.#count}`);
-    cluster.commit({ kind: 'write', conditions: [], operations: [direct] }, 'corp:eve');
+    cluster.commit(writeOf(direct), 'corp:eve');
     const present = liveIn(cluster, environment)?.variable('A');
     if (!present) return;
     const operation = setOf(environment, 'A', decodeUtf8(present.value.bytes), this.#random.chance(0.5) ? { expireMs: 0 } : {});
-    this.#write(cluster, { kind: 'write', conditions: [], operations: [operation] });
+    this.#write(cluster, writeOf(operation));
   }
 
   #submit(cluster: Cluster, write: WriteBody): void {
@@ -162,6 +161,10 @@ export class ProtectedClients {
   }
 }
 
-export function protectionOf(scope: string, fields: Partial<Protection> = {}): Protection {
+function writeOf(...operations: Operation[]): WriteBody {
+  return { kind: 'write', conditions: [], operations };
+}
+
+function protectionOf(scope: string, fields: Partial<Protection> = {}): Protection {
   return { kind: 'protection', name: '', scope, approvals: 1, isSelfApproved: false, ...safeLists, ...fields };
 }

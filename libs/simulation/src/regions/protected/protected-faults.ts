@@ -31,7 +31,11 @@ export const protectedFaults: typeof faults = {
 /** Each run with protections has many of these, besides the faults that it draws. */
 export const faultsOfRequests: readonly string[] = [
   ...Object.keys(protectedFaults),
-  ...['planned move', 'forced move', 'restore', 'leader change', 'unreliable proposals'],
+  'planned move',
+  'forced move',
+  'restore',
+  'leader change',
+  'unreliable proposals',
 ];
 
 function abandon({ world, scope }: Target, from: Cluster, to: Cluster): Promise<string> {

@@ -12,16 +12,33 @@ import { faultsOfRequests } from './protected-faults.ts';
 const seedCount = isFullRun ? 40 : 1;
 
 const frequent = [
-  ...['request applied', 'schedule applied', 'request closed', 'request failed: condition-failed', 'run of a closed request'],
-  ...['refused write', 'refused import', 'exempt write', 'emergency'],
-  ...['temporary value ended', 'temporary value replaced', 'second temporary value'],
+  'request applied',
+  'schedule applied',
+  'request closed',
+  'request failed: condition-failed',
+  'run of a closed request',
+  'refused write',
+  'refused import',
+  'exempt write',
+  'emergency',
+  'temporary value ended',
+  'temporary value replaced',
+  'second temporary value',
 ];
 const rare = [
   ...faultsOfRequests.map((kind) => `fault ${kind}`),
   ...['author-denied', 'expired', 'late', 'moved', 'no-space', 'protections-changed'].map((code) => `request failed: ${code}`),
-  ...['approved schedule applied', 'approval withdrawn', 'request dropped by a restore'],
-  ...['change from a source', 'revocation', 'moved protection', 'revert dropped by a former home', 'revert postponed'],
-  ...['move: done', 'move with abandon: done', 'force: done'],
+  'approved schedule applied',
+  'approval withdrawn',
+  'request dropped by a restore',
+  'change from a source',
+  'revocation',
+  'moved protection',
+  'revert dropped by a former home',
+  'revert postponed',
+  'move: done',
+  'move with abandon: done',
+  'force: done',
 ];
 
 test(`${seedCount} simulated federations with protections break no rule, and reach the expected situations`, async () => {
