@@ -22,11 +22,11 @@ export async function loadSimulation(name: SimulationName): Promise<Simulation> 
     return { run: runLinkSeeds, mutants: linkMutants, canFind: () => true };
   }
   if (name === 'requests') {
-    const [{ runRequestSeeds }, { requestMutants }] = await Promise.all([
+    const [{ runRequestSeeds }, { requestMutants, lateSeeds }] = await Promise.all([
       import('./regions/seeds.ts'),
       import('./regions/protected/mutants.ts'),
     ]);
-    return { run: runRequestSeeds, mutants: requestMutants, canFind: () => true };
+    return { run: runRequestSeeds, mutants: requestMutants, canFind: () => true, lateSeeds };
   }
   const [{ runRegionSeeds, isSharedSeed, isSpreadSeed }, { regionMutants, lateSeeds }] = await Promise.all([
     import('./regions/seeds.ts'),

@@ -101,3 +101,6 @@ export const requestMutants: readonly RegionMutant[] = [
     'before.length > 0 && reverts.length === 0',
   ),
 ];
+
+/** Few seeds find these bugs, so the search tries a known one first. Search again after a change of the workload. */
+export const lateSeeds: Readonly<Record<string, number>> = { 'a late schedule runs': 18 };
