@@ -66,18 +66,18 @@ export async function moveHome(operation: Operation, scope: Scope & { readonly a
         'not-ready',
         `the region ${to} follows with a delay. End it with \`env-cli placement set ${scopeWords(scope)} --follow-after ${to}=0s\``,
       );
-    // The slots of a spread placement do not move with its head.
-    if (scope.abandons !== true && settings.spread === undefined)
-      await requireNoWaitingChange(
-        operation,
-        scope,
-        'A move would fail the requests, and leave the values without an end. Wait for them, or add --abandon',
-      );
     const problem = await awaitTarget(operation, federation, placement, target);
     if (problem !== null)
       throw new RegionError(
         'not-ready',
         `the copy of ${scope.prefix} in the region ${to} ${problem}. Check \`env-cli region status\`, and try again`,
+      );
+    // This check is the last one, because the wait above can be long. The slots of a spread placement do not move with its head.
+    if (scope.abandons !== true && settings.spread === undefined)
+      await requireNoWaitingChange(
+        operation,
+        scope,
+        'A move would fail the requests, and leave the values without an end. Wait for them, or add --abandon',
       );
     await local.change(
       { kind: 'hand-home', id, to: target.number, epoch: nextStamp(tenure.epoch, local.ports.random()) },
