@@ -226,6 +226,42 @@ test('a review shows whole values, and each property that changes together with 
   );
 });
 
+test('a review shows blanks and --freeze, and a submission names an open request for the same variable', async () => {
+  const first = await submit("set payments/prod 'BLANK=a\u3164 ' --freeze --request");
+  const review = await output('lea', `request show ${first}`);
+  expect(review).toContain('+ BLANK=a\\u{3164}\\u{20}\n');
+  expect(review).toContain('Freezes: each dependent');
+  expect(await output('dev', 'set payments/prod BLANK=b --at 3:00')).toContain(
+    `Request ${first} also changes BLANK of payments/prod.`,
+  );
+  for (const number of [first, Number(first) + 1]) await output('dev', `request close ${number}`);
+});
+
+test('a dry run names the protection and the end of a value, and advice never changes a value', async () => {
+  const tried = await output('dev', 'set payments/prod DRY=1 --for 1h --dry-run');
+  expect(tried).toContain('would return after 1h.\nNothing was written. payments/prod is protected: to submit');
+  expect(await output('dev', 'set payments/prod DRY=1 --request --dry-run')).toContain('omit --dry-run');
+  expect(await attempt('dev', 'set payments/prod DRY=1 --at 2020-01-01T03:00Z --dry-run')).toMatchObject({ exitCode: 2 });
+  expect((await attempt('dev', "set payments/prod 'DRY=a\nb'")).stderr).toMatch(/To submit a request, add --request\.\n$/);
+});
+
+test('a folder with a protected and an unprotected environment is imported neither in part nor as requests', async () => {
+  mkdirSync(join(folder, 'mixed'));
+  for (const name of ['aside', 'prod']) file(`mixed/${name}.env`, 'MIXED=1\n');
+  const command = `import ${join(folder, 'mixed')} payments/ --create`;
+  expect((await attempt('dev', command)).stderr).toContain('0 of 2 environments were written');
+  expect(await attempt('dev', `${command} --request`)).toMatchObject({
+    stdout: '',
+    stderr: expect.stringContaining('only payments/prod can'),
+  });
+  expect((await attempt('root', 'get payments/aside')).exitCode).toBe(3);
+});
+
+test('a copy names the temporary values that it makes permanent', async () => {
+  await output('root', 'set payments/brief LEVEL=trace --create --for 1h');
+  expect(await output('root', 'copy payments/brief payments/long')).toContain('without a return in payments/long: LEVEL.');
+});
+
 test('the token of an approver is an unlisted author, and only an exempt certificate writes at once', async () => {
   await output('root', 'protect payments/ci --approvers lea,dev --exempt robot');
   await output('dev', 'access grant service:default/payments/job editor payments/ci');

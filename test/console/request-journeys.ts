@@ -83,6 +83,17 @@ export function requestJourneys(stage: Stage): void {
     await visitor.sees(`Request ${requests[4]!.number}`);
   });
 
+  test('a review shows the end of a long value on demand, and names a freeze of dependents', async () => {
+    await stage.admin.environments.create('long/prod', { variables: { POOL: '8' } });
+    await protect('long/');
+    const variables = { TEXT: `${'x'.repeat(10_000)}the end` };
+    const { request } = await stage.admin.environments.set('long/prod', variables, { request: true, freezeDependents: true });
+    const visitor = await stage.person(`/requests/${request!.number}`);
+    await visitor.sees('Each dependent that cannot be resolved');
+    await visitor.push('Show all');
+    await visitor.sees('xthe end');
+  });
+
   test('a save that meets a new protection keeps the edit, and a repeated submission stores one request', async () => {
     await stage.admin.environments.create('late/prod', { variables: { POOL: '8' } });
     const visitor = await stage.person('/environments/late/prod');

@@ -138,3 +138,4 @@ export {
 } from './change-requests/request-status.ts';
 export { inputsOfRequestRow } from './change-requests/stored-inputs.ts';
 export { dueReverts, revertsIn } from './temporary/revert-rows.ts';
+export { protectedAmong } from './protections/protected-writes.ts';

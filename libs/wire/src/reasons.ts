@@ -184,7 +184,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The change request was applied, was closed or has failed.',
-    next: 'See its result with `env-cli request show`.',
+    next: 'For a further change, submit a new request.',
   },
   REQUEST_OUTDATED: {
     code: 'FAILED_PRECONDITION',

@@ -42,10 +42,13 @@ export function timeArgument(text: string): TimeArgument {
   return () => new Date(timeMs);
 }
 
+/** The cluster accepts a schedule that is this late. A dry run does not send the time, so it is also checked here. */
+const pastMsMax = 60_000;
+
 /** A later time: `2027-01-09T03:00Z`, the next `03:00`, or `2h` from now. Without a zone, it is local time. */
 export function runTimeArgument(text: string, now: Date): Date {
   const [, day, clock, zone = ''] =
-    /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?$/.exec(text) ?? [];
+    /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?$/.exec(text.replace(/^\d:/, '0$&')) ?? [];
   const dayAfter = (days: number): string => new Date(now.getTime() + days * 86_400_000).toISOString().slice(0, 10);
   // `Date` moves 30 February into March.
   const isDay = day === undefined || new Date(`${day}T00:00Z`).getUTCDate() === Number(day.slice(-2));
@@ -56,6 +59,8 @@ export function runTimeArgument(text: string, now: Date): Date {
       : (times.find((each) => each > now.getTime()) ?? times[0]!);
   if (!isDay || Number.isNaN(new Date(timeMs).getTime()))
     throw new InvalidArgumentError('Write a time such as 2027-01-09T03:00Z, the next 03:00 in local time, or 2h from now.');
+  if (timeMs < now.getTime() - pastMsMax)
+    throw new InvalidArgumentError('This time is in the past. Check its date and time zone.');
   return new Date(timeMs);
 }
 

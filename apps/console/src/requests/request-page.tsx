@@ -61,6 +61,7 @@ function Review({ review }: { readonly review: ChangeRequestsShowResponse }): Re
     Temporary:
       temporarySeconds > 0n &&
       `The values end ${formatDuration(durationFromMs(Number(temporarySeconds) * 1000))} after the write`,
+    Freezes: review.freezeDependents && 'Each dependent that cannot be resolved when the request runs',
     'Approved by':
       approvals.length > 0 &&
       approvals.map(({ principal, time }) => (

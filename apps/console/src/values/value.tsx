@@ -1,7 +1,8 @@
 import { partsOf } from '@env-cli/editing';
-import { Fragment, type ReactNode } from 'react';
+import { Fragment, type ReactNode, useState } from 'react';
 
 import { counted } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
 import { Tag } from '../controls/labels.tsx';
 
 const lineCharactersMax = 300;
@@ -18,8 +19,9 @@ export function Mask(): ReactNode {
 
 /** A value as plain characters, with marks for those that a reader could not see. */
 export function Value({ value, isBlock = false }: { readonly value: string; readonly isBlock?: boolean }): ReactNode {
+  const [isWhole, setWhole] = useState(false);
   if (value === '') return <Tag>empty</Tag>;
-  const shown = value.slice(0, isBlock ? blockCharactersMax : lineCharactersMax);
+  const shown = isWhole ? value : value.slice(0, isBlock ? blockCharactersMax : lineCharactersMax);
   return (
     <code className={isBlock ? 'value block' : 'value'} translate="no">
       {partsOf(shown).map((part, at) => (
@@ -29,6 +31,11 @@ export function Value({ value, isBlock = false }: { readonly value: string; read
         </Fragment>
       ))}
       {shown.length < value.length && <Tag>{counted(value.length - shown.length, 'more character')}</Tag>}
+      {shown.length < value.length && isBlock && (
+        <Button look="small" onClick={() => setWhole(true)}>
+          Show all
+        </Button>
+      )}
     </code>
   );
 }

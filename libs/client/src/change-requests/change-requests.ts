@@ -28,6 +28,8 @@ export interface RequestReview extends RequestAnswer, Pick<WriteAnswer, 'preview
   /** Why the caller cannot approve the request. Empty if it can. */
   readonly notApprovable: string;
   readonly canClose: boolean;
+  /** Whether the write freezes the dependents that cannot be resolved. */
+  readonly freezeDependents: boolean;
 }
 
 export interface RequestScopeOptions extends CallOptions {
@@ -91,8 +93,8 @@ export class ChangeRequests {
       view: wireViews[options.view ?? 'masked'],
     });
     const response = await this.#calls.unary(method.show, message, this.#calls.bounds(options), repeatable);
-    const { header, request, nonce, preview, noPreview, mirrors, notApprovable, canClose } = response;
-    const rest = { nonce: Buffer.from(nonce).toString('hex'), noPreview, mirrors, notApprovable, canClose };
+    const { header, request, nonce, preview, noPreview, mirrors, notApprovable, canClose, freezeDependents } = response;
+    const rest = { nonce: Buffer.from(nonce).toString('hex'), noPreview, mirrors, notApprovable, canClose, freezeDependents };
     return { header: headerOf(header), request: requestOf(request!), ...(preview && previewOf(preview)), ...rest };
   }
 

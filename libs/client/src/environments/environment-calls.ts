@@ -103,6 +103,8 @@ export interface WriteAnswer {
     readonly truncated: boolean;
     /** The dependents that would be frozen, if there are any. */
     readonly frozen?: readonly string[];
+    /** The environments for which the caller needs a request, if there are any. */
+    readonly protected?: readonly string[];
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
   readonly dependents?: Dependents;

@@ -151,11 +151,17 @@ export function previewOf({
   changes,
   truncated,
   frozen,
+  protected: guarded,
   dependents,
 }: PreviewResponse): Pick<WriteAnswer, 'preview' | 'dependents'> {
   return {
     ...(dependents && { dependents: dependentsOf(dependents) }),
-    preview: { changes: changes.map(changeOf), truncated, ...(frozen.length > 0 && { frozen }) },
+    preview: {
+      changes: changes.map(changeOf),
+      truncated,
+      ...(frozen.length > 0 && { frozen }),
+      ...(guarded.length > 0 && { protected: guarded }),
+    },
   };
 }
 

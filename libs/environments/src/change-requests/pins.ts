@@ -42,7 +42,9 @@ export function targetsOf(write: WriteBody, read: Read): RequestTarget[] {
     for (const cursor = live?.variables(); cursor?.next();) if (cursor.secret) secrets.add(cursor.name);
     return {
       environment,
-      actions: [...new Set(operations.map(({ kind }) => kind))],
+      actions: [
+        ...new Set(operations.filter((each) => each.kind !== 'unset' || each.variables.length > 0).map(({ kind }) => kind)),
+      ],
       variables: variables.slice(0, requestLimits.listedVariablesMax),
       variableCount: variables.length,
       needsReveal: operations.some((operation) => canWriteSecret(operation, secrets)),

@@ -1,6 +1,7 @@
 import type { ReadTables } from '@env-cli/keyspace';
 
 import type { Operation } from '../commands/operation.ts';
+import { PolicySet } from '../policies/policy-set.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import type { Write } from '../writes/write.ts';
 
@@ -20,4 +21,18 @@ export function refusalOfProtected(tables: ReadTables, { cause, author, body, se
 /** The owner of a source can always end a link grant at once. */
 function isRevocation(operation: Operation): boolean {
   return operation.kind === 'link-grants' && operation.give.length === 0;
+}
+
+/** The environments for which {@link refusalOfProtected} would refuse these operations of a caller. */
+export function protectedAmong(
+  tables: ReadTables,
+  namespace: string,
+  principal: string,
+  operations: readonly Operation[],
+): string[] {
+  const policies = new PolicySet(tables);
+  if (policies.isEmpty || operations.every(isRevocation)) return [];
+  return [...new Set(operations.map(({ environment }) => environment))].filter((name) =>
+    policies.protectionsOf(tables, namespace, name).some(({ exempt }) => !exempt.includes(principal)),
+  );
 }

@@ -64,7 +64,7 @@ export async function edit(invocation: Invocation, environment: string, flags: E
   if (written === null) return await printMessage(invocation.io, 'Nothing was changed.');
   const { response, merged } = written;
   const others = merged ? ' Concurrent changes of other clients were kept.' : '';
-  if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (response.preview !== undefined) return await printDryRun(invocation, response, flags);
   if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(invocation.io, `${environment} is at revision ${writtenRevision(response)}.${others}`);

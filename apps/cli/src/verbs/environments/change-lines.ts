@@ -73,7 +73,9 @@ export function variableLine({ name, before, after }: VariableChange, style: Sty
 /** Like {@link variableLine}, with whole values and all changed properties, because an approver must see everything that will run. */
 export function wholeVariableLine({ name, before, after }: VariableChange, style: Style): string {
   if (after === null) return variableLine({ name, before, after }, style);
-  const [from, to] = [before, after].map((side) => side && formatValue(side, style, Infinity));
+  const [from, to] = [before, after].map(
+    (side) => side && (side.value === null ? formatValue(side, style) : withVisibleBlanks(side.value)),
+  );
   const isSame = before !== null && after.value !== null && before.value === after.value;
   const text = after.template?.text;
   const parts = [
@@ -89,6 +91,14 @@ export function wholeVariableLine({ name, before, after }: VariableChange, style
   ].filter(Boolean);
   // The properties have their own line, so that a value cannot imitate them.
   return `${parts.join('')}\n${properties.length === 0 ? '' : `    ${properties.join(', ')}\n`}`;
+}
+
+/** Also escapes the spaces at both ends, and the characters that look like a space or like nothing. */
+function withVisibleBlanks(value: string): string {
+  return oneLine(value).replace(
+    /^ | $|(?! )[\p{Zs}\p{Default_Ignorable_Code_Point}\u2800]/gu,
+    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
+  );
 }
 
 function markChanges(before: Variable, after: Variable): string[] {

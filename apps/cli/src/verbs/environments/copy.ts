@@ -12,9 +12,11 @@ import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { copiedLabels } from '../manifests/owner-labels.ts';
 import { oneLine } from '../../output/text.ts';
+import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { writeModeOf } from './mirror-wait.ts';
 import { confirm, type WriteFlags } from './write.ts';
 
@@ -33,8 +35,11 @@ export async function copy(invocation: Invocation, source: string, target: strin
   }
   const { replace = false, ifRevision } = flags;
   invocation.attempt = { environment: source, atRevision: invocation.settings.revision };
+  let temporary: readonly string[] = [];
   const response = await withClient(invocation, async (client) => {
     const { environment: sourceEnvironment } = await client.environments.get(source, readOptions(invocation, 'full'));
+    const copied = flags.flatten ? sourceEnvironment : { ...sourceEnvironment, variables: ownVariables(sourceEnvironment) };
+    temporary = [...(await temporaryNamesOf(client, copied)).temporary];
     invocation.attempt = { environment: target, mayReplace: true, mayCreate: true };
     const before = replace ? await readTarget(() => client.environments.get(target), flags) : null;
     const revision = ifRevision ?? before?.modifyRevision;
@@ -49,6 +54,8 @@ export async function copy(invocation: Invocation, source: string, target: strin
       { reason, ...writeModeOf(flags), ...(ifRevision === undefined && before?.home !== undefined && { home: before.home }) },
     );
   });
+  if (temporary.length > 0)
+    await printMessage(invocation.io, `Temporary in ${source}, but without a return in ${target}: ${temporary.join(', ')}.`);
   await confirm(
     invocation,
     response,

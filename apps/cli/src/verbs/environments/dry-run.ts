@@ -5,13 +5,30 @@ import { formatDataLine, printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { oneLine } from '../../output/text.ts';
+import { formatSpan } from '../requests/request-text.ts';
+import type { SubmitFlags } from '../requests/submission.ts';
 import { changeLines, variableLine } from './change-lines.ts';
 
+interface DryRunFlags extends SubmitFlags {
+  readonly emergency?: string;
+  /** In milliseconds. */
+  readonly for?: number;
+}
+
 /** Prints the result of `--dry-run` for a single write. */
-export async function printDryRun(invocation: Invocation, response: WriteAnswer): Promise<void> {
+export async function printDryRun(invocation: Invocation, response: WriteAnswer, flags: DryRunFlags): Promise<void> {
   if (await printAsData(invocation, response)) return;
+  const { io } = invocation;
   await printPreview(invocation, response);
-  await endDryRun(invocation, response.changed);
+  if (flags.for !== undefined && response.changed)
+    await printMessage(io, `The earlier definitions would return after ${formatSpan(flags.for)}.`);
+  const guarded = response.preview?.protected?.[0];
+  const isDirect = flags.request !== true && flags.at === undefined && flags.emergency === undefined;
+  if (guarded === undefined || !isDirect || !response.changed) return await endDryRun(invocation, response.changed);
+  await printMessage(
+    io,
+    `Nothing was written. ${guarded} is protected: to submit these changes, replace --dry-run with --request.`,
+  );
 }
 
 /** Prints the changes of one write among several. As data, each change is a line or a document. */

@@ -30,7 +30,7 @@ export async function mark(
   const response = await withClient(invocation, ({ environments }) =>
     environments.set(environment, variables, setOptions(flags)),
   );
-  if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (response.preview !== undefined) return await printDryRun(invocation, response, flags);
   if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response))) {
     const { io } = invocation;

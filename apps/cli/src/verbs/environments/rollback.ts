@@ -36,7 +36,7 @@ export async function rollback(
       },
       { reason, ...writeModeOf(flags) },
     );
-  if (dryRun) return await showRollback(invocation, { environment, revision, ifRevision }, write);
+  if (dryRun) return await showRollback(invocation, { environment, revision, flags }, write);
   if (submits(flags))
     return await printSubmission(invocation, await withClient(invocation, ({ environments }) => write(environments)));
   const { response, unmarked, differing, past, present } = await withClient(invocation, async ({ environments }) => {
@@ -88,13 +88,10 @@ export async function rollback(
 /** Prints a comparison, which also works for a viewer and at an earlier member. With links, only the preview shows the real effect. */
 async function showRollback(
   invocation: Invocation,
-  {
-    environment,
-    revision,
-    ifRevision,
-  }: { readonly environment: string; readonly revision: number; readonly ifRevision: number | undefined },
+  { environment, revision, flags }: { readonly environment: string; readonly revision: number; readonly flags: RollbackFlags },
   preview: (environments: Environments) => Promise<WriteAnswer>,
 ): Promise<void> {
+  const { ifRevision } = flags;
   const sides = { name: environment, revision: 0, otherName: environment, otherRevision: revision };
   await withClient(invocation, async ({ environments }) => {
     const view = invocation.settings.reveal ? 'full' : 'masked';
@@ -114,7 +111,7 @@ async function showRollback(
       tried?.preview &&
       (isDerived || tried.dependents || tried.preview.changes.some((each) => each.linksBefore ?? each.linksAfter))
     ) {
-      if (!(await printAsData(invocation, { ...difference, ...tried }))) await printDryRun(invocation, tried);
+      if (!(await printAsData(invocation, { ...difference, ...tried }))) await printDryRun(invocation, tried, flags);
       return;
     }
     await printDiff(invocation, sides, difference);

@@ -203,7 +203,7 @@ export async function confirm(
   sentence: string,
   printNotes?: () => Promise<void>,
 ): Promise<void> {
-  if (response.preview !== undefined) return await printDryRun(invocation, response);
+  if (response.preview !== undefined) return await printDryRun(invocation, response, flags);
   if (submits(flags)) return await printSubmission(invocation, response);
   if (!(await printAsData(invocation, response)))
     await printMessage(

@@ -133,7 +133,8 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   for (const { environment, variables, resolved } of imports) hint.add(environment, variables, resolved);
   try {
     await withClient(invocation, async (client) => {
-      await writeAll(invocation, client, { imports, flags, written, progress, wait });
+      for (const group of await groupsOf(client, imports, flags))
+        await writeAll(invocation, client, { imports: group, flags, written, progress, wait });
       progress.end();
       if (flags.dryRun !== true && !submits(flags)) await hint.print(client);
     });
@@ -185,6 +186,24 @@ async function assertEnvironmentsExist({ environments }: Client, prefix: string,
   if (absent.size === 0) return;
   const advice = 'To create missing environments, add --create. Nothing was written.';
   throw new CliError(exitCodes.notFound, `environment ${summarizeNames([...absent])} does not exist. ${advice}`);
+}
+
+/** Protected environments come first, so that their refusal leaves the others unchanged. */
+async function groupsOf(client: Client, imports: readonly Import[], flags: ImportFlags): Promise<readonly (readonly Import[])[]> {
+  const scopes: string[] = [];
+  try {
+    for await (const { scope } of client.protections.list()) scopes.push(scope);
+  } catch {
+    // An earlier version has no protections. The writes report any other error.
+  }
+  const isGuarded = ({ environment }: Import): boolean =>
+    scopes.some((scope) => scope === environment || (/(?:^|\/)$/.test(scope) && environment.startsWith(scope)));
+  const [guarded, open] = [imports.filter(isGuarded), imports.filter((each) => !isGuarded(each))];
+  if (flags.request === true && flags.at === undefined && guarded.length > 0 && open.length > 0)
+    throw refusedError(
+      `of these environments, only ${summarizeNames(guarded.map(({ environment }) => environment))} can get a request. Import each protected one with 'env-cli import FILE ENVIRONMENT --request', and the others from a folder without these files. Nothing was written.`,
+    );
+  return [guarded, open];
 }
 
 interface Writing {

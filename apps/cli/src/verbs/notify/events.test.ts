@@ -120,6 +120,11 @@ describe('requests', () => {
     expect(poll(poll(start, submitted).position, ended).events).toMatchObject([{ type: `request.${state}`, text }]);
   });
 
+  test('a request that deletes an environment says so', () => {
+    const targets = [{ environment: 'payments/prod', actions: ['delete'], variables: [], variableCount: 0 }];
+    expect(poll(start, { ...submitted, targets }).events[0]!.text).toContain('It deletes payments/prod.');
+  });
+
   test('the first start sends only the later steps of an open request', () => {
     const { events, position } = poll(null, submitted, { forgottenVersion: 5 });
     expect([events, typesOf(poll(position, approved).events)]).toEqual([[], ['request.approved']]);

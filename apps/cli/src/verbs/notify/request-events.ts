@@ -61,6 +61,7 @@ function eventOf(request: ChangeRequest, step: Step, consoleUrl: string | null):
   const variableCount = targets.reduce((sum, target) => sum + target.variableCount, 0);
   const problem = action === 'closed' || action === 'failed' ? clip(request.problem) : '';
   const revision = action === 'applied' ? request.revision : 0;
+  const deleted = targets.filter(({ actions }) => actions.includes('delete')).map(({ environment }) => environment);
   const subject = `request ${number} for ${listText(environments)}`;
   const needs =
     approvalsMissing === 0
@@ -69,6 +70,7 @@ function eventOf(request: ChangeRequest, step: Step, consoleUrl: string | null):
   const parts = {
     submitted: [
       `${author} submitted ${subject}${variableCount === 0 ? '' : `: ${listText(variables, variableCount)}`}.`,
+      deleted.length === 0 ? '' : `It deletes ${listText(deleted)}.`,
       needs,
       runTime === null ? '' : `It is scheduled for ${formatTime(runTime)}.`,
       labelled('Reason', reason),

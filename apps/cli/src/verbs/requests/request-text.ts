@@ -10,7 +10,11 @@ const actionNames: Readonly<Record<string, string>> = {
 
 const formatTarget = ({ environment, actions, variables, variableCount }: RequestTarget): string => {
   const more = variableCount > variables.length ? ` and ${variableCount - variables.length} more` : '';
-  return `${environment}: ${actions.map((action) => actionNames[action] ?? action).join(', ')} ${variables.join(', ')}${more}`.trimEnd();
+  const last = actions.findLast((action) => ['create', 'set', 'unset', 'replace'].includes(action));
+  const words = actions.map((action) =>
+    action === last ? `${action} ${variables.join(', ')}${more}`.trimEnd() : (actionNames[action] ?? action),
+  );
+  return `${environment}: ${words.join(' and ')}`;
 };
 
 /** `payments/prod: set POOL_SIZE`. */

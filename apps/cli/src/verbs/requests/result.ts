@@ -1,6 +1,6 @@
 import type { EnvCliError, RequestAnswer } from '@env-cli/client';
 
-import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
@@ -29,7 +29,10 @@ export async function close(
   { reason = '' }: { readonly reason?: string },
 ): Promise<void> {
   invocation.attempt = { checkCommand: `env-cli request show ${number}` };
-  const response = await withClient(invocation, ({ requests }) => requests.close(number, { reason }));
+  const response = await withClient(invocation, ({ requests }) => requests.close(number, { reason })).catch((error: unknown) => {
+    if ((error as EnvCliError).reason !== 'ACCESS_DENIED') throw error;
+    throw refusedError(`only its author, an approver or an administrator can close request ${number}.`);
+  });
   if (!(await printAsData(invocation, response))) await printMessage(invocation.io, formatState(response.request));
 }
 

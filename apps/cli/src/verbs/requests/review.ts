@@ -59,6 +59,7 @@ async function printReview(invocation: Invocation, review: RequestReview): Promi
     Change: formatTargets(request),
     Reason: reason,
     Temporary: temporaryMs === 0 ? '' : `the values end after ${formatSpan(temporaryMs)}`,
+    Freezes: review.freezeDependents ? 'each dependent that cannot be resolved when the request runs' : '',
     Approved: approvals.map(({ principal, time }) => `${principal}, ${formatTime(time)}`).join('; '),
     Mirrors: mirrors.join(', '),
   }).filter(([, text]) => text !== '');
@@ -72,8 +73,15 @@ async function printReview(invocation: Invocation, review: RequestReview): Promi
   await printPreview({ ...invocation, settings: { ...settings, namespace } }, review, (change, style) =>
     wholeVariableLine(temporaryMs === 0 ? change : withoutExpiry(change), style),
   );
-  if (!settings.reveal && preview.changes.some(({ variables }) => variables.some(({ after }) => after?.secret === true)))
-    await printMessage(io, 'To see the values of secrets, add --reveal.');
+  const masked = preview.changes.filter(({ variables }) => variables.some(({ after }) => after?.secret && after.value === null));
+  const names = masked.map(({ environment }) => environment).join(', ');
+  if (names !== '')
+    await printMessage(
+      io,
+      settings.reveal
+        ? `The secrets of ${names} stay masked, because you lack the right reveal.`
+        : 'To see the values of secrets, add --reveal.',
+    );
 }
 
 /** The preview counts the end of a temporary value from now, and not from the execution. */

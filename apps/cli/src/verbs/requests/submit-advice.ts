@@ -30,8 +30,9 @@ export async function protectedError(invocation: Invocation, environment: string
     return [`${name}=@FILE`];
   });
   const problem = `${environment} is protected, and changes only by an approved request. Nothing was written.`;
-  // With --literal, the placeholder would become the value.
-  if (hidden.size > 0 && command.flags.literal === true) return refusedError(`${problem} To submit a request, add --request.`);
+  // With --literal, the placeholder would become the value. `shellWord` replaces control characters.
+  if ((hidden.size > 0 && command.flags.literal === true) || words.some((word) => oneLine(word) !== word))
+    return refusedError(`${problem} To submit a request, add --request.`);
   words.splice(words.includes('--') ? words.indexOf('--') : words.length, 0, '--request');
   const note = hidden.size === 0 ? '' : ', with the value of each secret in place of @FILE';
   return refusedError(`${problem} To submit one, run this${note}:\n  ${oneLine(`env-cli ${words.map(shellWord).join(' ')}`)}`);

@@ -61,6 +61,8 @@ export interface ChangeOptions {
   readonly left: boolean;
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
+  /** Omits all earlier values, also those of deleted variables. Defaults to false. */
+  readonly isBrief?: boolean;
 }
 
 export function isShownWhole(change: ChangeReader): boolean {
@@ -73,12 +75,12 @@ export function isShownWhole(change: ChangeReader): boolean {
 
 /** Writes the fields of an `envcli.v1.Change`. */
 export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
-  const { view, secrets, reveals, laterSecretsAt, left, namesOnly = false } = options;
+  const { view, secrets, reveals, laterSecretsAt, left, namesOnly = false, isBrief = false } = options;
   writer.uint(field.revision, change.revision);
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
   writer.uint(field.kind, left ? ChangeKind.LEFT : kinds[change.kind]);
-  const isWhole = isShownWhole(change);
+  const isWhole = !isBrief && isShownWhole(change);
   const isSecretBefore = laterSecretsAt(change.revision - 1);
   const isSecretAfter = laterSecretsAt(change.revision);
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
@@ -101,7 +103,9 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     };
     const shownBefore = wasMarked ? { ...shown, view: viewOfPair(view, before, after, true) } : shown;
     if (before !== null && (isWhole || after === null))
-      writeSide(writer, variableField.before, () => writeVariable(writer, before, shownBefore));
+      writeSide(writer, variableField.before, () =>
+        writeVariable(writer, before, isBrief ? { ...shown, view: 'blank' } : shownBefore),
+      );
     if (after !== null) writeSide(writer, variableField.after, () => writeVariable(writer, after, shown));
     writer.end(start);
   }

@@ -85,10 +85,21 @@ function effectOf(snapshot: Snapshot, requirements: ReadRequirements, state: Req
     const { message } = rpcStatusOf(shownRefusal(preview.result.refusal, proposal, rights, noMirrors));
     return { noPreview: `The write would be refused now: ${message}` };
   }
-  return {
-    preview: fromBinary(PreviewResponseSchema, respondToPreview(snapshot, requirements, namespace, { ...preview, body: write })),
-    mirrors: mirrorsOf(state, rights, namespace, preview),
-  };
+  const changed = new Set(
+    preview.changes.filter((each) => finders.has(each.name) && each.variableChangeCount > 0).map(({ name }) => name),
+  );
+  for (const isBrief of [false, true]) {
+    const bytes = respondToPreview(snapshot, requirements, namespace, { ...preview, body: write }, { isBrief });
+    const shown = fromBinary(PreviewResponseSchema, bytes);
+    if (shown.changes.every(({ environment, variables }) => variables.length > 0 || !changed.has(environment)))
+      return {
+        preview: { ...shown, protected: [] },
+        mirrors: mirrorsOf(state, rights, namespace, preview),
+        freezeDependents: write.options?.freezes ?? false,
+      };
+  }
+  const problem = 'The changes are too large for a review. Close the request, and submit one for each environment.';
+  return { noPreview: problem, notApprovable: problem };
 }
 
 function mirrorsOf(

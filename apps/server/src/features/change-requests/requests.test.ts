@@ -41,6 +41,19 @@ describe('a request runs once, after its approvals', () => {
     expect((await app.show('vic', number)).request).toMatchObject({ state: RequestState.APPLIED, revision: change!.revision });
   });
 
+  test('a review has the new values of all named environments, also if the earlier ones exceed the size of a response', async () => {
+    const names = ['a', 'b', 'c', 'd', 'e'].map((name) => `app/big-${name}`);
+    const valuesOf = (value: string) => Object.fromEntries(['A', 'B', 'C', 'D'].map((name) => [name, { value, secret: false }]));
+    for (const name of names) await app.write([set(name, valuesOf('x'.repeat(240_000)))]);
+    const number = await app.submit('eve', [...names.map((name) => set(name, valuesOf('small'))), ...pool]);
+    const { preview, notApprovable } = await app.show('lea', number);
+    expect([preview!.truncated, notApprovable]).toEqual([true, '']);
+    expect(preview!.changes.flatMap(({ variables }) => variables.map(({ after }) => after!.value)).toSorted()).toEqual([
+      '40',
+      ...Array.from({ length: 20 }, () => 'small'),
+    ]);
+  });
+
   test('one approver counts once, however often it approves', async () => {
     await app.protect('app/prod', { approvals: 2 });
     const number = await app.submit('eve', pool);

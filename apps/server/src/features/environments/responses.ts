@@ -8,6 +8,7 @@ import {
   type IsLaterSecret,
   list,
   type Preview,
+  protectedAmong,
   type WriteBody,
 } from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
@@ -78,7 +79,7 @@ const listField = {
   mixed: 8,
 } as const;
 const historyField = { changes: 2, nextPageToken: 3, compacted: 4 } as const;
-const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5 } as const;
+const previewField = { changes: 2, truncated: 3, dependents: 4, frozen: 5, protected: 6 } as const;
 const diffField = { variables: 2, labelsBefore: 3, labelsAfter: 4, leftExists: 5, rightExists: 6 } as const;
 
 /** Creates the response to `Get`. A response inside a pipeline has no header. */
@@ -290,12 +291,13 @@ export function respondToHistory(
   return writer.take();
 }
 
-/** Creates the response to `Preview`. */
+/** Creates the response to `Preview`. `isBrief` leaves its space to the new values of the named environments. */
 export function respondToPreview(
   snapshot: Snapshot,
   requirements: ReadRequirements,
   namespace: string,
   preview: Preview & { readonly body: WriteBody },
+  { isBrief = false } = {},
 ): Encoded {
   const { secrets, reveals, rights } = snapshot;
   const named = new Set(preview.body.operations.map(({ environment }) => environment));
@@ -303,6 +305,7 @@ export function respondToPreview(
   const hasContent = (change: ChangeReader): boolean =>
     change.variableChangeCount > 0 || named.has(change.name) || causesOf(change.propertiesAfter).length === 0;
   const changes = preview.changes.filter((change) => hasContent(change) && rights.allows('read', change));
+  if (isBrief) changes.sort((one, other) => Number(named.has(other.name)) - Number(named.has(one.name)));
   const write = (change: ChangeReader, namesOnly: boolean): void => {
     const start = writer.begin(previewField.changes);
     writeChange(writer, change, {
@@ -313,6 +316,7 @@ export function respondToPreview(
       laterSecretsAt: () => snapshot.laterSecrets.inPreview(change),
       left: false,
       namesOnly,
+      isBrief,
     });
     writer.end(start);
   };
@@ -322,11 +326,13 @@ export function respondToPreview(
     isTruncated ||= !writePart(at === 0, () => write(change, false));
     if (isTruncated) write(change, true);
   }
-  writer.bool(previewField.truncated, isTruncated || !changes.every(isShownWhole));
+  writer.bool(previewField.truncated, isTruncated || isBrief || !changes.every(isShownWhole));
   const dependents = preview.result.kind === 'applied' ? preview.result.dependents : undefined;
   if (dependents !== undefined) writeDependents(writer, previewField.dependents, shownDependents(dependents));
   for (const name of dependents?.frozen ?? [])
     if (rights.allows('list', { namespace, name })) writer.string(previewField.frozen, name);
+  for (const name of protectedAmong(snapshot.tables, namespace, rights.identity.principal, preview.body.operations))
+    writer.string(previewField.protected, name);
   return writer.take();
 }
 
