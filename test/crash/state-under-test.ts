@@ -95,7 +95,7 @@ class PlainState implements StateUnderTest {
       noSync: mode === 'plain-sync',
       overlappingSync: false,
       mapSize: 2 ** 30,
-      maxDbs: 12,
+      maxDbs: tableNames.length,
       ...bytes,
     });
     this.#tables = new PlainTables(
