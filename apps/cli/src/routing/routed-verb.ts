@@ -33,6 +33,8 @@ const verbsOfOneName: ReadonlySet<string> = new Set([
   'edit',
   'explain',
   'uses',
+  'rename',
+  'undelete',
   'link grant',
   'link revoke',
   'link parents',
