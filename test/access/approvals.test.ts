@@ -316,7 +316,7 @@ if (isFullRun)
       memberFlags,
       masterKeyFlags: () => [`--master-key-file=${masterKey}`],
     });
-    await restoreInto(cluster, backup, `--master-key-file=${masterKey}`);
+    await restoreInto(cluster, backup, `--master-key-file=${masterKey}`, '--access=keep');
     cluster.startMember(1);
     await cluster.ready();
     await until(async () => (await valueOf('payments/test', 'OTHER')) === '1', waitMs);
