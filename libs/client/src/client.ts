@@ -16,6 +16,7 @@ import { Identities } from './access/identities.ts';
 import { Cluster } from './cluster/cluster.ts';
 import { Environments } from './environments/environments.ts';
 import { Writes } from './environments/writes.ts';
+import { Instances } from './instances/instances.ts';
 import { Links } from './links/links.ts';
 import type { LiveOptions, TypedLiveOptions } from './live/live-options.ts';
 import { LiveFollower } from './live/live-follower.ts';
@@ -117,6 +118,8 @@ export class Client {
   readonly environments: Environments;
   /** Manages parents and link grants, and shows the origins and uses of values. */
   readonly links: Links;
+  /** Shows which programs have which revision of an environment. */
+  readonly instances: Instances;
   /** Manages schemas, and checks environments. */
   readonly schemas: Schemas;
   /** Manages protections. */
@@ -195,6 +198,7 @@ export class Client {
     const writes = new Writes(calls);
     this.environments = new Environments(calls, this.#watches, writes);
     this.links = new Links(calls, writes, this.environments);
+    this.instances = new Instances(calls);
     this.schemas = new Schemas(calls);
     this.protections = new Protections(calls);
     this.requests = new ChangeRequests(calls);
@@ -305,6 +309,7 @@ checkMethods({
   Cluster: Cluster.prototype,
   Environments: Environments.prototype,
   Identities: Identities.prototype,
+  Instances: Instances.prototype,
   Links: Links.prototype,
   Live: Live.prototype,
   Mirrors: Mirrors.prototype,

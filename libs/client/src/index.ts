@@ -68,6 +68,8 @@ export type {
 export { type GenerateOptions, generateSecret } from './environments/generated-secret.ts';
 export type { Dependents, EnvironmentLinks, LinkGrant, Template } from './environments/environment-links.ts';
 export type { Use, UsesOptions, UsesPage } from './environments/uses.ts';
+export type { Instance, Instances, InstancesAnswer } from './instances/instances.ts';
+export type { InstanceBehind, Sent } from './instances/sent-wait.ts';
 export type { ExplainAnswer, ExplainedPart, Links } from './links/links.ts';
 export type { ChangeRequest, RequestState, RequestTarget, TemporaryValue } from './change-requests/change-request.ts';
 export type {

@@ -3,6 +3,7 @@ export * from './gen/envcli/v1/access_pb.ts';
 export * from './gen/envcli/v1/cluster_pb.ts';
 export * from './gen/envcli/v1/common_pb.ts';
 export * from './gen/envcli/v1/environments_pb.ts';
+export * from './gen/envcli/v1/instances_pb.ts';
 export * from './gen/envcli/v1/links_pb.ts';
 export * from './gen/envcli/v1/mirrors_pb.ts';
 export * from './gen/envcli/v1/policies_pb.ts';

@@ -52,9 +52,9 @@ export function addYesOption(command: Command): Command {
 /** Adds the options of a verb that changes environments. */
 export function addWaitOption(command: Command): Command {
   const text =
-    'wait until all mirrors have delivered the change (at most 30 s), or until all dependents are resolved or frozen (60 s)';
+    'wait until all mirrors have delivered the change (at most 30 s), all dependents are resolved or frozen (60 s), or it was sent to all subscribed instances (60 s)';
   return command
-    .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved']))
+    .addOption(new Option('--wait <for>', text).choices(['mirrored', 'resolved', 'sent']))
     .option('--freeze', 'freeze the dependents that would refuse the change')
     .option('--atomic', 'write only if all dependents change in the same revision')
     .addOption(new Option('--request', 'submit the change as a request, which runs after its approval').conflicts('wait'))

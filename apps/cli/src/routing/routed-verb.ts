@@ -33,6 +33,7 @@ const verbsOfOneName: ReadonlySet<string> = new Set([
   'edit',
   'explain',
   'uses',
+  'instances',
   'rename',
   'undelete',
   'link grant',

@@ -18,6 +18,7 @@ import { Allowed, Empty, Loaded } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
 import { environmentsOf, pending } from '../editing/pending.ts';
 import { Timeline } from '../history/timeline.tsx';
+import { InstancesTab } from '../instances/instances-tab.tsx';
 import { LinksTab } from '../links/links-tab.tsx';
 import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
 import { EnvironmentRequests } from '../requests/environment-requests.tsx';
@@ -106,6 +107,7 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
         ),
         History: loaded(shown && <Timeline present={shown} />),
         Links: loaded(exists ? <LinksTab seen={shown} /> : absent),
+        Instances: loaded(exists ? <InstancesTab name={name} /> : absent),
         Checks: loaded(<Checks scope={name} />),
         Mirrors: loaded(shown && <EnvironmentMirrors environment={shown} />),
         Access: <Grants scope={name} />,

@@ -24,6 +24,8 @@ import { traceparentOf } from './tracing/span.ts';
 export interface ForwardedCall {
   /** `/envcli.v1.Environments/Get`. */
   readonly path: string;
+  /** The message that `encode` encodes, if the call has one. */
+  readonly request?: unknown;
   /** Encodes the request. Runs only if the call is forwarded. */
   readonly encode: () => Uint8Array;
   /** Whether the call changes the state. If the connection breaks before the response, the outcome of a change is unknown. */
@@ -35,7 +37,7 @@ type Forwarder = Pick<CallContext, 'identity' | 'viaRegion' | 'trace' | 'deadlin
 
 /** Describes a read. */
 export function forwardedRead<Desc extends DescMessage>(path: string, schema: Desc, request: MessageShape<Desc>): ForwardedCall {
-  return { path, encode: () => toBinary(schema, request), isChange: false };
+  return { path, request, encode: () => toBinary(schema, request), isChange: false };
 }
 
 /** Describes a change. */

@@ -24,7 +24,7 @@ import { regionNameCheck } from '../features/regions/region-name-check.ts';
 import { MEMBER, type Member, MemberUnavailable } from '../member/member.ts';
 import { MemberRefused } from '../member/member-refused.ts';
 import { Readiness } from '../member/readiness.ts';
-import { IS_BOOTSTRAPPING } from '../member/start-member.ts';
+import { IS_BOOTSTRAPPING, IS_FIRST_START } from '../member/start-member.ts';
 import { ENTRY_TIMES, EntryTimes } from '../member/threads/entry-times.ts';
 import { HealthService } from '../transport/grpc/health.ts';
 import { PulledServer } from '../transport/grpc/pulled-server.ts';
@@ -102,7 +102,8 @@ export class MemberServer {
     const log = this.#log;
     const services = this.#services;
     const { 'server.data_dir': dataDir } = options;
-    const isBootstrapping = options['server.bootstrap'] && !existsSync(join(dataDir, 'identity'));
+    const isFirstStart = !existsSync(join(dataDir, 'identity'));
+    const isBootstrapping = options['server.bootstrap'] && isFirstStart;
 
     const tls = (this.#tls = await services.start(this.#tlsService()));
     if (options['observability.enabled']) await services.start(this.#httpService(tls));
@@ -128,6 +129,7 @@ export class MemberServer {
       constant(TLS, tls),
       constant(MEMBER, member),
       constant(IS_BOOTSTRAPPING, isBootstrapping),
+      constant(IS_FIRST_START, isFirstStart),
       constant(ENTRY_TIMES, times),
       constant(Readiness, this.#readiness),
       constant(HealthService, this.#health),

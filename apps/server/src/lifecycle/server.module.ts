@@ -6,6 +6,7 @@ import { AuditModule } from '../features/audit/audit.module.ts';
 import { ChangeRequestsModule } from '../features/change-requests/change-requests.module.ts';
 import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
+import { InstancesModule } from '../features/instances/instances.module.ts';
 import { LinksModule } from '../features/links/links.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
 import { PoliciesModule } from '../features/policies/policies.module.ts';
@@ -24,6 +25,7 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
     GrpcModule,
     EnvironmentsModule,
     LinksModule,
+    InstancesModule,
     PoliciesModule,
     ChangeRequestsModule,
     MirrorsModule,

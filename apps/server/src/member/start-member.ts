@@ -306,3 +306,5 @@ async function startThreads({ directory, options, firstEntry, startNonce, log, s
 
 /** Whether the member started with `server.bootstrap` and an empty data directory. */
 export const IS_BOOTSTRAPPING = token<boolean>('is bootstrapping');
+/** Whether the data directory was empty at the start of this process. */
+export const IS_FIRST_START = token<boolean>('is first start');

@@ -98,6 +98,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['', Environments.method.explain, (place) => ({ ...read(View.MASKED)(place), variable: 'A' })],
   ['', Environments.method.uses, ({ namespace, name }) => ({ namespace, name })],
   ['copies', Environments.method.uses, ({ namespace, name }) => ({ namespace, name, variable: 'A', copies: true })],
+  ['', Environments.method.instances, ({ namespace, name }) => ({ namespace, name })],
   ['', Policies.method.put, ({ namespace, name }) => ({ namespace, policy: policyFor(name) })],
   ['', Policies.method.delete, ({ namespace, name }) => ({ namespace, name: policyFor(name).name })],
   ['', Policies.method.list, ({ namespace }) => ({ namespace })],

@@ -25,7 +25,7 @@ import { OUTBOX, type OutboxView } from '../features/mirrors/outbox-view.ts';
 import { ServerModule } from '../lifecycle/server.module.ts';
 import { type Member, MEMBER } from '../member/member.ts';
 import { Readiness } from '../member/readiness.ts';
-import { IS_BOOTSTRAPPING } from '../member/start-member.ts';
+import { IS_BOOTSTRAPPING, IS_FIRST_START } from '../member/start-member.ts';
 import { ENTRY_TIMES } from '../member/threads/entry-times.ts';
 import { HealthService } from '../transport/grpc/health.ts';
 
@@ -90,6 +90,7 @@ export class TestModules {
       constant(TLS, null),
       constant(MEMBER, member),
       constant(IS_BOOTSTRAPPING, false),
+      constant(IS_FIRST_START, true),
       constant(ENTRY_TIMES, null),
       constant(Readiness, new Readiness(() => undefined)),
       constant(HealthService, new HealthService()),

@@ -642,6 +642,7 @@ const writeOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
     'request?': 'boolean',
     'at?': 'date',
     'temporaryMs?': 'number',
@@ -662,6 +663,7 @@ const setOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
     'request?': 'boolean',
     'at?': 'date',
     'temporaryMs?': 'number',
@@ -681,6 +683,7 @@ const writeOneOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
     'request?': 'boolean',
     'at?': 'date',
     'temporaryMs?': 'number',
@@ -702,6 +705,7 @@ const replaceOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
     'request?': 'boolean',
     'at?': 'date',
     'temporaryMs?': 'number',
@@ -726,6 +730,7 @@ const createOptionsShape: Shape = {
     'atomic?': 'boolean',
     'freezeDependents?': 'boolean',
     'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+    'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
     'request?': 'boolean',
     'at?': 'date',
     'temporaryMs?': 'number',
@@ -782,6 +787,16 @@ const issuerDefinitionShape: Shape = {
 };
 const identityLimitShape: Shape = {
   properties: { subject: 'string', blocked: 'boolean', issuedAfter: { either: ['null', 'date'] } },
+};
+const newestReadOptionsShape: Shape = {
+  properties: {
+    'consistency?': consistencyShape,
+    'token?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+    'home?': { either: [{ values: [false] }, 'string'] },
+    'namespace?': 'string',
+  },
 };
 const usesOptionsShape: Shape = {
   properties: {
@@ -1320,6 +1335,7 @@ export const methodSignatures = {
     loginOptions: { rejects: true, parameters: { 'options?': callOptionsShape } },
     isCertificateRequired: { rejects: true, parameters: { 'options?': callOptionsShape } },
   },
+  Instances: { list: { rejects: true, parameters: { name: 'string', 'options?': newestReadOptionsShape } } },
   Links: {
     setParents: { rejects: true, parameters: { name: 'string', parents: { items: 'string' }, 'options?': writeOneOptionsShape } },
     grant: { rejects: true, parameters: { source: 'string', grant: linkGrantShape, 'options?': writeOneOptionsShape } },
@@ -1484,6 +1500,7 @@ export const methodSignatures = {
             'atomic?': 'boolean',
             'freezeDependents?': 'boolean',
             'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+            'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
             'request?': 'boolean',
             'at?': 'date',
             'temporaryMs?': 'number',
@@ -1514,6 +1531,7 @@ export const methodSignatures = {
             'atomic?': 'boolean',
             'freezeDependents?': 'boolean',
             'awaitResolved?': { properties: { 'timeoutMs?': 'limit' } },
+            'awaitSent?': { properties: { 'timeoutMs?': 'limit' } },
             'request?': 'boolean',
             'at?': 'date',
             'temporaryMs?': 'number',

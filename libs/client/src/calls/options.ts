@@ -74,6 +74,11 @@ export interface WriteOptions extends CallOptions, HomeOptions {
    */
   readonly awaitResolved?: { readonly timeoutMs?: number };
   /**
+   * Waits after the write until it was sent to the subscribed instances of its environments and their dependents, by default for 60,000 ms.
+   * The result is in `sent`. A failed wait does not reject. Needs the right `read`.
+   */
+  readonly awaitSent?: { readonly timeoutMs?: number };
+  /**
    * Submits the write as a change request, which the result has in `request`. Nothing is written yet, and the call cannot wait for mirrors
    * or dependents. Defaults to false.
    */

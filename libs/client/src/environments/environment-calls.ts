@@ -5,6 +5,7 @@ import type { Environment } from './environment.ts';
 import type { EnvCliError } from '../errors/error.ts';
 import type { Header } from '../calls/header.ts';
 import type { Page } from '../calls/listing.ts';
+import type { Sent } from '../instances/sent-wait.ts';
 import type { StuckMirror } from '../mirrors/mirror.ts';
 import type { Updates } from './operation.ts';
 import type { CallOptions, ReadOptions, View, WriteOptions } from '../calls/options.ts';
@@ -108,6 +109,8 @@ export interface WriteAnswer {
   };
   /** Absent if the write affects no dependent, or if it is `replayed`. */
   readonly dependents?: Dependents;
+  /** Only with `awaitSent`. */
+  readonly sent?: Sent;
   /** Only with `request` or `at`, and absent if the write would change nothing. `changed` is false, because nothing was written yet. */
   readonly request?: ChangeRequest;
 }

@@ -17,6 +17,7 @@ import { requestOf } from '../change-requests/change-request.ts';
 import { numberOf } from '../encoding/numbers.ts';
 import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
+import { SentWait } from '../instances/sent-wait.ts';
 import { stuckMirrorOf } from '../mirrors/mirror.ts';
 import { changeOf } from './change.ts';
 import type { WriteAnswer, WriteOneOptions } from './environment-calls.ts';
@@ -56,6 +57,7 @@ export class Writes {
   async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
     if (options.dryRun) return await this.#preview(request, options);
     if (options.request || options.at !== undefined) return await this.#submit(request, options);
+    if (options.awaitSent !== undefined) return await this.#sent(request, options);
     const { awaitMirrors, timeoutMs = this.#calls.defaults.timeoutMs } = options;
     const waitMs = awaitMirrors === undefined ? 0 : (awaitMirrors.timeoutMs ?? mirrorsWaitMsDefault);
     const bounds = this.#calls.bounds(options, timeoutMs + waitMs);
@@ -82,6 +84,14 @@ export class Writes {
     };
     const answer = dependents === undefined ? plain : { ...plain, dependents: dependentsOf(dependents) };
     return options.awaitResolved === undefined ? answer : await this.#resolved(request, answer, options);
+  }
+
+  async #sent(request: Write, { awaitSent, ...options }: WriteOptions): Promise<WriteAnswer> {
+    const sources = request.operations.map(({ environment }) => environment);
+    const wait = new SentWait(this.#calls, sources, options);
+    await wait.prepare();
+    const answer = await this.write(request, options);
+    return { ...answer, sent: await wait.finish(answer.header.home === undefined ? answer.revision : 0, awaitSent?.timeoutMs) };
   }
 
   /** Never rejects, because the write is done. */
@@ -117,11 +127,11 @@ export class Writes {
   }
 
   async #submit(request: Write, options: WriteOptions): Promise<WriteAnswer> {
-    const { at, awaitMirrors, awaitResolved } = options;
-    if (awaitMirrors !== undefined || awaitResolved !== undefined)
+    const { at, awaitMirrors, awaitResolved, awaitSent } = options;
+    if (awaitMirrors !== undefined || awaitResolved !== undefined || awaitSent !== undefined)
       throw new EnvCliError({
         reason: 'INVALID_FIELD',
-        message: 'a request cannot wait for mirrors or dependents. Use requests.wait',
+        message: 'a request cannot wait for mirrors, dependents or instances. Use requests.wait',
       });
     const { submit } = ChangeRequests.method;
     const message = create(submit.input, {

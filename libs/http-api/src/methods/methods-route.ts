@@ -38,6 +38,7 @@ const largeReads: ReadonlySet<string> = new Set([
   'Diff',
   'Preview',
   'Uses',
+  'Instances',
   'Check',
   'GetConflict',
   'Plan',

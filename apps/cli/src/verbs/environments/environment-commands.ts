@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { ProgramState } from '../../verb-action.ts';
 import { addEditVerb } from '../edit/edit-command.ts';
 import { addImportVerb } from '../import/import-command.ts';
+import { addInstancesVerb } from '../instances/instances-command.ts';
 import { addExplainVerb, addLinkVerbs, addUsesVerb } from '../links/link-commands.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
@@ -30,6 +31,7 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addCompareVerb,
     addExplainVerb,
     addUsesVerb,
+    addInstancesVerb,
     addCheckVerb,
     addWatchVerb,
     addSetVerb,

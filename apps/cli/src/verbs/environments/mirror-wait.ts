@@ -1,17 +1,18 @@
-import type { ChangeRequest, WriteAnswer, WriteOptions } from '@env-cli/client';
+import type { ChangeRequest, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
+import { formatSent, sentErrorOf } from '../instances/sent-text.ts';
 import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
 import type { SubmitFlags } from '../requests/submission.ts';
 
 export interface WaitFlags extends SubmitFlags {
   /** The reason of an emergency. */
   readonly emergency?: string;
-  readonly wait?: 'mirrored' | 'resolved';
+  readonly wait?: 'mirrored' | 'resolved' | 'sent';
   readonly freeze?: boolean;
   readonly atomic?: boolean;
 }
@@ -25,16 +26,23 @@ export function writeModeOf({ wait, dryRun, freeze, atomic, request, at, emergen
   };
   if (dryRun === true) return { ...common, dryRun };
   if (request === true || at !== undefined) return { ...common, request: true, ...(at && { at }) };
-  return { ...common, ...(wait === 'mirrored' && { awaitMirrors: {} }), ...(wait === 'resolved' && { awaitResolved: {} }) };
+  return {
+    ...common,
+    ...(wait === 'mirrored' && { awaitMirrors: {} }),
+    ...(wait === 'resolved' && { awaitResolved: {} }),
+    ...(wait === 'sent' && { awaitSent: {} }),
+  };
 }
 
 /** Reports the dependents of a write. Throws if it waited in vain. */
 export async function endWrite({ io, output, settings }: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
   if (response.preview !== undefined) return;
-  const note = response.dependents && formatDependents(response.dependents, settings.namespace);
+  const { dependents, sent } = response;
+  const note = dependents && formatDependents(dependents, settings.namespace);
   if (note && output === 'table') await printMessage(io, note);
-  const error = waitErrorOf(response, flags);
+  const error = sent === undefined ? waitErrorOf(response, flags) : sentErrorOf(sent, settings.namespace);
   if (error !== null) throw error;
+  if (sent !== undefined && output === 'table') await printMessage(io, formatSent(sent));
   if (response.mirrorsStuck.length > 0) await printMessage(io, formatStuckMirrors(response.mirrorsStuck));
 }
 
@@ -65,6 +73,8 @@ export class MirrorWait {
   readonly #flags: WaitFlags;
   #error: CliError | null = null;
   #warning = '';
+  /** The sum for all writes. It is enough if one of them has an instance. */
+  #sent: Sent | undefined;
 
   constructor(flags: WaitFlags) {
     this.#flags = flags;
@@ -72,10 +82,12 @@ export class MirrorWait {
 
   async write(send: (options: WriteOptions) => Promise<WriteAnswer>): Promise<WriteAnswer> {
     const { wait: _wait, ...withoutWait } = this.#flags;
-    const response = await send(writeModeOf(this.#error === null ? this.#flags : withoutWait));
+    const hasFailed = this.#error !== null || Boolean(this.#sent?.behind.length || this.#sent?.incomplete.length);
+    const response = await send(writeModeOf(hasFailed ? withoutWait : this.#flags));
     if (response.preview !== undefined) return response;
     if (response.request !== undefined) this.requests.push(response.request);
     this.#error ??= waitErrorOf(response, this.#flags);
+    if (response.sent !== undefined) this.#sent = { ...response.sent, count: response.sent.count + (this.#sent?.count ?? 0) };
     this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
     this.dependents.changed += response.dependents?.changed ?? 0;
     this.dependents.frozen += response.dependents?.frozen ?? 0;
@@ -87,15 +99,17 @@ export class MirrorWait {
   async end({ io, settings }: Invocation): Promise<void> {
     const note = formatDependents(this.dependents, settings.namespace);
     if (note !== '') await printMessage(io, note);
-    this.assertMirrored();
+    this.assertMirrored(settings.namespace);
     await this.warn(io);
   }
 
-  assertMirrored(): void {
-    if (this.#error !== null) throw this.#error;
+  assertMirrored(namespace: string): void {
+    const error = this.#sent === undefined ? this.#error : sentErrorOf(this.#sent, namespace);
+    if (error !== null) throw error;
   }
 
   async warn(io: Invocation['io']): Promise<void> {
+    if (this.#sent !== undefined) await printMessage(io, formatSent(this.#sent));
     if (this.#warning !== '') await printMessage(io, this.#warning);
   }
 }

@@ -84,7 +84,7 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     for (const { manifest } of dryRun ? [] : plan.environments)
       if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
-    writer.wait.assertMirrored();
+    writer.wait.assertMirrored(invocation.settings.namespace);
     await writer.wait.warn(invocation.io);
   });
 }

@@ -126,6 +126,12 @@ export const optionTable = {
     10_000,
     'Interval at which the member reports the current revision to a watch without changes.',
   ),
+  'server.reconnect_time': option(
+    'reconnect-time',
+    duration(0, 3_600_000),
+    120_000,
+    'Time that clients need to reconnect. Lists of instances are incomplete for this time after a member restarts or is removed (docs/instances.md).',
+  ),
   'server.level_raise_after': option(
     'level-raise-after',
     duration(0, 365 * 86_400_000),

@@ -16,7 +16,9 @@ import type { CallerRights } from '../rights/caller-rights.ts';
 import type { RevocationLag } from '../rights/revocation-lag.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { ProposalResult } from '../writes/proposal-result.ts';
+import { noteForwarded } from './forwarded-reads.ts';
 import type { ReadHandler } from './read-handler.ts';
+import { ReadMemory } from './read-memory.ts';
 import { type DefaultConsistency, requirementsOf, type ReadRequirements } from './read-requirements.ts';
 import { headerOf, issuerOf, Snapshot } from './snapshot.ts';
 
@@ -40,6 +42,7 @@ export interface ReadServices {
 /** Serves reads with the requested consistency: from the local state if possible, and otherwise through the leader. */
 export class Reads {
   readonly regions: PlacedReads | null;
+  readonly memory = new ReadMemory();
   readonly #member: Member;
   readonly #leader: LeaderCalls;
   readonly #defaultLevel: DefaultConsistency;
@@ -75,10 +78,20 @@ export class Reads {
     return new ClientReveals(this.#audit, context, this.#revocationLag);
   }
 
+  /** The other region whose revisions a request asks for. Empty for this one. */
+  otherHomeOf(options: ReadOptions | undefined): string {
+    return options?.home === undefined || options.home === this.regions?.known.recent?.name ? '' : options.home;
+  }
+
   async serve(context: CallContext, handler: ReadHandler): Promise<Encoded> {
     const requirements = this.requirementsOf(handler.options);
     try {
-      if (this.regions !== null) return await this.regions.serve(this, context, handler, requirements);
+      if (this.regions !== null) {
+        const home = this.otherHomeOf(handler.options);
+        const response = await this.regions.serve(this, context, handler, requirements);
+        if (home !== '') noteForwarded(this.memory, context, handler, response, home);
+        return response;
+      }
       return await this.readLocal(context, requirements, (snapshot) => handler.respond(snapshot, requirements));
     } catch (error) {
       return await this.forwardToLeader(context, handler, error, requirements.appliedIndex);
@@ -92,7 +105,10 @@ export class Reads {
     const canHelp = isLagging(error) || isDenied(error);
     const address = canHelp ? this.#leader.addressFor(context) : null;
     if (address === null) throw this.#clientError(context, error, appliedIndex);
-    return this.#leader.forward(address, call, context);
+    const home = this.otherHomeOf((call.request as { readonly options?: ReadOptions } | undefined)?.options);
+    const response = await this.#leader.forward(address, call, context);
+    noteForwarded(this.memory, context, call, response, home);
+    return response;
   }
 
   /** Runs `work` on a local state that meets the requirements, if its access rules allow the request. */
@@ -112,6 +128,8 @@ export class Reads {
         rightsIn,
         reveals: this.revealsOf(context),
         secretHistory: this.#secretHistory,
+        memory: this.memory,
+        context,
         marks: this.regions?.seen.of(context),
       });
       requireProof(context, this.#access.rules.version);

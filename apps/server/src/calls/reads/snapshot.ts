@@ -4,12 +4,14 @@ import { type StateProgress, readProgress, type ReadTables } from '@env-cli/keys
 import type { Mark } from '@env-cli/regions';
 
 import type { Member } from '../../member/member.ts';
+import type { CallContext } from '../admission/call-context.ts';
 import type { Reveals } from '../audit/reveals.ts';
 import { encodeReadToken } from '../cursors/read-token.ts';
 import type { TokenIssuer } from '../cursors/token-format.ts';
 import type { Header } from '../responses/response-header.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Secrets } from '../secrets/secrets.ts';
+import type { Reader, ReadMemory, ReadRequest } from './read-memory.ts';
 
 /** A consistent state, with the response header that belongs to it. */
 export class Snapshot {
@@ -24,6 +26,9 @@ export class Snapshot {
   readonly #member: Member;
   readonly #marks: readonly Mark[] | undefined;
   readonly #secretHistory: SecretHistory;
+  readonly #memory: ReadMemory;
+  readonly #context: CallContext;
+  #reader: Reader | null | undefined;
   #laterSecrets: LaterSecrets | undefined;
   #header: Header | undefined;
 
@@ -35,22 +40,37 @@ export class Snapshot {
       rightsIn,
       reveals,
       secretHistory,
+      memory,
+      context,
       marks,
     }: Pick<Snapshot, 'secrets' | 'reveals'> & {
       readonly rightsIn: (accessVersion: number) => CallerRights;
       readonly secretHistory: SecretHistory;
+      readonly memory: ReadMemory;
+      readonly context: CallContext;
       /** What the client has seen in other regions. */
       readonly marks?: readonly Mark[] | undefined;
     },
   ) {
     this.#member = member;
     this.#marks = marks;
+    this.#memory = memory;
+    this.#context = context;
     this.#secretHistory = secretHistory;
     this.secrets = secrets;
     this.reveals = reveals;
     this.tables = tables;
     this.progress = readProgress(tables);
     this.rights = rightsIn(this.progress.accessVersion);
+  }
+
+  /** Remembers that the caller gets an environment with its secrets. The revision is null if the environment does not exist. */
+  noteRead(namespace: string, name: string, revision: number | null, request: ReadRequest): void {
+    // The reads of a pipeline share this lookup.
+    const reader = (this.#reader ??= this.#memory.readerOf(this.#context));
+    // A wrong name takes no space, but an instance can learn of a deletion.
+    if (reader === null || (revision === null && !this.#memory.has(reader, namespace, name))) return;
+    this.#memory.note(reader, namespace, name, revision ?? this.progress.revision, request);
   }
 
   get laterSecrets(): LaterSecrets {

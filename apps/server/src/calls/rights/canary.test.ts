@@ -211,7 +211,7 @@ test.each([
   ['ed', 'payments/prod'],
   ['max', 'team/base'],
 ])('%s learns no content of the hidden dependents, sources and schemas of %s', async (caller, name) => {
-  const { write, preview, uses, explain, history } = Environments.method;
+  const { write, preview, uses, explain, history, instances } = Environments.method;
   for (const [operation, outcome] of [
     [setOperation(name, { KEY: '2' }), 'ok'],
     [setOperation(name, { KEY: '3' }), 'schema-violation'],
@@ -224,7 +224,7 @@ test.each([
     expect(await inspected(preview, { write: { operations } }, caller)).toBe(outcome);
     expect(await inspected(write, { operations }, caller)).toBe(outcome);
   }
-  for (const method of [uses, history]) expect(await inspected(method, { name }, caller)).toBe('ok');
+  for (const method of [uses, history, instances]) expect(await inspected(method, { name }, caller)).toBe('ok');
   for (const method of [Policies.method.list, Policies.method.check]) expect(await inspected(method, {}, caller)).toBe('ok');
   for (const variable of ['URL', 'TOKEN']) await inspected(explain, { name, variable }, caller);
   expect(await inspected(Policies.method.delete, { name: 'a' }, caller)).toBe('access-denied');

@@ -103,6 +103,7 @@ const environments = {
       options: 'harmless',
     },
   },
+  instances: { requires: ({ namespace, name }) => readsOne({ namespace, name }), fields: { ...named, options: 'harmless' } },
   history: { requires: readsOne, fields: { ...named, pageSize: 'harmless', pageToken: 'harmless', options: 'checked' } },
   diff: {
     requires: (request) => [

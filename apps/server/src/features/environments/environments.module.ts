@@ -46,7 +46,7 @@ import { WatchController } from './watch/watch.controller.ts';
     SessionsController,
     RoutesController,
   ],
-  exports: [CheckedPreviews],
+  exports: [CheckedPreviews, Dispatcher, SLOT_LOGS],
   providers: [
     CheckedPreviews,
     factory(SealingKeys, [MEMBER, KEYRING], (member, keyring) => new SealingKeys(member, keyring)),

@@ -26,6 +26,7 @@ import { decodePageToken, type PageScope, encodePageToken } from '../../calls/cu
 import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Omissions, PlacedReads } from '../../calls/reads/placed-reads.ts';
+import { wholeRead } from '../../calls/reads/read-memory.ts';
 import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural, pageSize } from '../../calls/requests/integers.ts';
@@ -93,11 +94,18 @@ export function respondToGet(
   if (request.variables.length > pickedVariablesMax)
     throw invalid('variables', `can contain at most ${pickedVariablesMax} names`);
   for (const [at, variable] of request.variables.entries()) variableName(variable, `variables[${at}]`);
-  const result = getEnvironment(snapshot.tables, { namespace: namespaceOf(request), name, revision: revisionOf(requirements) });
+  const namespace = namespaceOf(request);
+  const result = getEnvironment(snapshot.tables, { namespace, name, revision: revisionOf(requirements) });
   if (result.kind === 'refused') throw new Refused(result.refusal);
-  if (result.kind === 'absent') throw new Refused({ code: 'not-found', field: 'name', environment: name });
+  const isRemembered = requirements.view === 'full';
+  if (result.kind === 'absent') {
+    if (isRemembered && requirements.revision === 0) snapshot.noteRead(namespace, name, null, request);
+    throw new Refused({ code: 'not-found', field: 'name', environment: name });
+  }
+  const { modifyRevision } = result.environment;
   begin(snapshot, withHeader);
-  if (natural(request.unlessRevision, 'unless_revision') === result.environment.modifyRevision) {
+  if (natural(request.unlessRevision, 'unless_revision') === modifyRevision) {
+    if (isRemembered) snapshot.noteRead(namespace, name, modifyRevision, request);
     writer.bool(getField.notModified, true);
     return writer.take();
   }
@@ -111,6 +119,8 @@ export function respondToGet(
     variables: request.variables.length === 0 ? null : request.variables,
   });
   writer.end(start);
+  // A secret that cannot be shown has refused the read by now.
+  if (isRemembered) snapshot.noteRead(namespace, name, modifyRevision, request);
   return writer.take();
 }
 
@@ -150,9 +160,23 @@ export function respondToBatchGet(
     });
     if (!fits) break;
   }
+  if (requirements.view === 'full')
+    noteBatch(snapshot, namespaceOf(request), names, result.environments.slice(0, at), requirements);
   for (; at < names.length; at++) writer.string(batchField.remaining, names[at]!);
   if (regions?.isMixed(snapshot, { namespace: namespaceOf(request), names })) writer.bool(batchField.mixed, true);
   return writer.take();
+}
+
+function noteBatch(
+  snapshot: Snapshot,
+  namespace: string,
+  names: readonly string[],
+  sent: readonly ({ readonly modifyRevision: number } | null)[],
+  { revision }: ReadRequirements,
+): void {
+  for (const [at, environment] of sent.entries())
+    if (environment !== null || revision === 0)
+      snapshot.noteRead(namespace, names[at]!, environment?.modifyRevision ?? null, wholeRead);
 }
 
 export function requireBatchNames(names: readonly string[]): void {

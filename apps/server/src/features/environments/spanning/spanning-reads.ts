@@ -19,6 +19,7 @@ import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { decodePageToken, encodePageToken, type PageScope } from '../../../calls/cursors/page-token.ts';
 import { invalid, Refused } from '../../../calls/errors/refusal.ts';
 import { forwardedRead } from '../../../calls/leader-calls.ts';
+import { noteForwarded } from '../../../calls/reads/forwarded-reads.ts';
 import type { ReadRequirements } from '../../../calls/reads/read-requirements.ts';
 import { acceptsAnyCopy } from '../../../calls/reads/slot-holders.ts';
 import { issuerOf, type Snapshot } from '../../../calls/reads/snapshot.ts';
@@ -212,10 +213,9 @@ export class SpanningReads {
     });
     const details = { ...part, ids: group.slots.map(({ placement }) => placement.id) };
     const call = { ...forwardedRead(pathOf(method), method.input, { ...request, options }), details };
-    const response: ListResponse | BatchGetResponse = fromBinary(
-      method.output,
-      await callHolder(this.#parts, group, call, context),
-    );
+    const encoded = await callHolder(this.#parts, group, call, context);
+    noteForwarded(this.#parts.reads.memory, context, call, encoded, group.region.name);
+    const response: ListResponse | BatchGetResponse = fromBinary(method.output, encoded);
     this.#parts.regions.seen.note(context, { region: group.region.number, revision: Number(response.header?.revision ?? 0) });
     for (const environment of response.environments) environment.home = group.region.name;
     return response as MessageShape<Method['output']>;

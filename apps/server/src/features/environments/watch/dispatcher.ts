@@ -75,6 +75,10 @@ export class Dispatcher implements Feed {
     return this.#position;
   }
 
+  get watches(): Iterable<Watch> {
+    return this.#watches.keys();
+  }
+
   /** Number of watches of all clients. */
   get count(): number {
     let count = 0;

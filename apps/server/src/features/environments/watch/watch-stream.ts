@@ -4,6 +4,7 @@ import { type Status, type WatchRequest, WatchRequestSchema, type WatchStart } f
 import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { decodeResumeToken } from '../../../calls/cursors/resume-token.ts';
 import { invalid, Refused, refuseUnknownFields } from '../../../calls/errors/refusal.ts';
+import { callerOf } from '../../../calls/reads/read-memory.ts';
 import type { Reads } from '../../../calls/reads/reads.ts';
 import { issuerOf } from '../../../calls/reads/snapshot.ts';
 import { spanOffer } from '../../../calls/regions/placed-names.ts';
@@ -19,6 +20,7 @@ import { abortListenersOf } from './shared-signal.ts';
 import type { SlotLogs } from './spanning/slot-logs.ts';
 import { SpanningWatches } from './spanning/spanning-watches.ts';
 import { revisionBefore } from './start-revision.ts';
+import { subscriptionOf } from './subscriber.ts';
 import { WatchIds } from './watch-ids.ts';
 import { demandOfWatch } from './watch-rights.ts';
 import { WatchWriter } from './watch-writer.ts';
@@ -288,13 +290,14 @@ export class WatchStream {
       start.resumeToken === '' ? null : decodeResumeToken(issuerOf(member), start.resumeToken, 'start.resume_token');
     const after = resumed?.revision ?? (await revisionBefore(this.#services.reads, context, start));
     if (this.#closed) return;
+    const subscription = subscriptionOf(callerOf(context), scope, view, resumed !== null || start.startRevision > 0n);
     if (start.spanRegions === true) {
       if (regions === null) throw invalid('start.span_regions', 'needs a region of a federation');
       const copies = new WatchedCopies(regions.known, scope, { reach: 'spans', slotsIn: null });
       const from = resumed ?? (start.startRevision === 0n ? null : { revision: after, slots: new Map() });
       return this.#spanning!.start(
         watchId,
-        { start, scope, view, hides: (change) => copies.hides(change) },
+        { start, scope, view, subscription, hides: (change) => copies.hides(change) },
         context.identity,
         from,
       );
@@ -314,6 +317,7 @@ export class WatchStream {
       // No rule can change between this line and the next one, which adds the watch to the dispatcher.
       rights: this.#services.access.rightsOf(context.identity),
       after,
+      subscription,
       reveals: this.#services.reads.revealsOf(this.#caller),
       copies: regions && new WatchedCopies(regions.known, scope, { reach: 'local', slotsIn }),
       backlog: this.#backlog,

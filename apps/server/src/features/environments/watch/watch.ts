@@ -8,6 +8,7 @@ import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
 import type { Backlog } from './backlog.ts';
 import { relationOf, type WatchScope } from './scope.ts';
 import type { EncodedChange, SharedChange } from './shared-change.ts';
+import type { Subscriber, WatchProgress } from './subscriber.ts';
 import { WatchIds } from './watch-ids.ts';
 import { WatchRights } from './watch-rights.ts';
 import type { WatchedCopies } from './watched-copies.ts';
@@ -44,7 +45,7 @@ export interface Feed {
  *
  * Equal watches of a stream are merged into one, so that the work for a change does not depend on their number.
  */
-export class Watch {
+export class Watch implements Subscriber {
   readonly ids: WatchIds;
   readonly scope: WatchScope;
   readonly view: ValueView;
@@ -53,6 +54,8 @@ export class Watch {
   readonly refusalOfProof: () => Refused | null;
   /** Equal for watches that show the same changes, in the same way and to the same caller. */
   readonly key: string;
+  readonly subscription: Subscriber['subscription'];
+  readonly #after: number;
   /** What the caller can see. */
   readonly #rights: WatchRights;
   readonly #reveals: Reveals;
@@ -80,6 +83,7 @@ export class Watch {
     readonly refusalOfProof: () => Refused | null;
     readonly rights: CallerRights;
     readonly after: number;
+    readonly subscription?: Subscriber['subscription'];
     readonly reveals: Reveals;
     /** Only in a region. */
     readonly copies?: WatchedCopies | null;
@@ -87,7 +91,15 @@ export class Watch {
     readonly onReady: (watch: Watch) => void;
   }) {
     this.ids = new WatchIds(options.id);
-    this.key = JSON.stringify([options.identity, options.scope, options.view, options.copies?.canSpan]);
+    this.key = JSON.stringify([
+      options.identity,
+      options.scope,
+      options.view,
+      options.copies?.canSpan,
+      options.subscription?.kind,
+    ]);
+    this.subscription = options.subscription ?? null;
+    this.#after = options.after;
     this.scope = options.scope;
     this.view = options.view;
     this.identity = options.identity;
@@ -122,6 +134,10 @@ export class Watch {
   /** Whether the watch must read the change log before it can send anything. */
   get needsRead(): boolean {
     return this.#state === 'late' && !this.hasPending;
+  }
+
+  progressIn(name: string): WatchProgress | null {
+    return this.#rights.viewOf(name) === null ? null : { after: this.#after, sent: this.sent, home: '' };
   }
 
   /** Takes over the ids of a watch with the same key. Returns false if the two watches will not send the same changes. */

@@ -17,6 +17,7 @@ import { type ValueView, viewOf } from '../../../../calls/responses/environment-
 import { callHolder, requestedSlots, type SpanningParts, strongRead } from '../../spanning/slot-calls.ts';
 import { scopeOf, type WatchScope } from '../scope.ts';
 import { demandOfWatch } from '../watch-rights.ts';
+import type { Subscriber } from '../subscriber.ts';
 import { selectionOfScope } from '../watched-copies.ts';
 import { LogTails } from './log-tails.ts';
 import {
@@ -35,12 +36,15 @@ export interface Watched {
   readonly scope: WatchScope;
   readonly view: ValueView;
   readonly hides: (change: ChangeReader) => boolean;
+  readonly subscription: Subscriber['subscription'];
 }
 
 /** Reads the changes of slots in this region or in another one, and serves such reads. Both regions check the rights. */
 export class SlotLogs {
   readonly parts: SpanningParts;
   readonly tails: LogTails;
+  /** The running watches of this member that span regions. */
+  readonly watches = new Set<Subscriber>();
   readonly #secretHistory = new SecretHistory();
 
   constructor(parts: SpanningParts, region: MemberRegion) {

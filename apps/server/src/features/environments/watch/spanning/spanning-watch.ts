@@ -9,6 +9,7 @@ import {
   type Mark,
   type Placed,
   placedAround,
+  placedAt,
   placedById,
   regionNumbered,
 } from '@env-cli/regions';
@@ -20,6 +21,8 @@ import { homeOf, requireRejoined } from '../../../../calls/regions/placed-names.
 import type { Encoded } from '../../../../calls/requests/service-definition.ts';
 import type { AccessControl } from '../../../../calls/rights/access-control.ts';
 import { holderUnreached } from '../../spanning/slot-calls.ts';
+import type { WatchScope } from '../scope.ts';
+import type { Subscriber, WatchProgress } from '../subscriber.ts';
 import { refusalOfScope, spannedSlots } from '../watched-copies.ts';
 import { keyOfName, keyOfSegment, type LogTail, restId } from './log-tails.ts';
 import { positionLost, type SlotChanges, type SlotQuery } from './slot-changes.ts';
@@ -55,12 +58,15 @@ interface Source {
  * A watch over several regions. Each slot has a position in the log of a region that holds it. A slot changes its log only after its
  * last change there was queued, so the changes of an environment stay in order.
  */
-export class SpanningWatch {
+export class SpanningWatch implements Subscriber {
   readonly #host: SpanningHost;
   readonly #watched: Watched;
   readonly #identity: Identity;
   readonly #positions = new Map<number, Mark>();
   readonly #sources = new Map<string, Source>();
+  #startPositions: ReadonlyMap<number, Mark> = new Map();
+  /** The positions before each message that the client has not read, oldest first. */
+  readonly #unread = new Set<ReadonlyMap<number, Mark>>();
   #state: 'starting' | 'running' | 'ended' = 'starting';
   #checkedVersion = 0;
   /** The key in the tails that covers the scope. Null if only the ids of its slots do. */
@@ -79,6 +85,26 @@ export class SpanningWatch {
       revision: this.#positions.get(restId)!.revision,
       slots: new Map([...this.#positions].filter(([id]) => id !== restId)),
     };
+  }
+
+  get scope(): WatchScope {
+    return this.#watched.scope;
+  }
+
+  get subscription(): Subscriber['subscription'] {
+    return this.#watched.subscription;
+  }
+
+  progressIn(name: string): WatchProgress | null {
+    const { namespace } = this.scope;
+    if (!this.#host.access.rightsOf(this.#identity).allows('reveal', { namespace, name })) return null;
+    const placed = placedAt(this.#federation, namespace, name)?.placement.id ?? restId;
+    const id = this.#positions.has(placed) ? placed : restId;
+    const [positions = this.#positions] = this.#unread;
+    const { region, revision } = positions.get(id)!;
+    const start = this.#startPositions.get(id);
+    const home = region === this.#federation.number ? '' : regionNumbered(this.#federation, region)?.name;
+    return { after: start?.region === region ? start.revision : 0, sent: home === undefined ? 0 : revision, home: home ?? '' };
   }
 
   /** Asks each region for its position. Without `from`, the watch begins with the next change. */
@@ -119,11 +145,14 @@ export class SpanningWatch {
 
   run(): void {
     this.#state = 'running';
+    this.#startPositions = new Map(this.#positions);
+    this.#host.logs.watches.add(this);
     this.#advanceAll();
   }
 
   stop(): void {
     this.#state = 'ended';
+    this.#host.logs.watches.delete(this);
     for (const { leave } of this.#sources.values()) leave();
     this.#sources.clear();
   }
@@ -226,12 +255,16 @@ export class SpanningWatch {
     const source = this.#sourceOf(ids[0]!, region);
     if (rules.rightsHash !== (source.rules ?? rules).rightsHash) throw new Refused({ code: 'rights-changed' });
     source.rules = rules;
+    const before = changes.length > 0 ? new Map(this.#positions) : null;
     for (const [at, id] of ids.entries()) {
       this.#positions.set(id, positions[at]!);
       source.ids.delete(id);
       this.#sourceOf(id, positions[at]!.region).ids.add(id);
     }
-    if (changes.length > 0) await send(changes);
+    if (before === null) return skip;
+    this.#unread.add(before);
+    await send(changes);
+    this.#unread.delete(before);
     return skip;
   }
 
