@@ -10,6 +10,7 @@ import { measureCurves } from './curve.ts';
 import { curveChart } from './curve-chart.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
+import { measureInstances } from './instances.ts';
 import { measureLinks } from './links.ts';
 import { machine } from './machine.ts';
 import { measureManyWatches } from './many-watches.ts';
@@ -127,6 +128,7 @@ if (options.help) {
     else if (options.http) printLine(await measureHttp(data));
     else if (options.sdks) printLine(await measureSdks(data));
     else if (options.links) printLine(await measureLinks(data));
+    else if (options.instances) printLine(await measureInstances(data));
     else if (options.deliveries) await measureDeliveries(data, options.against, printLine);
     else if (options.watches) printLine(await measureManyWatches(data, options));
     else if (options.console) printLine(await measureConsole(data));

@@ -32,6 +32,8 @@ export interface BenchOptions {
   readonly sdks: boolean;
   /** Measure inheritance instead of comparing with etcd. */
   readonly links: boolean;
+  /** Measure instances instead of comparing with etcd. */
+  readonly instances: boolean;
   /** Measure deliveries of mirrors instead of comparing with etcd. */
   readonly deliveries: boolean;
   /** Measure 100,000 watches (C2) instead of comparing with etcd. */
@@ -75,6 +77,7 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --http         measure the processor time of the HTTP API, and gRPC reads under its largest load instead (two minutes)
   --sdks         measure the time from a write or a killed member until the callback in Python and Go instead (one minute)
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
+  --instances    measure the cost of remembered reads, and a list of 20,000 instances instead (one minute)
   --deliveries   measure M2 instead: the processor time of a delivery, and 10,000 deliveries to a slow target (two minutes)
   --watches      measure C2 instead: 100,000 watches on 1,000 connections in the production configuration (90 s; --seconds applies)
   --heap 512     with --watches: limit the heaps of the members to this number of MiB
@@ -112,6 +115,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       http: { type: 'boolean', default: false },
       sdks: { type: 'boolean', default: false },
       links: { type: 'boolean', default: false },
+      instances: { type: 'boolean', default: false },
       deliveries: { type: 'boolean', default: false },
       watches: { type: 'boolean', default: false },
       heap: { type: 'string' },
@@ -156,6 +160,7 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     http: values.http,
     sdks: values.sdks,
     links: values.links,
+    instances: values.instances,
     deliveries: values.deliveries,
     watches: values.watches,
     heapMib: values.heap === undefined ? null : within('--heap', Number(values.heap), 65_536),

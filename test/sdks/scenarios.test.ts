@@ -63,6 +63,16 @@ const scenarios: Readonly<Record<string, (scene: Scene, tokenId: string) => Prom
     await scene.changes({ level: '1', changed: ['EMPTY'] });
   },
 
+  'a program is a subscribed instance, and a write can wait for it': async (scene) => {
+    const { environments, instances } = cluster.admin;
+    const isSubscribed = async () => (await instances.list(scene.name)).instances.some(({ subscribed }) => subscribed);
+    await scene.follow();
+    await eventually('a long poll has started', isSubscribed);
+    expect((await environments.set(scene.name, { LEVEL: '1' }, { awaitSent: {} })).sent).toMatchObject({ count: 1, behind: [] });
+    await scene.changes({ level: '1' });
+    expect((await instances.list(scene.name)).instances).toMatchObject([{ principal: `service:default/${scene.name}` }]);
+  },
+
   'a revoked grant stops the updates until it is given again': async (scene) => {
     await scene.follow();
     await cluster.allow(scene.name, false);

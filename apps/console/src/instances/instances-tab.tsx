@@ -9,7 +9,7 @@ import { read } from '../api/read.ts';
 import { commandOf, namespace } from '../base/place.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Age, Light } from '../controls/labels.tsx';
-import { Table } from '../controls/page.tsx';
+import { Section, Table } from '../controls/page.tsx';
 import { Callout, Empty, Loaded } from '../controls/states.tsx';
 
 const rowsMax = 200;
@@ -29,7 +29,7 @@ export function InstancesTab({ name }: { readonly name: string }): ReactNode {
         const causes = isEventual ? [...incomplete, 'a newer revision can exist'] : incomplete;
         const where = region === '' ? '' : ` in the region ${region}`;
         return (
-          <>
+          <Section title="Who has the newest revision">
             {causes.length > 0 && <Callout tone="warn">The list is incomplete: {causes.join('; ')}.</Callout>}
             {instances.length === 0 ? (
               <Empty
@@ -69,7 +69,7 @@ export function InstancesTab({ name }: { readonly name: string }): ReactNode {
               </>
             )}
             <small>Masked reads, disconnected programs and programs behind an agent or a mirror are not listed.</small>
-          </>
+          </Section>
         );
       }}
     </Loaded>
