@@ -163,6 +163,27 @@ describe.each(pairs)('$title', ({ build, released }) => {
       }
     });
 
+  if (released === 'clients')
+    test('no read of the past gives the SDK or the command line a redacted value, and a late watch gets COMPACTED', async () => {
+      const { environments } = client;
+      const { revision } = await environments.create('leak', { variables: { KEY: { value: 'leaked', secret: true } } });
+      await environments.set('leak', { KEY: 'fresh' });
+      expect((await run(['redact', 'leak', 'KEY', '--yes'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } })).exitCode).toBe(0);
+      const past = { view: 'full', revision } as const;
+      for (const read of [
+        () => environments.get('leak', past),
+        () => environments.batchGet(['leak'], past),
+        () => all(environments.list({ ...past, prefix: 'leak' })),
+        () => all(environments.watch({ name: 'leak', view: 'full', startRevision: revision })),
+        () => environments.write({ operations: [{ kind: 'restore', environment: 'leak', revision }] }),
+      ])
+        await expect(read()).rejects.toMatchObject({ reason: 'COMPACTED' });
+      const shown = [await all(environments.history('leak', { view: 'full' })), await environments.diff('leak', past)];
+      expect(JSON.stringify(shown)).toMatch(/^(?!.*leaked).*fresh/);
+      expect(await output('history', 'leak', '--reveal', '-o', 'json')).toMatch(/^(?![^]*leaked)[^]*fresh/);
+      expect(await cli('export', 'leak', '--at-revision', String(revision))).toEqual({ code: 1, stdout: '' });
+    });
+
   test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {
     const target = { provider: 'file', directory: join(folder, 'mirrored'), format: 'dotenv' } as const;
     await client.mirrors.create({ name: 'files', target, prefix: 'mirrored/' });

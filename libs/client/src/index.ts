@@ -67,6 +67,7 @@ export type {
 } from './environments/environment-calls.ts';
 export { type GenerateOptions, generateSecret } from './environments/generated-secret.ts';
 export type { Dependents, EnvironmentLinks, LinkGrant, Template } from './environments/environment-links.ts';
+export type { RedactAnswer, RedactOptions } from './environments/redaction.ts';
 export type { Use, UsesOptions, UsesPage } from './environments/uses.ts';
 export type { Instance, Instances, InstancesAnswer } from './instances/instances.ts';
 export type { InstanceBehind, Sent } from './instances/sent-wait.ts';

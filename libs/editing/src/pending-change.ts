@@ -13,6 +13,8 @@ export interface SeenVariable {
   /** `secret` is the own mark of the template. The variable is also secret if one of its parts is. */
   readonly template?: { readonly text?: string | undefined; readonly secret: boolean } | undefined;
   readonly expireTime?: { readonly seconds: bigint } | undefined;
+  /** Only in an earlier revision. */
+  readonly redacted?: boolean;
 }
 
 export interface SeenEnvironment {

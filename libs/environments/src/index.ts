@@ -139,3 +139,5 @@ export {
 export { inputsOfRequestRow } from './change-requests/stored-inputs.ts';
 export { dueReverts, revertsIn } from './temporary/revert-rows.ts';
 export { protectedAmong } from './protections/protected-writes.ts';
+export { partsWithOrigins, RedactedValues, type RedactionOf, refusalOfRedacted } from './redactions/redacted-values.ts';
+export type { Redaction } from './redactions/redaction.ts';

@@ -15,6 +15,7 @@ import type { ReadTables, Tables } from './tables.ts';
  * - `membership`: Raft's configuration, encoded by the caller
  * - `limits`, `integrity`, `keyring`, `master-key`: encoded by the caller; `master-key` from level 3 on
  * - `regions`, `feeds`: the federation, encoded by the caller; from level 4 on, and missing without one
+ * - `redactions`: encoded by the caller; from level 5 on, and missing until the first one
  *
  * `meta` has no additive hash. Instead, the hash chain includes the values in it that change with each entry (index, term,
  * revision, floor, both clocks, the size, the hash of `changes`), and each of the other rows whenever it is written.
@@ -32,6 +33,7 @@ export const metaKeys = {
   masterKey: encodeUtf8('master-key'),
   regions: encodeUtf8('regions'),
   feeds: encodeUtf8('feeds'),
+  redactions: encodeUtf8('redactions'),
 } as const;
 
 /** Identifies a cluster, and the commands that it supports. */

@@ -346,8 +346,22 @@ export const clusterReasons = {
   COMPACTED: {
     code: 'OUT_OF_RANGE',
     remedy: 'never',
-    meaning: 'The revision was removed by compaction. The metadata contains the oldest revision that can be read.',
+    meaning:
+      'The revision was removed by compaction, or has a redacted value. The metadata contains the oldest revision that can be read.',
     next: 'Start at the oldest readable revision, or read the newest state.',
+  },
+  NOTHING_TO_REDACT: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'The history has no earlier value that this environment has defined for the variable.',
+    next: 'Check the names, and replace the present value first.',
+  },
+  REDACTION_BLOCKED: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning:
+      'An earlier value would stay readable or return: in a dependent, a conflict, a delayed copy or a shared placement, or after a temporary value.',
+    next: 'Remove the obstacle that the metadata names.',
   },
   REVISION_IN_FUTURE: {
     code: 'OUT_OF_RANGE',

@@ -23,6 +23,7 @@ export function formatValue(
   charactersMax = valueCharactersMax,
 ): string {
   const { value, valueBytes } = variable;
+  if (variable.redacted === true) return style.dim('(redacted)');
   if (value === null) return style.dim(isLengthConcealed(variable) ? '(secret)' : `(secret, ${formatCount(valueBytes, 'byte')})`);
   const line = oneLine(value);
   if (width(line) <= charactersMax) return line;

@@ -20,6 +20,7 @@ const tones: Readonly<Partial<Record<UseState, Tone>>> = {
   [UseState.PENDING]: 'accent',
   [UseState.FROZEN]: 'bad',
   [UseState.COPY]: 'warn',
+  [UseState.CONTAINS]: 'warn',
 };
 
 interface Source {
@@ -34,7 +35,11 @@ export function Uses({ name, home, variable, copies = false }: Source & { readon
   const query = usePages(
     ['links', 'uses', name, variable, copies],
     (pageToken) =>
-      read((options, call) => api.environments.uses({ namespace, name, variable, copies, pageToken, options }, call), home),
+      read(
+        (options, call) =>
+          api.environments.uses({ namespace, name, variable, copies, contained: copies, pageToken, options }, call),
+        home,
+      ),
     // The search for copies scans the namespace, so it does not poll.
     { ...(!copies && { pollMs }), isEmpty: ({ uses }) => uses.length === 0 },
   );

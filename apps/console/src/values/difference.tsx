@@ -18,6 +18,7 @@ export const ShowsSecrets = createContext(false);
 
 export function MaskedValue({ variable }: { readonly variable: SeenVariable | undefined }): ReactNode {
   if (variable === undefined) return <span className="muted">not set</span>;
+  if (variable.redacted === true) return <Tag>redacted</Tag>;
   const isMasked = variable.secret && (variable.value === undefined || !use(ShowsSecrets));
   if (variable.template !== undefined) {
     const {

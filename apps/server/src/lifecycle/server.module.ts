@@ -10,6 +10,7 @@ import { InstancesModule } from '../features/instances/instances.module.ts';
 import { LinksModule } from '../features/links/links.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
 import { PoliciesModule } from '../features/policies/policies.module.ts';
+import { RedactionsModule } from '../features/redactions/redactions.module.ts';
 import { RegionAdminModule } from '../features/regions/region-admin.module.ts';
 import { RegionsModule } from '../features/regions/regions.module.ts';
 import { GrpcModule } from '../transport/grpc/grpc.module.ts';
@@ -28,6 +29,7 @@ import { GrpcModule } from '../transport/grpc/grpc.module.ts';
     InstancesModule,
     PoliciesModule,
     ChangeRequestsModule,
+    RedactionsModule,
     MirrorsModule,
     ClusterModule,
     AccessModule,

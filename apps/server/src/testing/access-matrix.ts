@@ -10,6 +10,7 @@ import {
   Mirrors,
   Policies,
   Protections,
+  Redactions,
   Regions,
   Routes,
   Sessions,
@@ -108,6 +109,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['', Protections.method.put, ({ namespace }) => ({ namespace, protections: [{ scope: 'vault', selfApproval: true }] })],
   ['', Protections.method.delete, ({ namespace }) => ({ namespace, scopes: ['vault'] })],
   ['', Protections.method.list, ({ namespace }) => ({ namespace })],
+  ['', Redactions.method.redact, ({ namespace, name }) => ({ namespace, name, variable: 'MISSING' })],
   ['set', ChangeRequests.method.submit, (place) => ({ write: write(set)(place) })],
   ['', ChangeRequests.method.list, ({ namespace, name }) => ({ namespace, scope: name })],
   ...(['show', 'approve', 'close'] as const).map(

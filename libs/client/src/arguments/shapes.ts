@@ -103,6 +103,7 @@ const variableShape: Shape = {
     'origin?': 'string',
     'template?': templateShape,
     'expireTime?': 'date',
+    'redacted?': { values: [true] },
   },
 };
 const environmentLinksShape: Shape = {
@@ -742,6 +743,9 @@ const createOptionsShape: Shape = {
   },
 };
 const sealingKeyOptionsShape: Shape = { properties: { 'first?': 'boolean', 'timeoutMs?': 'limit', 'signal?': 'signal' } };
+const redactOptionsShape: Shape = {
+  properties: { 'dryRun?': 'boolean', 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal' },
+};
 const watchRequestShape: Shape = {
   properties: {
     'name?': 'string',
@@ -802,6 +806,7 @@ const usesOptionsShape: Shape = {
   properties: {
     'variable?': 'string',
     'copies?': 'boolean',
+    'contained?': 'boolean',
     'pageSize?': 'count',
     'consistency?': consistencyShape,
     'token?': 'string',
@@ -1321,6 +1326,7 @@ export const methodSignatures = {
         'options?': callOptionsShape,
       },
     },
+    redact: { rejects: true, parameters: { name: 'string', variable: 'string', 'options?': redactOptionsShape } },
     watch: { rejects: false, parameters: { 'request?': watchRequestShape } },
   },
   Identities: {

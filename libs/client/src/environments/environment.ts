@@ -47,6 +47,8 @@ export interface Variable {
   readonly template?: Template;
   /** When the value expires. Reads still return it afterwards. */
   readonly expireTime?: Date;
+  /** Present if an administrator has hidden this earlier value. It then has no value, length or hash in any view. */
+  readonly redacted?: true;
 }
 
 /** A named set of variables. */
@@ -68,7 +70,7 @@ export interface Environment {
 }
 
 export function variableOf(variable: WireVariable): Variable {
-  const { origin, template, expireTime } = variable;
+  const { origin, template, expireTime, redacted } = variable;
   const plain = {
     name: variable.name,
     value: variable.value ?? null,
@@ -79,12 +81,13 @@ export function variableOf(variable: WireVariable): Variable {
     comment: variable.comment,
     modifyRevision: numberOf(variable.modifyRevision),
   };
-  if ((origin ?? template ?? expireTime) === undefined) return plain;
+  if ((origin ?? template ?? expireTime) === undefined && !redacted) return plain;
   return {
     ...plain,
     ...(origin !== undefined && { origin }),
     ...(template && { template: { text: template.text ?? null, secret: template.secret, sources: template.sources } }),
     ...(expireTime && { expireTime: timestampDate(expireTime) }),
+    ...(redacted && { redacted }),
   };
 }
 

@@ -42,6 +42,7 @@ import { environmentOf, type Environment } from './environment.ts';
 import type { Condition, Operation, Updates } from './operation.ts';
 import { type CompareSecretsAnswer, type SealingKeyOptions, type SecretCandidates, secretComparisonOf } from './sealing.ts';
 import type { Writes } from './writes.ts';
+import { redact, type RedactAnswer, type RedactOptions } from './redaction.ts';
 
 /** Maximum number of names in a `BatchGetRequest`. */
 const batchNamesMax = 1000;
@@ -316,6 +317,14 @@ export class Environments {
       began: null,
     });
     return { header: headerOf(response.header), results: response.results.map(secretComparisonOf) };
+  }
+
+  /**
+   * Hides the earlier values of a variable for ever, also in dependents. Needs the right `administer` and feature level 5. Rejects with
+   * NOTHING_TO_REDACT or REDACTION_BLOCKED.
+   */
+  async redact(name: string, variable: string, options: RedactOptions = {}): Promise<RedactAnswer> {
+    return await redact(this.#calls, name, variable, options);
   }
 
   /** Watches the changes of one environment, of a prefix or of a selector. See {@link Watch}. */

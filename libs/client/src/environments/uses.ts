@@ -14,8 +14,11 @@ export interface Use {
   readonly environment: string;
   /** Its variables that contain a selected one. Empty if the caller cannot read the environment. */
   readonly variables: readonly string[];
-  /** `pending`: not resolved since the last change. `frozen`: cannot be resolved. `copy`: an equal secret without a link. */
-  readonly state: 'source' | 'current' | 'pending' | 'frozen' | 'copy';
+  /**
+   * `pending`: not resolved since the last change. `frozen`: cannot be resolved. `copy`: an equal secret without a link. `contains`: an own
+   * value with the value inside.
+   */
+  readonly state: 'source' | 'current' | 'pending' | 'frozen' | 'copy' | 'contains';
   /** `delivered`: the target has the present content of the environment. */
   readonly mirrors: readonly { readonly mirror: string; readonly delivered: boolean }[];
 }
@@ -25,6 +28,8 @@ export interface UsesOptions extends NewestReadOptions {
   readonly variable?: string;
   /** Also finds equal secrets without a link. Needs `variable` and the right `reveal`. */
   readonly copies?: boolean;
+  /** With `copies`: also finds the value inside of longer and of plain values. Members before 0.5.0 reject with UNKNOWN_FIELD. */
+  readonly contained?: boolean;
   /** At most 1,000. Defaults to 100. */
   readonly pageSize?: number;
 }
@@ -42,6 +47,7 @@ const states: Readonly<Record<number, Use['state']>> = {
   [UseState.CURRENT]: 'current',
   [UseState.FROZEN]: 'frozen',
   [UseState.COPY]: 'copy',
+  [UseState.CONTAINS]: 'contains',
 };
 
 export const resolvedWaitMsDefault = 60_000;
@@ -55,9 +61,9 @@ export function usesPages(
   options: UsesOptions,
   bounds?: Bounds,
 ): (pageToken: string) => Promise<UsesPage> {
-  const { variable = '', copies = false, pageSize = 0 } = options;
+  const { variable = '', copies = false, contained = false, pageSize = 0 } = options;
   return calls.pages(options, async (pageToken, read) => {
-    const selection = { namespace: calls.namespace(options), name, variable, copies };
+    const selection = { namespace: calls.namespace(options), name, variable, copies, contained };
     const request = create(UsesRequestSchema, { ...selection, pageSize, pageToken, options: wireReadOptions(read.options) });
     const how = { repeatable: 'repeatable', began: read.began } as const;
     const response = await calls.unary(Service.method.uses, request, bounds ?? calls.bounds(options), how);

@@ -51,6 +51,7 @@ export const isCausedByCalls = {
   'hold-level': true,
   'change-access': true,
   'anchor-audit': false,
+  redact: true,
   'record-token-uses': false,
   'set-limits': true,
   'set-quota': true,

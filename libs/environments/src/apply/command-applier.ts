@@ -17,6 +17,7 @@ import { MirrorCommands } from '../mirrors/mirror-commands.ts';
 import { refusalOfQuota } from '../limits/state-quota.ts';
 import { storedResultOf, replayOf } from '../results/result-codec.ts';
 import type { Refusal } from '../results/command-refusal.ts';
+import { redact } from '../redactions/redaction.ts';
 import { reseal } from '../secrets/reseal.ts';
 import type { CommandResult } from '../results/command-result.ts';
 import { SessionCommands } from '../sessions/session-commands.ts';
@@ -189,6 +190,8 @@ export class CommandApplier {
       case 'replace-member':
       case 'remove-member':
         return this.#memberCommands.apply(body);
+      case 'redact':
+        return redact(this.#transaction, command.namespace, body);
       case 'anchor-audit':
         return anchorAudit(this.#transaction, body);
       case 'change-access':

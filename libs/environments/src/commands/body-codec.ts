@@ -79,6 +79,7 @@ export const bodyKinds = [
   'close-request',
   'run-request',
   'revert',
+  'redact',
 ] as const satisfies CommandBody['kind'][];
 
 /** Length of a SHA-256 hash. */
@@ -102,6 +103,9 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       return;
     case 'revert':
       writeChecks(writer.text(body.environment), body.checks);
+      return;
+    case 'redact':
+      writer.text(body.environment).text(body.variable).varint(body.revision);
       return;
     case 'resolve':
       writeChecks(writer.text(body.list).text(body.after), body.checks);
@@ -273,6 +277,8 @@ export function readBody(reader: ByteReader): CommandBody {
       return readRequestBody(reader, kind);
     case 'revert':
       return { kind, environment: reader.text(), checks: readChecks(reader) };
+    case 'redact':
+      return { kind, environment: reader.text(), variable: reader.text(), revision: reader.varint() as Revision };
     case 'resolve':
       return { kind, list: reader.text(), after: reader.text(), checks: readChecks(reader) };
     case 'set-policy':

@@ -135,6 +135,15 @@ export interface RevertBody {
   readonly checks: readonly ValueCheck[];
 }
 
+/** Hides the earlier values of a variable. Feature level 5. */
+export interface RedactBody {
+  readonly kind: 'redact';
+  readonly environment: string;
+  readonly variable: string;
+  /** The revision at which the proposer has found no earlier value in use. */
+  readonly revision: Revision;
+}
+
 /** Result of one delivery to the target of a mirror. Apply ignores it if `term` is not the term of its log entry. */
 export interface DeliveryReport {
   /** The id of the mirror (`MirrorRow.id`). */
@@ -259,6 +268,7 @@ export type CommandBody =
   | SetProtectionsBody
   | RequestBody
   | RevertBody
+  | RedactBody
   | ResealBody
   | RegionBody
   /** A scan of all environments found no secret under a data key older than `id`. */

@@ -19,7 +19,16 @@ const kindsOfLevel = {
   2: ['replace-member', 'hold-level'],
   3: ['extend-keyring', 'change-access', 'hold-master-key', 'anchor-audit', 'record-token-uses'],
   4: ['change-regions', 'take-changes', 'dismiss-conflicts', 'merge-shared', 'resolve', 'set-policy', 'take-policies'],
-  5: ['change-custody', 'set-protections', 'submit-request', 'approve-request', 'close-request', 'run-request', 'revert'],
+  5: [
+    'change-custody',
+    'set-protections',
+    'submit-request',
+    'approve-request',
+    'close-request',
+    'run-request',
+    'revert',
+    'redact',
+  ],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(

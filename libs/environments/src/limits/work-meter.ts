@@ -23,6 +23,7 @@ const kindsOfWholeEntries: ReadonlySet<Command['body']['kind']> = new Set([
   'close-request',
   'run-request',
   'revert',
+  'redact',
 ]);
 
 /** Rows for reading the scopes of all policies. */

@@ -27,6 +27,8 @@ export interface DiffOptions {
   readonly sameSecret?: ((left: VariableCursor, right: VariableCursor) => boolean) | undefined;
   /** Whether `sameSecret` also compares these two plain variables. */
   readonly countsAsSecret?: (left: VariableCursor, right: VariableCursor) => boolean;
+  /** Whether two variables count as different without a comparison. */
+  readonly areIncomparable?: (left: VariableCursor, right: VariableCursor) => boolean;
 }
 
 /** Compares two environments. */
@@ -49,7 +51,7 @@ export function diff(
 export function differences(
   left: EnvironmentReader | null,
   right: EnvironmentReader | null,
-  { sameValue, sameSecret, countsAsSecret }: DiffOptions,
+  { sameValue, sameSecret, countsAsSecret, areIncomparable }: DiffOptions,
 ): VariableChange[] {
   const found: VariableChange[] = [];
   const from = left?.variables();
@@ -63,6 +65,7 @@ export function differences(
     const isSame =
       onLeft &&
       onRight &&
+      areIncomparable?.(from!, to!) !== true &&
       (sameSecret !== undefined && (from!.secret || to!.secret || countsAsSecret?.(from!, to!) === true)
         ? sameSecret(from!, to!)
         : isSameContent(from!, to!, sameValue));

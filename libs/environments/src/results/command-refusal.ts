@@ -62,6 +62,8 @@ export type Refusal =
   /** A variable whose value the write keeps has changed since the proposer read it. */
   | { readonly code: 'kept-value-changed'; readonly environment: string; readonly variable: string }
   | { readonly code: 'compacted'; readonly asked: Revision; readonly oldest: Revision }
+  /** The state contains a redacted value. `oldest` is the revision of the redaction. */
+  | { readonly code: 'redacted'; readonly environment: string; readonly variable: string; readonly oldest: Revision }
   | { readonly code: 'future-revision'; readonly asked: Revision; readonly newest: Revision }
   /** The session was never opened, was closed, has expired, or belongs to another principal. The command was not executed. */
   | { readonly code: 'session-unknown' }

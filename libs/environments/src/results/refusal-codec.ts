@@ -72,6 +72,7 @@ const fieldsByCode = {
   'request-closed': { number: 'integer', state: 'text' },
   'request-outdated': { number: 'integer', obstacle: 'text', environment: 'text', variable: 'text' },
   'not-approver': { number: 'integer', isAuthor: 'flag', isProtected: 'flag' },
+  redacted: { environment: 'text', variable: 'text', oldest: 'integer' },
 } as const satisfies { readonly [Code in RefusalCode]: FieldsOf<Code> };
 
 /** All codes of refusals, in the order of their numbers. */

@@ -17,6 +17,7 @@ import {
 import { equalBytes } from '@env-cli/support';
 
 import { isMarkedFrozen } from '../links/link-properties.ts';
+import { RedactedValues } from '../redactions/redacted-values.ts';
 import { followsGap } from './history-gaps.ts';
 
 /** Whether a plain variable of an earlier revision, its origin or one of its parts became a secret afterwards. */
@@ -116,11 +117,17 @@ export class LaterSecrets {
   readonly #floor: Revision;
   readonly #present = new Map<string, Present | null>();
   readonly #budget = { changes: searchedChangesMax };
+  #redacted: RedactedValues | undefined;
 
   constructor(tables: ReadTables, history: SecretHistory) {
     this.#tables = tables;
     this.#history = history;
     this.#floor = readProgress(tables).floor;
+  }
+
+  /** The values that no caller gets. */
+  get redacted(): RedactedValues {
+    return (this.#redacted ??= new RedactedValues(this.#tables));
   }
 
   /** For the variables of an environment at a revision that is not compacted. */

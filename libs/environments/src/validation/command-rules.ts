@@ -91,6 +91,11 @@ function refusalOfBody(body: CommandBody, bytes: number, limits: Limits): Refusa
         'environment',
         validateEnvironmentName(body.environment, limits) ?? aboveLinkLimit('valueChecksMax', body.checks.length),
       );
+    case 'redact':
+      return (
+        at('name', validateEnvironmentName(body.environment, limits)) ??
+        at('variable', validateVariableName(body.variable, limits))
+      );
     case 'resolve':
       return (
         at('list', body.list.length <= listBytesMax ? null : violation(`must have at most ${listBytesMax} bytes`)) ??

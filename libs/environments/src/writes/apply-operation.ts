@@ -1,4 +1,10 @@
-import { type EnvironmentDraft, environmentAt, type StateTransaction, type VariableCursor } from '@env-cli/keyspace';
+import {
+  type EnvironmentDraft,
+  environmentAt,
+  type Revision,
+  type StateTransaction,
+  type VariableCursor,
+} from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import { isInherited } from '../links/definition.ts';
@@ -8,6 +14,7 @@ import { aboveLinkLimit, refusalAt, tooLarge, violation } from '../validation/vi
 import { entryLimits, type Limits } from '../limits/cluster-limits.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { refusalOfRevision } from '../reads/state-position.ts';
+import { RedactedValues, refusalOfRedacted } from '../redactions/redacted-values.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 import { isDetailed, setDetailed } from './detailed-variable.ts';
 import { type InputProblem, problemOfInput, variableAfter } from './variable-rules.ts';
@@ -183,6 +190,13 @@ function restore(
   const past = environmentAt(tables, draft.namespace, draft.name, draft.row, operation.revision, progress.floor);
   if (past === null) {
     return { code: 'not-found', field: `operations[${index}].revision`, environment: operation.environment };
+  }
+  const stateAt = (_: unknown, at: Revision) => environmentAt(tables, draft.namespace, draft.name, draft.row, at, progress.floor);
+  const redactionOf = new RedactedValues(tables, stateAt).at(draft, operation.revision);
+  for (const cursor = past.variables(); redactionOf !== null && cursor.next();) {
+    // The values of sources are resolved again, so only an own definition can bring a redacted value back.
+    const redaction = isInherited(cursor, draft.name) ? null : redactionOf(cursor, { isDefinition: true });
+    if (redaction !== null) return refusalOfRedacted(draft, cursor.name, redaction);
   }
   if (!draft.exists) draft.create();
   draft.clearVariables();

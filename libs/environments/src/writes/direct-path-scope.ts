@@ -53,7 +53,7 @@ knows<keyof Variable, 'name' | 'value' | 'secret' | 'hash' | 'type' | 'comment' 
 
 // The state of the cluster. A new level or kind of command can bring a rule or rows without a new name.
 knows<FeatureLevel, 1 | 2 | 3 | 4 | 5>();
-knows<(typeof bodyKinds)['length'], 51>();
+knows<(typeof bodyKinds)['length'], 52>();
 knows<keyof WriteSettings, 'limits' | 'seals' | 'hashKey' | 'featureLevel' | 'federation' | 'policies' | 'missingChecks'>();
 knows<
   keyof StateCaches,
@@ -99,6 +99,7 @@ knows<
   | 'masterKey'
   | 'regions'
   | 'feeds'
+  | 'redactions'
 >();
 knows<
   keyof StateProgress,

@@ -8,6 +8,7 @@ import {
   Mirrors,
   Policies,
   Protections,
+  Redactions,
   Regions,
   Routes,
   Sessions,
@@ -24,9 +25,20 @@ import { binaryOf } from './json-request.ts';
 import { jsonOf } from './json-response.ts';
 
 const methodsByPath: ReadonlyMap<string, DescMethod> = new Map(
-  [Access, ChangeRequests, Clouds, Cluster, Environments, Mirrors, Policies, Protections, Regions, Routes, Sessions].flatMap(
-    ({ typeName, methods }) => methods.map((method) => [`/${typeName}/${method.name}`, method] as const),
-  ),
+  [
+    Access,
+    ChangeRequests,
+    Clouds,
+    Cluster,
+    Environments,
+    Mirrors,
+    Policies,
+    Protections,
+    Redactions,
+    Regions,
+    Routes,
+    Sessions,
+  ].flatMap(({ typeName, methods }) => methods.map((method) => [`/${typeName}/${method.name}`, method] as const)),
 );
 
 /** The unary methods with large responses. They change nothing, so TOO_BUSY is still true after their execution. */

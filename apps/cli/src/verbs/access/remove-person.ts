@@ -15,6 +15,7 @@ import { grantsMadeBy } from './made-grants.ts';
 import { linkGrantsMadeBy, printLinkGrants } from './made-link-grants.ts';
 import { formatToken, principalOf, tokensMadeBy, visibleTokens } from './made-tokens.ts';
 import { requireOneIdentity } from './one-identity.ts';
+import { revealedLines, type RevealedSecrets, secretsRevealedBy } from './revealed-secrets.ts';
 import { formatGrant } from './scope.ts';
 import { similarWord } from './similar-word.ts';
 
@@ -54,7 +55,11 @@ export async function removePerson(invocation: Invocation, subject: string, flag
       throw refusedError('you cannot remove yourself. Ask another administrator. Nothing was changed.');
     const planned = await planOf(client, subject, andMade);
     otherRegions = await otherRegionsOf(client);
-    if (!yes) return { ...planned, ...(await linkGrantsMadeBy(invocation, client, planned)) };
+    const findings = async () => ({
+      ...(await linkGrantsMadeBy(invocation, client, planned)),
+      revealed: await secretsRevealedBy(client, subject),
+    });
+    if (!yes) return { ...planned, ...(await findings()) };
     const revoke = (grants: readonly Grant[]): Promise<readonly string[]> =>
       changeInSteps(
         invocation,
@@ -71,7 +76,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     for (const { id } of late.deletedTokens) await client.identities.deleteToken(id, { reason });
     return {
       ...late,
-      ...(await linkGrantsMadeBy(invocation, client, planned)),
+      ...(await findings()),
       revoked: [...planned.revoked, ...late.revoked],
       stoppedMirrors,
       isKnown: planned.isKnown,
@@ -82,6 +87,7 @@ export async function removePerson(invocation: Invocation, subject: string, flag
   if (!(await printAsData(invocation, { ...data, done: yes }))) {
     await printData(invocation.io, changeLines(removal).join(''));
     await printLinkGrants(invocation, removal.linkGrants);
+    await printData(invocation.io, revealedLines(removal.revealed).join(''));
     if (!removal.isKnown) {
       const next =
         meant === null
@@ -91,6 +97,8 @@ export async function removePerson(invocation: Invocation, subject: string, flag
     }
     if (yes) for (const line of remainingWork(removal)) await printMessage(invocation.io, line);
   }
+  for (const gap of removal.revealed.gaps)
+    await printMessage(invocation.io, oneLine(`The list of revealed secrets is incomplete: ${gap}.`));
   if (otherRegions.length > 0)
     await printMessage(
       invocation.io,
@@ -155,10 +163,20 @@ function changeLines({ subject, revoked, deletedTokens, remainingGrants, madeByS
   ];
 }
 
-function remainingWork({ subject, deletedTokens, remainingGrants, madeByServices, stoppedMirrors }: Removal): readonly string[] {
+function remainingWork({
+  subject,
+  deletedTokens,
+  remainingGrants,
+  madeByServices,
+  stoppedMirrors,
+  revealed,
+}: Removal & { readonly revealed: RevealedSecrets }): readonly string[] {
   const services = [...new Set(deletedTokens.map(principalOf))];
   const steps = [
-    `Replace the secrets that it has read: see ${[subject, ...services].map(searchForReveals).join(' and ')}.`,
+    ...(revealed.environments.length === 0
+      ? []
+      : ['Replace the secrets marked with replace. For those marked with earlier, check that the old values no longer work.']),
+    `The audit log keeps reveals only for a limited time, and a token has its own name. To find more secrets, see ${[subject, ...services].map(searchForReveals).join(' and ')}.`,
     ...deletedTokens.map(
       ({ namespace, service, id }) =>
         `If a program uses the token ${id}, give it a new one: 'env-cli token create ${shellWord(service)} -n ${shellWord(namespace)}'.`,

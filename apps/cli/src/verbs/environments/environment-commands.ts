@@ -7,6 +7,7 @@ import { addInstancesVerb } from '../instances/instances-command.ts';
 import { addExplainVerb, addLinkVerbs, addUsesVerb } from '../links/link-commands.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
+import { addRedactVerb } from '../redact/redact-command.ts';
 import { addRunVerb } from '../run/run-command.ts';
 import { addCheckVerb, addSchemaVerbs } from '../schemas/schema-commands.ts';
 import { addSetupVerb } from '../setup/setup-command.ts';
@@ -43,6 +44,7 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addEditVerb,
     addRollbackVerb,
     addDeleteVerb,
+    addRedactVerb,
     addImportVerb,
     addExportVerb,
     addApplyVerb,

@@ -88,7 +88,7 @@ export function addUsesVerb(program: Command, state: ProgramState): void {
     .description('List the environments and mirrors that contain variables of a source');
   addOutputOption(addReadOptions(uses, { atRevision: false })).option(
     '--copies',
-    'also find equal secrets without a link; needs the right reveal',
+    'also find the value without a link, alone or inside a longer one; needs the right reveal',
   );
   addExamples(uses, ['env-cli uses payments/base', 'env-cli uses infra/db PASSWORD --copies']);
   setAction<{ copies?: boolean }>(

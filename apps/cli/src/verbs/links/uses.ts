@@ -1,3 +1,5 @@
+import type { Client, EnvCliError, UsesPage } from '@env-cli/client';
+
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
@@ -14,12 +16,13 @@ const columns: readonly Column[] = [
 ];
 const pageSize = 1000;
 
+interface Selection {
+  readonly variable: string;
+  readonly copies: boolean;
+}
+
 /** `env-cli uses SOURCE [VARIABLE]`. */
-export async function uses(
-  invocation: Invocation,
-  source: string,
-  selection: { readonly variable: string; readonly copies: boolean },
-): Promise<void> {
+export async function uses(invocation: Invocation, source: string, selection: Selection): Promise<void> {
   const { variable, copies } = selection;
   assertOnlyNames('uses', [variable]);
   if (copies && variable === '') throw usageError('--copies needs the name of a secret after the source');
@@ -28,7 +31,7 @@ export async function uses(
   let hidden = 0;
   let isFound = false;
   await withClient(invocation, async ({ links }) => {
-    for await (const page of links.uses(source, { ...readOptions(invocation), ...selection, pageSize }).pages()) {
+    for await (const page of pagesOf(invocation, links, source, selection)) {
       hidden += page.hidden;
       isFound ||=
         hidden > 0 || page.items.some(({ state, variables }) => state !== 'source' || variable === '' || variables.length > 0);
@@ -48,4 +51,20 @@ export async function uses(
       exitCodes.notFound,
       `${variable === '' ? source : `${variable} in ${source}`} does not exist. Check the name.`,
     );
+}
+
+async function* pagesOf(
+  invocation: Invocation,
+  links: Client['links'],
+  source: string,
+  selection: Selection,
+): AsyncGenerator<UsesPage> {
+  const options = { ...readOptions(invocation), ...selection, pageSize };
+  try {
+    yield* links.uses(source, { ...options, contained: selection.copies }).pages();
+  } catch (error) {
+    if ((error as EnvCliError).reason !== 'UNKNOWN_FIELD') throw error;
+    await printMessage(invocation.io, 'The member has an earlier version, which finds only equal secrets.');
+    yield* links.uses(source, options).pages();
+  }
 }

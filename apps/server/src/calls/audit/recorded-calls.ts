@@ -15,6 +15,7 @@ import {
   Mirrors,
   Policies,
   Protections,
+  Redactions,
   Regions,
   View,
 } from '@env-cli/wire';
@@ -27,7 +28,7 @@ import type { Audit, AuditedEvent } from './audit.ts';
 import { callerIn } from './caller.ts';
 import type { Recording, Recordings, Subject } from './recording.ts';
 import { regionRecordings } from './region-recordings.ts';
-import { protectionRecordings, requestRecordings } from './request-recordings.ts';
+import { protectionRecordings, redactionRecordings, requestRecordings } from './request-recordings.ts';
 
 const operate = { verb: 'operate' } as const;
 const operateOnMember = {
@@ -213,6 +214,7 @@ const recordings: ReadonlyMap<string, Recording<never>> = new Map([
   ...pathsOf(Policies, policies),
   ...pathsOf(Protections, protectionRecordings),
   ...pathsOf(ChangeRequests, requestRecordings),
+  ...pathsOf(Redactions, redactionRecordings),
   ...pathsOf(Regions, regionRecordings),
 ]);
 

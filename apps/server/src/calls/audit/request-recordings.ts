@@ -1,6 +1,12 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { requestLimits } from '@env-cli/environments';
-import { type ChangeRequests, ChangeRequestsSubmitResponseSchema, type Protection, type Protections } from '@env-cli/wire';
+import {
+  type ChangeRequests,
+  ChangeRequestsSubmitResponseSchema,
+  type Protection,
+  type Protections,
+  type Redactions,
+} from '@env-cli/wire';
 
 import { defaultNamespace } from '../requests/requested-names.ts';
 import type { Recordings, Subject } from './recording.ts';
@@ -39,6 +45,16 @@ export const requestRecordings: Recordings<typeof ChangeRequests> = {
     verb: 'request',
     about: ({ number }) => ({ object: `close request ${number}` }),
     aboutResult: (_, response) => subjectOfResult('close', response),
+  },
+};
+
+export const redactionRecordings: Recordings<typeof Redactions> = {
+  redact: {
+    verb: 'operate',
+    applies: ({ dryRun }) => !dryRun,
+    // The name in a refused call can be a pasted value.
+    about: ({ namespace, name }) => subjectOf(namespace, 'redact', [name]),
+    aboutResult: ({ namespace, name, variable }) => subjectOf(namespace, `redact ${variable}`, [name]),
   },
 };
 

@@ -8,6 +8,9 @@ import { type UnknownField, unknownFieldOf } from './unknown-fields.ts';
 /** The kinds of opaque tokens that clients send back. */
 export type TokenKind = 'read token' | 'page token' | 'resume token';
 
+/** Why an earlier value would be readable after its redaction. */
+export type RedactionObstacle = 'shared' | 'delayed' | 'conflict' | 'temporary' | 'dependent';
+
 /** Refusals of the API itself. These requests never reach the state machine. */
 export type ApiOnlyRefusal =
   /** The bytes are not a valid message of this type. */
@@ -24,6 +27,20 @@ export type ApiOnlyRefusal =
   | { readonly code: 'protection-without-tls' }
   /** A new protection would cover a dependent whose source needs fewer approvals. */
   | { readonly code: 'protection-of-dependent'; readonly environment: string; readonly source: string }
+  /** `exists`: the environment defines the variable now. `origin` is empty unless it inherits the variable. */
+  | {
+      readonly code: 'nothing-to-redact';
+      readonly environment: string;
+      readonly variable: string;
+      readonly exists: boolean;
+      readonly origin: string;
+    }
+  | {
+      readonly code: 'redaction-blocked';
+      readonly obstacle: RedactionObstacle;
+      readonly environment: string;
+      readonly variable: string;
+    }
   | { readonly code: 'forwarded-twice'; readonly memberId: number }
   /** The request has the header of a forwarded call, but no member sent it. */
   | { readonly code: 'forward-unproven' }

@@ -5,6 +5,7 @@ import { promotionLagEntriesMax } from '../../member/membership/change-check.ts'
 import { metadataOfFailure, problemOfFailure } from './link-problems.ts';
 import type { RefusalRow, Rows } from './refusal-row.ts';
 import type { ApiRefusalCode, ShownEnvironment } from './refusal.ts';
+import { redactionRows } from './redaction-rows.ts';
 import { requestRows } from './request-rows.ts';
 
 const failureRow = { problem: problemOfFailure, metadata: metadataOfFailure };
@@ -25,6 +26,7 @@ const nextStepByLimit: Readonly<Record<string, string>> = {
  */
 export const refusalRows: Rows = {
   ...requestRows,
+  ...redactionRows,
   'source-unprotected': { reason: 'SOURCE_UNPROTECTED', ...failureRow },
   invalid: {
     reason: 'INVALID_FIELD',

@@ -1,5 +1,11 @@
 import type { Place } from '@env-cli/access';
-import { type IsLaterSecret, type LaterSecrets, noLaterSecrets, type SecretHistory } from '@env-cli/environments';
+import {
+  type IsLaterSecret,
+  type LaterSecrets,
+  noLaterSecrets,
+  type RedactionOf,
+  type SecretHistory,
+} from '@env-cli/environments';
 import { type StateProgress, readProgress, type ReadTables } from '@env-cli/keyspace';
 import type { Mark } from '@env-cli/regions';
 
@@ -81,6 +87,11 @@ export class Snapshot {
   laterSecretsOf(place: Place, revision: number): IsLaterSecret {
     if (revision === 0 || revision >= this.progress.revision) return noLaterSecrets;
     return this.laterSecrets.at(place, revision, this.rights.allows('reveal', place) ? 'present' : 'possible');
+  }
+
+  /** Tells which values of an environment at a revision no caller gets. 0 is the newest revision. */
+  redactionsOf(place: Place, revision: number): RedactionOf | null {
+    return revision === 0 || revision >= this.progress.revision ? null : this.laterSecrets.redacted.at(place, revision);
   }
 
   /**

@@ -102,7 +102,8 @@ export class ForwardedWrites {
     const { context, request, route } = attempt;
     const { reason, metadata = {} } = errorInfoOf(error) ?? {};
     const { namespace, names } = writtenNames(request);
-    if (reason === 'REVISION_IN_FUTURE' || reason === 'COMPACTED')
+    // A redaction at the home has no counterpart here, and its message names no revision.
+    if (reason === 'REVISION_IN_FUTURE' || (reason === 'COMPACTED' && metadata['variable'] === undefined))
       return this.#read((tables) => refusalOfRestore({ tables, namespace }, request));
     const { environment = '', variable = '', field = '', current_revision: revision } = metadata;
     if ((reason !== 'CONDITION_FAILED' && reason !== 'ENVIRONMENT_EXISTS') || !names.includes(environment)) return error;

@@ -1,12 +1,33 @@
-import { causesOf, hasLinks, type IsLaterSecret } from '@env-cli/environments';
-import { type ChangeKind as RecordedKind, type ChangeReader, shownBytesMax, type VariableChange } from '@env-cli/keyspace';
+import {
+  causesOf,
+  hasLinks,
+  type IsLaterSecret,
+  type RedactedValues,
+  type RedactionOf,
+  refusalOfRedacted,
+} from '@env-cli/environments';
+import {
+  type ChangeKind as RecordedKind,
+  type ChangeReader,
+  shownBytesMax,
+  type VariableChange,
+  type VariableCursor,
+} from '@env-cli/keyspace';
 import { storedOrigin } from '@env-cli/regions';
 import { ChangeKind, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import { addOrigins } from '../audit/secret-origins.ts';
+import { Refused } from '../errors/refusal.ts';
 import type { Secrets } from '../secrets/secrets.ts';
-import { type ValueView, type VariableContext, writeLabels, writeTime, writeVariable } from './environment-writer.ts';
+import {
+  type ValueView,
+  type VariableContext,
+  writeLabels,
+  writeRedacted,
+  writeTime,
+  writeVariable,
+} from './environment-writer.ts';
 import { writeLinks } from './link-writer.ts';
 
 /** Field numbers of `envcli.v1.Change`. */
@@ -58,6 +79,10 @@ export interface ChangeOptions {
   readonly reveals: Reveals;
   /** For the environment of the change. */
   readonly laterSecretsAt: (revision: number) => IsLaterSecret;
+  /** Null for a change that has just been applied. */
+  readonly redacted: RedactedValues | null;
+  /** Throws if the full view would have a redacted new value, because a program would load it. Defaults to false. */
+  readonly isWatched?: boolean;
   readonly left: boolean;
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
@@ -75,7 +100,7 @@ export function isShownWhole(change: ChangeReader): boolean {
 
 /** Writes the fields of an `envcli.v1.Change`. */
 export function writeChange(writer: ProtoWriter, change: ChangeReader, options: ChangeOptions): void {
-  const { view, secrets, reveals, laterSecretsAt, left, namesOnly = false, isBrief = false } = options;
+  const { view, secrets, reveals, laterSecretsAt, redacted, left, namesOnly = false, isBrief = false } = options;
   writer.uint(field.revision, change.revision);
   writer.string(field.namespace, change.namespace);
   writer.string(field.environment, change.name);
@@ -83,7 +108,11 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
   const isWhole = !isBrief && isShownWhole(change);
   const isSecretBefore = laterSecretsAt(change.revision - 1);
   const isSecretAfter = laterSecretsAt(change.revision);
+  const redactionBefore = redacted && redacted.at(change, change.revision - 1);
+  const redactionAfter = redacted && redacted.at(change, change.revision);
   for (const { name, before, after } of namesOnly ? [] : change.variableChanges()) {
+    const redaction = options.isWatched && view === 'full' && after !== null ? redactionAfter?.(after) : null;
+    if (redaction) throw new Refused(refusalOfRedacted(change, name, redaction));
     const start = writer.begin(field.variables);
     writer.string(variableField.name, name);
     const isMarked = after !== null && isSecretAfter(after);
@@ -103,10 +132,8 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
     };
     const shownBefore = wasMarked ? { ...shown, view: viewOfPair(view, before, after, true) } : shown;
     if (before !== null && (isWhole || after === null))
-      writeSide(writer, variableField.before, () =>
-        writeVariable(writer, before, isBrief ? { ...shown, view: 'blank' } : shownBefore),
-      );
-    if (after !== null) writeSide(writer, variableField.after, () => writeVariable(writer, after, shown));
+      writeValue(writer, 'before', before, isBrief ? { ...shown, view: 'blank' } : shownBefore, redactionBefore);
+    if (after !== null) writeValue(writer, 'after', after, shown, redactionAfter);
     writer.end(start);
   }
   if (change.labelBytesBefore.length > 0) writeLabels(writer, field.labelsBefore, change.labelsBefore());
@@ -138,6 +165,7 @@ export function writeChange(writer: ProtoWriter, change: ChangeReader, options: 
 /** One of two compared states. */
 export interface ComparedSide extends VariableContext {
   readonly isLaterSecret: IsLaterSecret;
+  readonly redactionOf: RedactionOf | null;
 }
 
 /** Whether the variable became a secret later. Records the reveal if the response shows its value. */
@@ -161,8 +189,8 @@ export function writeVariableChange(
   const marked = [isMarkedSide(before, shownBefore), isMarkedSide(after, shownAfter)].includes(true);
   const left = { ...shownBefore, view: viewOfPair(shownBefore.view, before, after, marked) };
   const right = { ...shownAfter, view: viewOfPair(shownAfter.view, before, after, marked) };
-  if (before !== null) writeSide(writer, variableField.before, () => writeVariable(writer, before, left));
-  if (after !== null) writeSide(writer, variableField.after, () => writeVariable(writer, after, right));
+  if (before !== null) writeValue(writer, 'before', before, left, left.redactionOf);
+  if (after !== null) writeValue(writer, 'after', after, right, right.redactionOf);
 }
 
 /**
@@ -177,6 +205,19 @@ function viewOfPair(
 ): ValueView {
   if (!isLaterSecret && before?.secret !== true && after?.secret !== true) return view;
   return view === 'masked' ? 'withheld' : view === 'concealed' ? 'blank' : view;
+}
+
+function writeValue(
+  writer: ProtoWriter,
+  side: 'before' | 'after',
+  cursor: VariableCursor,
+  shown: VariableContext,
+  redactionOf: RedactionOf | null,
+): void {
+  const start = writer.begin(variableField[side]);
+  if (redactionOf?.(cursor)) writeRedacted(writer, cursor, shown);
+  else writeVariable(writer, cursor, shown);
+  writer.end(start);
 }
 
 function writeSide(writer: ProtoWriter, number: number, write: () => void): void {

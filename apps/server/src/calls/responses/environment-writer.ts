@@ -1,12 +1,12 @@
 import { auditedVariablesMax } from '@env-cli/audit';
-import { type IsLaterSecret, templateText } from '@env-cli/environments';
+import { type IsLaterSecret, type RedactionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
 import { type EnvironmentReader, type Label, type VariableCursor, variableTypes } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
 import type { Reveals } from '../audit/reveals.ts';
 import { addOrigins } from '../audit/secret-origins.ts';
-import { invalid } from '../errors/refusal.ts';
+import { invalid, Refused } from '../errors/refusal.ts';
 import { keyedHash } from '../secrets/keyed-hash.ts';
 import { plaintextOf, type SecretPlace, type Secrets, storedTextOf } from '../secrets/secrets.ts';
 import { writeLinks } from './link-writer.ts';
@@ -56,6 +56,7 @@ const variableField = {
   origin: 9,
   template: 10,
   expireTime: 11,
+  redacted: 12,
 } as const;
 
 /** Field numbers of `envcli.v1.Environment`. */
@@ -84,6 +85,8 @@ export interface EnvironmentOptions {
   readonly reveals: Reveals;
   /** Such variables are written as secrets. */
   readonly isLaterSecret: IsLaterSecret;
+  /** With the full view, a redacted variable fails the read: a program would take it for a complete state. */
+  readonly redactionOf: RedactionOf | null;
   /** Only these variables. Null for all. */
   readonly variables: readonly string[] | null;
 }
@@ -92,7 +95,7 @@ export interface EnvironmentOptions {
 export function writeEnvironment(
   writer: ProtoWriter,
   environment: EnvironmentReader,
-  { view, viewOfSecrets, secrets, reveals, isLaterSecret, variables }: EnvironmentOptions,
+  { view, viewOfSecrets, secrets, reveals, isLaterSecret, redactionOf, variables }: EnvironmentOptions,
 ): void {
   writer.string(environmentField.namespace, environment.namespace);
   writer.string(environmentField.name, environment.name);
@@ -111,9 +114,12 @@ export function writeEnvironment(
     const cursor = environment.variables();
     while (cursor.next()) {
       if (wanted !== null && !wanted.has(cursor.name)) continue;
+      const redaction = redactionOf && redactionOf(cursor);
+      if (redaction !== null && view === 'full') throw new Refused(refusalOfRedacted(environment, cursor.name, redaction));
       const start = writer.begin(environmentField.variables);
       const secret = cursor.secret || isLaterSecret(cursor);
-      writeVariable(writer, cursor, secret ? (shownSecret ??= { ...shown, view: viewOfSecrets() }) : shown, secret);
+      if (redaction !== null) writeRedacted(writer, cursor, shown);
+      else writeVariable(writer, cursor, secret ? (shownSecret ??= { ...shown, view: viewOfSecrets() }) : shown, secret);
       writer.end(start);
     }
   }
@@ -163,6 +169,12 @@ export function writeVariable(
   if (details === undefined) return;
   if (secret && view === 'full') addOrigins(reveals, { secret: cursor.secret, details });
   writeDetails(writer, cursor, details, { namespace, environment }, isShown ? secrets : null);
+}
+
+/** Like {@link writeVariable}, for a value that no caller gets. */
+export function writeRedacted(writer: ProtoWriter, cursor: VariableCursor, context: VariableContext): void {
+  writeVariable(writer, cursor, { ...context, view: 'blank' }, true);
+  writer.bool(variableField.redacted, true);
 }
 
 /** Without `secrets`, a template has no text. */

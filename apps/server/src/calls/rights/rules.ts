@@ -10,6 +10,7 @@ import {
   Mirrors,
   Policies,
   Protections,
+  Redactions,
   Regions,
   Routes,
   Sessions,
@@ -98,6 +99,7 @@ const environments = {
       ...named,
       variable: 'harmless',
       copies: 'checked',
+      contained: 'harmless',
       pageSize: 'harmless',
       pageToken: 'harmless',
       options: 'harmless',
@@ -145,6 +147,10 @@ const protections = {
     fields: { namespace: 'checked', environment: 'harmless', pageToken: 'harmless' },
   },
 } as const satisfies Rules<typeof Protections>;
+
+const redactions = {
+  redact: { requires: administer, fields: { namespace: 'harmless', name: 'harmless', variable: 'harmless', dryRun: 'harmless' } },
+} as const satisfies Rules<typeof Redactions>;
 
 /** Only the handlers know the environments of a stored request. */
 const changeRequests = {
@@ -406,6 +412,7 @@ const ruledServices = [
   ruled(Policies, policies),
   ruled(Protections, protections),
   ruled(ChangeRequests, changeRequests),
+  ruled(Redactions, redactions),
   ruled(Mirrors, mirrors),
   ruled(Clouds, clouds),
   ruled(Cluster, cluster),

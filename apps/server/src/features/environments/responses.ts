@@ -11,7 +11,7 @@ import {
   protectedAmong,
   type WriteBody,
 } from '@env-cli/environments';
-import { type ChangeReader, type Revision, toRevision } from '@env-cli/keyspace';
+import { type ChangeReader, type Revision, toRevision, type VariableCursor } from '@env-cli/keyspace';
 import { equalBytes } from '@env-cli/support';
 import {
   type BatchGetRequest,
@@ -116,6 +116,7 @@ export function respondToGet(
     secrets: snapshot.secrets,
     reveals: snapshot.reveals,
     isLaterSecret: snapshot.laterSecretsOf(result.environment, requirements.revision),
+    redactionOf: snapshot.redactionsOf(result.environment, requirements.revision),
     variables: request.variables.length === 0 ? null : request.variables,
   });
   writer.end(start);
@@ -154,6 +155,7 @@ export function respondToBatchGet(
         secrets: snapshot.secrets,
         reveals: snapshot.reveals,
         isLaterSecret: snapshot.laterSecretsOf(environment, requirements.revision),
+        redactionOf: snapshot.redactionsOf(environment, requirements.revision),
         variables: null,
       });
       return writer.end(start);
@@ -256,6 +258,7 @@ export function respondToList(
         secrets: snapshot.secrets,
         reveals: snapshot.reveals,
         isLaterSecret: snapshot.laterSecretsOf(environment, request.namesOnly ? 0 : result.revision),
+        redactionOf: snapshot.redactionsOf(environment, request.namesOnly ? 0 : result.revision),
         variables: request.namesOnly ? [] : null,
       });
       writer.end(start);
@@ -303,7 +306,8 @@ export function respondToHistory(
       const start = writer.begin(historyField.changes);
       const view = viewFor(snapshot, requirements, change);
       const laterSecretsAt = (revision: number): IsLaterSecret => snapshot.laterSecretsOf(change, revision);
-      writeChange(writer, change, { view, secrets: snapshot.secrets, reveals: snapshot.reveals, laterSecretsAt, left: false });
+      const { secrets, reveals, laterSecrets } = snapshot;
+      writeChange(writer, change, { view, secrets, reveals, laterSecretsAt, redacted: laterSecrets.redacted, left: false });
       writer.end(start);
     });
     if (fits) continue;
@@ -338,6 +342,7 @@ export function respondToPreview(
       secrets,
       reveals,
       laterSecretsAt: () => snapshot.laterSecrets.inPreview(change),
+      redacted: null,
       left: false,
       namesOnly,
       isBrief,
@@ -372,6 +377,10 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
   const [revision, otherRevision] = [natural(request.revision, 'revision'), natural(request.otherRevision, 'other_revision')];
   const isLeftSecret = snapshot.laterSecretsOf({ namespace, name }, revision);
   const isRightSecret = snapshot.laterSecretsOf({ namespace, name: otherName }, otherRevision);
+  const leftRedaction = snapshot.redactionsOf({ namespace, name }, revision);
+  const rightRedaction = snapshot.redactionsOf({ namespace, name: otherName }, otherRevision);
+  const isSameWrite = (left: VariableCursor, right: VariableCursor): boolean =>
+    name === otherName && left.changedRevision === right.changedRevision;
   const result = diff(
     snapshot.tables,
     { namespace, name, revision: revisionOrNull(revision) },
@@ -383,7 +392,9 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
           plaintextOf(snapshot.secrets, { namespace, environment: name }, left),
           plaintextOf(snapshot.secrets, { namespace, environment: otherName }, right),
         ),
-      sameSecret: reveals ? undefined : (left, right) => name === otherName && left.changedRevision === right.changedRevision,
+      sameSecret: reveals ? undefined : isSameWrite,
+      // A comparison with a redacted value could confirm a guess.
+      areIncomparable: (left, right) => !isSameWrite(left, right) && Boolean(leftRedaction?.(left) ?? rightRedaction?.(right)),
     },
   );
   if (result.kind === 'refused') throw new Refused(result.refusal);
@@ -398,8 +409,8 @@ export function respondToDiff(snapshot: Snapshot, requirements: ReadRequirements
     writeVariableChange(
       writer,
       variable,
-      { ...shown, environment: name, revision: left, isLaterSecret: isLeftSecret },
-      { ...shown, environment: otherName, revision: right, isLaterSecret: isRightSecret },
+      { ...shown, environment: name, revision: left, isLaterSecret: isLeftSecret, redactionOf: leftRedaction },
+      { ...shown, environment: otherName, revision: right, isLaterSecret: isRightSecret, redactionOf: rightRedaction },
     );
     writer.end(start);
   }

@@ -106,6 +106,28 @@ test.each([1, 100])('Uses finds copies only where the caller can reveal them, in
   expect((await pagesOf('dba', request)).reduce((sum, { hidden }) => sum + hidden, 0)).toBe(1);
 });
 
+test('Uses finds a value inside of longer and plain ones only on request, and records each secret that it finds in this way', async () => {
+  const value = 'p@ss/word!';
+  await api.write(
+    'root',
+    setOperation('infra/key', { KEY: value, URL: `x:${value}@db`, SHORT: 'db' }, true),
+    grantOperation('infra/key', 'infra/'),
+    ...childOperations('infra/heir', 'infra/key'),
+    setOperation('infra/plain', { SAME: value, ENCODED: 'x:p%40ss%2Fword%21@db', OTHER: 'p@ss/word', HOST: 'db' }, false),
+    templateOperation('infra/plain', 'TEXT', `${value}\${HOST}`),
+    setOperation('pay/hidden', { URL: `x:${value}` }, true),
+  );
+  const request = { name: 'infra/key', variable: 'KEY', copies: true };
+  const found = async (caller: string, fields = {}) =>
+    (await usesOf(caller, { ...request, ...fields })).filter((use) => use.endsWith('CONTAINS'));
+  expect(await found('root')).toEqual([]);
+  api.events.length = 0;
+  expect(await found('dba', { contained: true })).toEqual(['infra/key URL CONTAINS', 'infra/plain ENCODED,SAME,TEXT CONTAINS']);
+  expect(api.events).toMatchObject([{ verb: 'reveal', environments: ['infra/key'], variables: ['URL'] }]);
+  expect(await found('root', { contained: true })).toContain('pay/hidden URL CONTAINS');
+  expect(await found('root', { contained: true, variable: 'SHORT' })).toEqual(['infra/plain HOST CONTAINS']);
+});
+
 test('Uses shows a propagation, and its page tokens neither show nor accept the names of hidden dependents', async () => {
   await api.write('root', setOperation('infra/wide', { A: '1' }), grantOperation('infra/wide', ''));
   for (let n = 100; n < 205; n++) await api.write('root', ...childOperations(`hidden/${n}`, 'infra/wide'));

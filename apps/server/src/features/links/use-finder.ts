@@ -1,14 +1,15 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { deliveryFactsOf, getEnvironment, linkLists, readDue, readFrozen } from '@env-cli/environments';
+import { auditedVariablesMax } from '@env-cli/audit';
+import { deliveryFactsOf, getEnvironment, isInherited, linkLists, readDue, readFrozen } from '@env-cli/environments';
 import { type EnvironmentReader, partsOf, type VariableCursor } from '@env-cli/keyspace';
 import { type DeliveryFacts, deliveryVerdict, type MirrorRow, readMirrors, selects } from '@env-cli/mirroring';
-import { equalBytes } from '@env-cli/support';
+import { decodeUtf8, equalBytes } from '@env-cli/support';
 import { type UseSchema, UseState } from '@env-cli/wire';
 
 import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { keyedHash } from '../../calls/secrets/keyed-hash.ts';
-import { plaintextOf } from '../../calls/secrets/secrets.ts';
+import { plaintextOf, storedTextOf } from '../../calls/secrets/secrets.ts';
 import { canSee } from '../mirrors/mirror-rights.ts';
 
 type Use = MessageInitShape<typeof UseSchema>;
@@ -19,9 +20,13 @@ interface Selection {
   /** Empty for all. */
   readonly variable: string;
   readonly copies: boolean;
+  readonly contained: boolean;
 }
 
 const stepsPerMirror = 5;
+const stepsPerDecryption = 5;
+/** A shorter value occurs in other values by chance. */
+const containedBytesMin = 8;
 
 /** Finds the variables of a source in single environments. Valid during one read. */
 export class UseFinder {
@@ -35,11 +40,13 @@ export class UseFinder {
   readonly #pendingAfter: string | undefined;
   /** The keyed hash that a copy has. */
   readonly #hash: Uint8Array | null = null;
+  /** The value and its percent-encodings. */
+  readonly #forms: readonly Buffer[] = [];
   readonly #mirrors: readonly MirrorRow[];
   readonly #facts: DeliveryFacts;
 
   constructor(snapshot: Snapshot, selection: Selection, work: PageWork) {
-    const [{ tables, rights, secrets }, { namespace, source, variable, copies }] = [snapshot, selection];
+    const [{ tables, rights, secrets }, { namespace, source, variable, copies, contained }] = [snapshot, selection];
     this.#snapshot = snapshot;
     this.#selection = selection;
     this.#work = work;
@@ -49,7 +56,9 @@ export class UseFinder {
       this.#origins.set(cursor.name, cursor.origin || source);
       const value = copies ? plaintextOf(secrets, { namespace, environment: source }, cursor) : null;
       // Empty secrets are placeholders, not copies of each other.
-      if (value !== null && value.length > 0) this.#hash = keyedHash(secrets.hashKeyIn(tables), value);
+      if (value === null || value.length === 0) continue;
+      this.#hash = keyedHash(secrets.hashKeyIn(tables), value);
+      if (contained) this.#forms = formsOf(decodeUtf8(value));
     }
     [this.#pendingAfter] = [...new Set([source, ...this.#origins.values()])]
       .flatMap((origin) => readDue(tables, linkLists.dependents(namespace, origin)) ?? [])
@@ -64,7 +73,7 @@ export class UseFinder {
     return source === null ? [] : [this.#useOf(source, this.#linkedIn(source), UseState.SOURCE)];
   }
 
-  /** A dependent that also has a copy has two uses. */
+  /** An environment has one use for each state of its variables. */
   of(name: string, isDependent: boolean): Use[] {
     const environment = this.#read(name);
     if (environment === null) return [];
@@ -74,6 +83,8 @@ export class UseFinder {
       uses.push(this.#useOf(environment, linked, this.#stateOf(name)));
     const copies = this.#copiesIn(environment);
     if (copies.length > 0) uses.push(this.#useOf(environment, copies, UseState.COPY));
+    const containing = this.#containingIn(environment, copies);
+    if (containing.length > 0) uses.push(this.#useOf(environment, containing, UseState.CONTAINS));
     return uses;
   }
 
@@ -96,6 +107,26 @@ export class UseFinder {
         equalBytes(cursor.hash!, hash) &&
         !this.#isSelected(environment.name, cursor.name),
     );
+  }
+
+  #containingIn(environment: EnvironmentReader, copies: readonly string[]): string[] {
+    const [{ rights, secrets, reveals }, { namespace, name }] = [this.#snapshot, environment];
+    if (this.#forms.length === 0 || !rights.allows('reveal', environment)) return [];
+    const [equal, found]: [Set<string>, string[]] = [new Set(copies), []];
+    const isShort = this.#forms[0]!.length < containedBytesMin;
+    const names = this.#namesIn(environment, (cursor) => {
+      if (isInherited(cursor, name) || equal.has(cursor.name) || this.#isSelected(name, cursor.name)) return false;
+      this.#work.steps += stepsPerDecryption;
+      // The parts of a template are found where they are defined.
+      const text = Buffer.from(storedTextOf(secrets, { namespace, environment: name }, cursor.variable()));
+      const isFound = this.#forms.some((form) => (isShort ? text.equals(form) : text.includes(form)));
+      if (isFound && cursor.secret) found.push(cursor.name);
+      return isFound;
+    });
+    // With guesses in its own environment, a caller could otherwise read a secret byte by byte, without a record.
+    if (found.length > 0)
+      reveals.add(namespace, name, environment.modifyRevision, found.length > auditedVariablesMax ? undefined : found);
+    return names;
   }
 
   /** A frozen dependent can have a variable that the source no longer has. */
@@ -134,4 +165,11 @@ export class UseFinder {
     const found = getEnvironment(this.#snapshot.tables, { namespace: this.#selection.namespace, name, revision: null });
     return found.kind === 'found' ? found.environment : null;
   }
+}
+
+/** Libraries differ in the characters that they encode. */
+function formsOf(value: string): Buffer[] {
+  const loose = encodeURIComponent(value);
+  const strict = loose.replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
+  return [...new Set([value, loose, strict])].map((form) => Buffer.from(form));
 }

@@ -19,13 +19,17 @@ const usesSize = { default: 100, max: 1_000 } as const;
 /** Creates the response to `Uses`. */
 export function respondToUses(snapshot: Snapshot, request: UsesRequest, issuer: TokenIssuer): Encoded {
   const { tables, rights } = snapshot;
-  const { variable, copies, pageToken, options } = request;
+  const { variable, copies, contained, pageToken, options } = request;
   const [namespace, source] = [namespaceOf(request), environmentName(request.name, 'name')];
   if ((options?.revision ?? 0n) !== 0n) throw invalid('options.revision', 'must be 0: uses have no history');
   if (variable !== '') variableName(variable, 'variable');
   else if (copies) throw invalid('variable', 'is required to find copies');
+  if (contained && !copies) throw invalid('contained', 'needs copies');
   const size = pageSize(request.pageSize, usesSize.default, usesSize.max);
-  const scope: PageScope = { method: 'Environments.Uses', request: [namespace, source, variable, String(copies)] };
+  const scope: PageScope = {
+    method: 'Environments.Uses',
+    request: [namespace, source, variable, String(copies), ...(contained ? ['contained'] : [])],
+  };
   let after = pageToken === '' ? '' : openPosition(tables, decodePageToken(issuer, scope, pageToken).after);
 
   const index = linkLists.dependents(namespace, source);
@@ -36,7 +40,7 @@ export function respondToUses(snapshot: Snapshot, request: UsesRequest, issuer: 
   const names = [...new Set([...dependents, ...searched.names])].filter((name) => end === null || name <= end).toSorted();
 
   const work = new PageWork();
-  const finder = new UseFinder(snapshot, { namespace, source, variable, copies }, work);
+  const finder = new UseFinder(snapshot, { namespace, source, variable, copies, contained }, work);
   const linked = new Set(dependents);
   const uses = pageToken === '' ? finder.ofSource() : [];
   const seesAll = seesDependents(rights, { namespace, name: source });

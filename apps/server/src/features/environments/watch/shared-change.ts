@@ -44,7 +44,7 @@ export class SharedChange implements LabelledChange {
     return (this.#labelsAfter ??= this.change.kind === 'deleted' ? null : this.change.labelsAfter());
   }
 
-  /** Encodes the change as `envcli.v1.Change`. Throws `Refused` if this member cannot decrypt a secret that must be displayed. */
+  /** Encodes the change as `envcli.v1.Change`. Throws `Refused` if a value that must be displayed is redacted or cannot be decrypted. */
   encoded(view: ValueView, left: boolean, namesOnly: boolean): EncodedChange {
     const content = namesOnly ? 'names' : view;
     const shown = left ? `${content} left` : content;
@@ -60,7 +60,8 @@ export class SharedChange implements LabelledChange {
     const search = view === 'concealed' ? 'possible' : 'present';
     const laterSecretsAt = (revision: number): IsLaterSecret => this.#later?.at(this.change, revision, search) ?? noLaterSecrets;
     writer.truncate(0);
-    writeChange(writer, this.change, { view, secrets: this.#secrets, reveals, laterSecretsAt, left, namesOnly });
+    const [secrets, redacted] = [this.#secrets, this.#later?.redacted ?? null];
+    writeChange(writer, this.change, { view, secrets, reveals, laterSecretsAt, redacted, isWatched: true, left, namesOnly });
     const encoded = { revision: this.change.revision, bytes: writer.take(), isRevealing, origins };
     this.#encoded.set(shown, encoded);
     return encoded;

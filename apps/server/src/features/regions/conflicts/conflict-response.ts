@@ -52,11 +52,12 @@ export function conflictResponse(
   for (const variable of variables) {
     const shown = { ...place, secrets, reveals, view: writer.length < valueBytesMax ? withValues : withoutValues };
     const start = writer.begin(schema.field.variables.number);
+    // A redaction is refused during a conflict, and a later conflict has only later states.
     writeVariableChange(
       writer,
       variable,
-      { ...shown, revision: present?.modifyRevision ?? 0, isLaterSecret: noLaterSecrets },
-      { ...shown, revision: conflict.lostKeys === undefined ? conflict.revision : 0, isLaterSecret },
+      { ...shown, revision: present?.modifyRevision ?? 0, isLaterSecret: noLaterSecrets, redactionOf: null },
+      { ...shown, revision: conflict.lostKeys === undefined ? conflict.revision : 0, isLaterSecret, redactionOf: null },
     );
     writer.end(start);
   }
