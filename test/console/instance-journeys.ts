@@ -1,4 +1,4 @@
-import { test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 
 import type { Stage } from './stage.ts';
 
@@ -26,5 +26,6 @@ export function instanceJourneys(stage: Stage): void {
     await visitor.sees('The list is incomplete: member 1 had no space for a read');
     await visitor.inspect('instances');
     await live.close();
+    expect(await visitor.revealingCalls()).toEqual([]);
   });
 }

@@ -99,8 +99,7 @@ test('an instance that leaves or stays behind after the write is named at the en
     return isWritten ? { revision: 4n, instances: [stalled] } : { revision: 3n, instances: [{ ...web, revision: 3n }, stalled] };
   };
   const client = await connect(member.address);
-  const { sent } = await client.environments
-    .set('a', { A: '1' }, { awaitSent: {}, signal: stop.signal })
-    .finally(() => client.close());
+  const { sent } = await client.environments.set('a', { A: '1' }, { awaitSent: {}, signal: stop.signal });
+  await client.close();
   expect(sent).toMatchObject({ count: 0, behind: [{ state: 'disconnected' }, { state: 'waiting' }], incomplete: [] });
 });

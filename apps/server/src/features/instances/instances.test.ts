@@ -80,7 +80,7 @@ test('masked reads, lists of instances and reads of a wrong name take no space',
   await toLeader.call(Environments, 'get', { name, unlessRevision: 1n });
   await toLeader.call(Environments, 'batchGet', { names: [name] });
   await toLeader.call(Environments, 'instances', { name, options: full });
-  await expect(toLeader.call(Environments, 'get', { name: 'none', options: full })).rejects.toThrow();
+  await expect(toLeader.call(Environments, 'get', { name: 'none', options: full })).rejects.toMatchObject({ code: 'NOT_FOUND' });
   expect([await listed(), memory.count]).toEqual([[], count]);
 });
 
@@ -158,7 +158,9 @@ test('a poller that learns of a deletion has its revision', async () => {
   const operations = [{ environment: name, action: { case: 'delete', value: {} } } as const];
   const { revision } = await toLeader.call(Environments, 'write', { operations });
   expect(await listed()).toEqual([[unlessRevision, true]]);
-  await expect(toLeader.call(Environments, 'get', { name, options: full, unlessRevision })).rejects.toThrow();
+  await expect(toLeader.call(Environments, 'get', { name, options: full, unlessRevision })).rejects.toMatchObject({
+    code: 'NOT_FOUND',
+  });
   expect(await listed()).toEqual([[revision, true]]);
 });
 
