@@ -1,4 +1,4 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -26,6 +26,8 @@ export interface ChildOptions {
   /** Time between SIGTERM and SIGKILL, in milliseconds. */
   readonly graceMs: number;
   readonly isRestartable: boolean;
+  /** Starts the command with other output streams than those of this process. */
+  readonly output?: { spawn(start: (stdio: StdioOptions) => ChildProcess): ChildProcess } | undefined;
 }
 
 /** A child process that uses the standard streams of this process. */
@@ -55,7 +57,9 @@ export class Child {
     const id = options.isRestartable ? randomUUID() : null;
     try {
       // Node reports some system errors with an event, and throws the others.
-      const command = spawnCommand(file, args, { ...env, ...(id === null ? {} : { [markVariable]: id }) });
+      const start = (stdio: StdioOptions): ChildProcess =>
+        spawnCommand(file, args, { ...env, ...(id === null ? {} : { [markVariable]: id }) }, stdio);
+      const command = options.output?.spawn(start) ?? start('inherit');
       const child = new Child(command, id === null ? null : `${markVariable}=${id}`, options.graceMs);
       await once(command, 'spawn');
       return child;
@@ -98,12 +102,12 @@ export class Child {
   }
 }
 
-function spawnCommand(file: string, args: readonly string[], env: ProcessEnv): ChildProcess {
-  if (process.platform !== 'win32') return spawn(file, args, { env, stdio: 'inherit' });
+function spawnCommand(file: string, args: readonly string[], env: ProcessEnv, stdio: StdioOptions): ChildProcess {
+  if (process.platform !== 'win32') return spawn(file, args, { env, stdio });
   // cross-spawn would pass an unknown command to cmd.exe, and report it only afterwards.
   const path = windowsProgram(file, env);
   if (path === null) throw toStartError({ code: programProblem(file, env) ?? 'ENOENT' }, file, env);
-  return spawnOnWindows(file, path, args, env);
+  return spawnOnWindows(file, path, args, env, stdio);
 }
 
 /** Checks that the system can start a command with these variables, without running it. Throws the same errors as {@link Child.start}. */

@@ -1,11 +1,10 @@
 import type { Client, Environment, TrafficRouter } from '@env-cli/client';
 
-import { requireRevealed } from '../../formats/require-revealed.ts';
 import { type Invocation, readOptions, withClient } from '../../invocation.ts';
 import { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withRouter } from '../../routing/router.ts';
 import { liveSource } from './live-source.ts';
-import type { Source, SourceState } from './source.ts';
+import { revealedVariables, type Source, type SourceState } from './source.ts';
 import { printNotice } from './update-notices.ts';
 
 /** A user who corrects a grant often waits for the command. */
@@ -14,7 +13,7 @@ const firstDeniedPauseMs = 1000;
 /** Reads each environment with one call, and closes the connection. */
 export function readSources(invocation: Invocation, names: readonly string[]): Promise<readonly SourceState[]> {
   return withEnvironments(invocation, names, (environments) =>
-    environments.map(({ name, variables }) => ({ name, variables: requireRevealed(name, variables) })),
+    environments.map(({ name, variables }) => ({ name, variables: revealedVariables(name, variables) })),
   );
 }
 

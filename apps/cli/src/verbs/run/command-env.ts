@@ -1,4 +1,4 @@
-import { caseWarnings } from '@env-cli/formats';
+import { caseWarnings, type RevealedVariable } from '@env-cli/formats';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import type { ProcessEnv } from './child.ts';
@@ -7,7 +7,6 @@ import { checkCodeVariables } from './code-variables.ts';
 import { decodedValue } from './decoded-value.ts';
 import type { SecretFile, SecretFileFlags } from './secret-files.ts';
 import { shellNameWarnings, usesShell } from './shell-names.ts';
-import type { Source } from './source.ts';
 
 export interface CommandEnvFlags extends CodeVariableFlags, Pick<SecretFileFlags, 'decode'> {
   /** The first word of the command. */
@@ -32,7 +31,7 @@ interface SourcedValue {
 /** Combines the local variables with the environments, of which a later one wins. Throws if the command must not get the result. */
 export function commandEnvOf(
   local: ProcessEnv,
-  sources: readonly Pick<Source, 'name' | 'variables'>[],
+  sources: readonly { readonly name: string; readonly variables: readonly RevealedVariable[] }[],
   flags: CommandEnvFlags,
   secretFiles: readonly SecretFile[],
 ): CommandEnv {

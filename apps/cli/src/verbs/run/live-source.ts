@@ -2,10 +2,9 @@ import { once } from 'node:events';
 
 import type { Live, Reason } from '@env-cli/client';
 
-import { requireRevealed } from '../../formats/require-revealed.ts';
 import type { FrozenNotices } from '../../output/frozen-notices.ts';
 import { withdrawalOf } from '../agent/served.ts';
-import type { Source, SourceListener } from './source.ts';
+import { revealedVariables, type Source, type SourceListener } from './source.ts';
 
 /** After these errors, the live environment reads again at once, so that updates do not stop. */
 const harmlessReasons: ReadonlySet<Reason> = new Set(['EPOCH_CHANGED', 'REVISION_IN_FUTURE', 'RIGHTS_CHANGED', 'COMPACTED']);
@@ -17,7 +16,7 @@ export function liveSource(live: Live<unknown>, frozen: FrozenNotices, { pollsHo
   return {
     name: live.name,
     get variables() {
-      return requireRevealed(live.name, live.environment.variables);
+      return revealedVariables(live.name, live.environment.variables);
     },
     get revision() {
       return live.status.revision;

@@ -27,6 +27,7 @@ export function addRunVerb(program: Command, state: ProgramState): void {
     )
     .option('--decode <names>', 'with --secret-file: decode these base64 values, for binary files: A,B', filledNamesArgument)
     .option('--secret-dir <directory>', 'tmpfs or RAM disk for --secret-file (default: $XDG_RUNTIME_DIR, or /dev/shm)')
+    .option('--mask', 'replace secrets in the output of the command by ***; the output is then no terminal')
     .option('--watch', 'restart or signal the command when the environment changes')
     .option('--on-change <what>', 'with --watch: restart, or signal=HUP (default: restart)')
     .option('--debounce <duration>', 'with --watch: wait until the changes pause for this time (default: 1s)', durationArgument)
@@ -40,6 +41,7 @@ export function addRunVerb(program: Command, state: ProgramState): void {
       'env-cli run shop/base,shop/dev -- npm start       # a later environment wins',
       'env-cli run shop/dev --only DB_URL --secret-file TLS_KEY -- ./server',
       'env-cli run payments/prod --revision 12 -- ./migrate --dry-run',
+      'env-cli run payments/ci --mask -- npm test        # for the logs of CI',
       'env-cli run payments/dev --watch -- node server.js',
       'env-cli run payments/dev --watch --on-change signal=HUP -- ./server',
       'env-cli run payments/prod --refuse-code-variables --allow-code-variables NODE_OPTIONS -- npm start',

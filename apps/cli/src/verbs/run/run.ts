@@ -7,7 +7,7 @@ import type { Io } from '../../output/io.ts';
 import { cacheOptionsOf, type CacheFlags } from '../agent/cache-options.ts';
 import { quietMsDefault } from './bursts.ts';
 import { withCachedSources } from './cached-sources.ts';
-import { Child } from './child.ts';
+import { Child, type ChildOptions } from './child.ts';
 import { readSources, withLiveSources } from './cluster-sources.ts';
 import { commandEnvOf, type CommandEnv, type CommandEnvFlags } from './command-env.ts';
 import { SecretFiles, type SecretFileFlags } from './secret-files.ts';
@@ -18,6 +18,7 @@ import { printNotice } from './update-notices.ts';
 import { WatchedRun, type ChangeRule } from './watched-run.ts';
 
 export interface RunFlags extends CommandEnvFlags, SecretFileFlags, CacheFlags {
+  readonly mask?: boolean;
   readonly watch?: boolean;
   /** `restart`, or `signal=HUP`. */
   readonly onChange?: string;
@@ -45,18 +46,24 @@ export async function run(
   const rule = changeRuleOf(invocation, flags);
   const cache = cacheOf(invocation, flags);
   const secretFiles = new SecretFiles(flags, io.env);
-  const combine = (sources: readonly SourceState[]): CommandEnv => commandEnvOf(io.env, sources, flags, secretFiles.files);
+  const output = flags.mask === true ? new (await import('./masked-output.ts')).MaskedOutput(io) : undefined;
+  const combine = (sources: readonly SourceState[]): CommandEnv => {
+    const next = commandEnvOf(io.env, sources, flags, secretFiles.files);
+    return output?.add(sources, next) ?? next;
+  };
   const startOnce = (sources: readonly SourceState[]): Promise<number> =>
-    runOnce(io, command, combine(sources), secretFiles).finally(() => secretFiles.remove());
-  if (rule === null)
-    return await (cache === null
-      ? readSources(invocation, names).then(startOnce)
-      : withCachedSources(invocation, names, cache, startOnce));
+    runOnce(io, command, combine(sources), { secretFiles, output }).finally(() => secretFiles.remove());
   const watch = (sources: readonly Source[]): Promise<number> =>
-    WatchedRun.run({ ...rule, io, command, sources, combine: () => combine(sources), secretFiles }).finally(() =>
+    WatchedRun.run({ ...rule!, io, command, sources, combine: () => combine(sources), secretFiles, output }).finally(() =>
       secretFiles.remove(),
     );
-  return await (cache === null ? withLiveSources(invocation, names, watch) : withCachedSources(invocation, names, cache, watch));
+  let exitCode: number;
+  if (cache !== null) exitCode = await withCachedSources(invocation, names, cache, rule === null ? startOnce : watch);
+  else
+    exitCode = await (rule === null ? readSources(invocation, names).then(startOnce) : withLiveSources(invocation, names, watch));
+  // Signals are no longer forwarded, so they can end the wait for a reader that has stopped.
+  await output?.end(exitCode);
+  return exitCode;
 }
 
 function namesOf(list: string): readonly string[] {
@@ -101,13 +108,13 @@ async function runOnce(
   io: Io,
   command: readonly string[],
   { env, files, warnings }: CommandEnv,
-  secretFiles: SecretFiles,
+  { secretFiles, output }: { readonly secretFiles: SecretFiles } & Pick<ChildOptions, 'output'>,
 ): Promise<number> {
   for (const warning of warnings) await printNotice(io, warning);
   await secretFiles.write(files);
   const signals = new SignalForwarder();
   try {
-    const child = await Child.start(command, env, { graceMs: graceMsDefault, isRestartable: false });
+    const child = await Child.start(command, env, { graceMs: graceMsDefault, isRestartable: false, output });
     signals.forwardTo(child);
     return await child.exited;
   } finally {

@@ -1,4 +1,8 @@
-import type { RevealedVariable } from '@env-cli/formats';
+import type { Variable } from '@env-cli/client';
+
+import { requireRevealed } from '../../formats/require-revealed.ts';
+
+type SourceVariable = Variable & { readonly value: string };
 
 export interface SourceListener {
   readonly signal: AbortSignal;
@@ -11,7 +15,7 @@ export interface SourceListener {
 
 export interface SourceState {
   readonly name: string;
-  readonly variables: readonly RevealedVariable[];
+  readonly variables: readonly SourceVariable[];
 }
 
 /** One environment of `run`. It keeps its last variables after a deletion or a refusal. */
@@ -19,4 +23,10 @@ export interface Source extends SourceState {
   readonly revision: number;
   /** Keeps the variables current. Rejects when the signal aborts. */
   follow(listener: SourceListener): Promise<never>;
+}
+
+/** Throws if a value is masked. */
+export function revealedVariables(environment: string, variables: readonly Variable[]): readonly SourceVariable[] {
+  requireRevealed(environment, variables);
+  return variables as readonly SourceVariable[];
 }

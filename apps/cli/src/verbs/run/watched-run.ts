@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { CliError } from '../../errors/cli-error.ts';
 import type { Io } from '../../output/io.ts';
 import { Bursts } from './bursts.ts';
-import { assertStartable, Child } from './child.ts';
+import { assertStartable, Child, type ChildOptions } from './child.ts';
 import type { CommandEnv } from './command-env.ts';
 import type { SecretFiles } from './secret-files.ts';
 import { SignalForwarder } from './signal-forwarder.ts';
@@ -22,7 +22,7 @@ export interface ChangeRule {
   readonly quietMs: number;
 }
 
-export interface WatchedRunOptions extends ChangeRule {
+export interface WatchedRunOptions extends ChangeRule, Pick<ChildOptions, 'output'> {
   readonly io: Io;
   readonly command: readonly string[];
   readonly sources: readonly Source[];
@@ -164,9 +164,9 @@ export class WatchedRun {
   }
 
   async #start(next: CommandEnv): Promise<void> {
-    const { command, graceMs, signal } = this.#options;
+    const { command, graceMs, signal, output } = this.#options;
     await this.#provide(next);
-    this.#child = await Child.start(command, next.env, { graceMs, isRestartable: signal === null });
+    this.#child = await Child.start(command, next.env, { graceMs, isRestartable: signal === null, output });
     this.#signals.forwardTo(this.#child);
   }
 

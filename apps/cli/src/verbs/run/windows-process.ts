@@ -1,4 +1,4 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { basename, join } from 'node:path';
 
 import crossSpawn from 'cross-spawn';
@@ -8,9 +8,15 @@ import type { Io } from '../../output/io.ts';
 
 const killMsMax = 10_000;
 
-/** Starts the program or batch file that `file` names and that is at `path`, with the standard streams of this process. */
-export function spawnOnWindows(file: string, path: string, args: readonly string[], env: Io['env']): ChildProcess {
-  const options = { env, stdio: 'inherit' } as const;
+/** Starts the program or batch file that `file` names and that is at `path`. */
+export function spawnOnWindows(
+  file: string,
+  path: string,
+  args: readonly string[],
+  env: Io['env'],
+  stdio: StdioOptions = 'inherit',
+): ChildProcess {
+  const options = { env, stdio };
   // cross-spawn would use cmd.exe for the programs of the Microsoft Store, because it cannot read their files.
   if (!/\.(?:bat|cmd)$/i.test(path)) return spawn(path, args, options);
   const at = unsafeBatchArgument(args);
