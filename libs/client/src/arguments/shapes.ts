@@ -125,6 +125,7 @@ const environmentShape: Shape = {
     version: 'count',
     'home?': 'string',
     'links?': environmentLinksShape,
+    'deletion?': { properties: { principal: 'string', time: 'date' } },
   },
 };
 const handoverShape: Shape = { properties: { environment: environmentShape, firstDeniedPauseMs: 'number' } };
@@ -498,6 +499,7 @@ const listOptionsShape: Shape = {
     'delimiter?': { values: ['/'] },
     'pageSize?': 'count',
     'namesOnly?': 'boolean',
+    'deleted?': 'boolean',
     'consistency?': consistencyShape,
     'token?': 'string',
     'revision?': 'count',
@@ -1481,6 +1483,7 @@ export const methodSignatures = {
             'delimiter?': { values: ['/'] },
             'pageSize?': 'count',
             'namesOnly?': 'boolean',
+            'deleted?': 'boolean',
             'consistency?': consistencyShape,
             'token?': 'string',
             'revision?': 'count',

@@ -39,6 +39,11 @@ export interface ListOptions extends ReadOptions {
   readonly pageSize?: number;
   /** Omits the variables. Defaults to false. */
   readonly namesOnly?: boolean;
+  /**
+   * Lists the deleted environments that a restore can bring back, in place of the existing ones. Needs the right `read` and version 0.5.0.
+   * It allows no `selector`, `variable`, `delimiter` or `revision`. Defaults to false.
+   */
+  readonly deleted?: boolean;
 }
 
 export interface ListPage extends Page<Environment> {

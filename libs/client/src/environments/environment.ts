@@ -67,6 +67,8 @@ export interface Environment {
   readonly home?: string;
   /** Absent if the environment has no parents, templates or link grants. */
   readonly links?: EnvironmentLinks;
+  /** Only in a list with `deleted`. The environment then has no content, and `modifyRevision` is the revision of the deletion. */
+  readonly deletion?: { readonly principal: string; readonly time: Date };
 }
 
 export function variableOf(variable: WireVariable): Variable {
@@ -92,7 +94,11 @@ export function variableOf(variable: WireVariable): Variable {
 }
 
 export function environmentOf(environment: WireEnvironment): Environment {
-  return environmentWith(environment, environment.variables.map(variableOf));
+  const { deletion, variables } = environment;
+  const converted = environmentWith(environment, variables.map(variableOf));
+  return deletion?.time
+    ? { ...converted, deletion: { principal: deletion.principal, time: timestampDate(deletion.time) } }
+    : converted;
 }
 
 /** Converts an environment whose variables were decoded separately. */

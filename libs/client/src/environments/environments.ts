@@ -162,6 +162,7 @@ export class Environments {
             namesOnly,
             variable,
             delimiter,
+            deleted: options.deleted ?? false,
             pageToken,
             options: wireReadOptions(read.options),
           });

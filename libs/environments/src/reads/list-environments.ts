@@ -29,6 +29,8 @@ export interface ListRequest {
   readonly labels: LabelSelector;
   /** Selects environments that have this variable. Defaults to all. */
   readonly variable?: string | undefined;
+  /** Lists the rows of deleted environments, in place of the existing ones. Defaults to false. */
+  readonly deleted?: boolean;
   /** A name with a `/` at or after this index is listed as its folder, which ends with that `/`. Defaults to no folders. */
   readonly foldersFrom?: number | undefined;
   /** The page starts after this name. Null for the first page. */
@@ -49,6 +51,8 @@ export type ListResult =
       /** The listed revision. */
       readonly revision: Revision;
       readonly environments: readonly EnvironmentReader[];
+      /** With `deleted`: the tombstones that no compaction has reached. */
+      readonly deleted: readonly EnvironmentRow[];
       /** Each contains a selected environment, and counts as a row. */
       readonly folders: readonly string[];
       /** `after` of the next page, or null after the last one. A page can be empty and still have a next one. */
@@ -76,11 +80,19 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
   const refusal = refusalOfRevision(revision, position);
   if (refusal !== null) return { kind: 'refused', refusal };
   const page = new Page(request);
+  const { environments, deleted, folders } = page;
   for (const row of rowsOf(tables, request, page)) {
     const name = nameOfKey(row.key);
-    if (page.isFull) return { kind: 'page', revision, environments: page.environments, folders: page.folders, next: page.last };
+    if (page.isFull) return { kind: 'page', revision, environments, deleted, folders, next: page.last };
     if (request.accepts?.(name) === false) {
       page.visit(name, null, 1);
+      continue;
+    }
+    if (request.deleted === true) {
+      const read = new EnvironmentRow(request.namespace, name, row.value);
+      const deleteRevision = read.tombstone?.deleteRevision ?? 0;
+      if (deleteRevision > position.floor && deleteRevision <= revision) deleted.push(read);
+      page.visit(name, null, 1 + Math.floor(row.value.length / bytesPerWork.read));
       continue;
     }
     if (revision === position.revision) {
@@ -92,13 +104,7 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
     const environment = isNewest ? read.live : environmentAt(tables, request.namespace, name, read, revision, position.floor);
     page.visit(name, environment, isNewest ? 1 : rebuildCost);
   }
-  return {
-    kind: 'page',
-    revision,
-    environments: page.environments,
-    folders: page.folders,
-    next: page.hasMore ? page.last : null,
-  };
+  return { kind: 'page', revision, environments, deleted, folders, next: page.hasMore ? page.last : null };
 }
 
 /** Reads the rows in batches. The size of a batch is the number of rows that probably fit into the page. */
@@ -154,6 +160,7 @@ function* rowsWithPrefix(tables: ReadTables, request: ListRequest, prefix: strin
 
 class Page {
   readonly environments: EnvironmentReader[] = [];
+  readonly deleted: EnvironmentRow[] = [];
   readonly folders: string[] = [];
   /** The last name that was checked, or the end of its folder. */
   last: string | null;
@@ -175,7 +182,11 @@ class Page {
 
   get isFull(): boolean {
     const { rowsMax, scanMax } = this.#request;
-    return this.environments.length + this.folders.length >= rowsMax || this.bytesLeft <= 0 || this.#work >= scanMax;
+    return (
+      this.environments.length + this.deleted.length + this.folders.length >= rowsMax ||
+      this.bytesLeft <= 0 ||
+      this.#work >= scanMax
+    );
   }
 
   /**

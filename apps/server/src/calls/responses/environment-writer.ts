@@ -1,6 +1,6 @@
 import { auditedVariablesMax } from '@env-cli/audit';
 import { type IsLaterSecret, type RedactionOf, refusalOfRedacted, templateText } from '@env-cli/environments';
-import { type EnvironmentReader, type Label, type VariableCursor, variableTypes } from '@env-cli/keyspace';
+import { type EnvironmentReader, type EnvironmentRow, type Label, type VariableCursor, variableTypes } from '@env-cli/keyspace';
 import { encodeUtf8 } from '@env-cli/support';
 import { View, type ProtoWriter } from '@env-cli/wire';
 
@@ -70,7 +70,11 @@ const environmentField = {
   modifyRevision: 7,
   version: 8,
   links: 10,
+  deletion: 11,
 } as const;
+
+/** Field numbers of `envcli.v1.Deletion`. */
+const deletionField = { principal: 1, time: 2 } as const;
 
 /** Field numbers of `envcli.v1.Template`. */
 const templateField = { text: 1, secret: 2, sources: 3 } as const;
@@ -129,6 +133,21 @@ export function writeEnvironment(
   writer.uint(environmentField.modifyRevision, environment.modifyRevision);
   writer.uint(environmentField.version, environment.version);
   if (!environment.properties.isEmpty) writeLinks(writer, environmentField.links, environment.properties);
+}
+
+/** Writes a deleted environment as an `envcli.v1.Environment`. */
+export function writeTombstone(writer: ProtoWriter, field: number, { namespace, name, tombstone }: EnvironmentRow): void {
+  const { createRevision, deleteRevision, deletedBy, deleteTimeMs } = tombstone!;
+  const start = writer.begin(field);
+  writer.string(environmentField.namespace, namespace);
+  writer.string(environmentField.name, name);
+  writer.uint(environmentField.createRevision, createRevision);
+  writer.uint(environmentField.modifyRevision, deleteRevision);
+  const deletion = writer.begin(environmentField.deletion);
+  writer.string(deletionField.principal, deletedBy);
+  writeTime(writer, deletionField.time, deleteTimeMs);
+  writer.end(deletion);
+  writer.end(start);
 }
 
 /** Undefined if there are too many for an audit record. The requested names are no substitute: one can be a pasted value. */

@@ -23,7 +23,13 @@ export function verbOf(options: ReadOptions | undefined): Verb {
 }
 
 /** The right for each environment in a list. */
-export function listVerbOf({ namesOnly, variable, options }: Pick<ListRequest, 'namesOnly' | 'variable' | 'options'>): Verb {
+export function listVerbOf({
+  namesOnly,
+  variable,
+  deleted,
+  options,
+}: Pick<ListRequest, 'namesOnly' | 'variable' | 'deleted' | 'options'>): Verb {
+  if (deleted) return 'read';
   if (!namesOnly) return verbOf(options);
   return variable === '' ? 'list' : 'read';
 }

@@ -67,6 +67,7 @@ const environments = {
       namesOnly: 'checked',
       delimiter: 'harmless',
       variable: 'checked',
+      deleted: 'checked',
     },
   },
   namespaces: { requires: 'identity', fields: { pageToken: 'harmless', options: 'harmless' } },

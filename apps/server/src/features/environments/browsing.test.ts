@@ -160,3 +160,19 @@ test('a merged page continues after a folder in which the scan of another region
     ),
   ).toEqual({ environments: [], folders: ['a/', 'b/'], next: 'b/~' });
 });
+
+test('a list of deleted environments has pages, needs the right read, and allows no filter', async () => {
+  const deleted = (caller: string, request: Request) => listAs(caller, { deleted: true, delimiter: '', ...request });
+  const entries = (caller: string) => entriesOf((pageToken) => deleted(caller, { pageSize: 7, pageToken }), 7);
+  expect([await entries('root'), await entries('eve')]).toEqual([['gone/x', ...numbered('many/', 30)], []]);
+  const { environments, nextPageToken: pageToken } = await deleted('root', { pageSize: 1 });
+  expect(environments).toMatchObject([{ modifyRevision: beforeDeletion + 1n, variables: [], deletion: { principal: 'root' } }]);
+  for (const request of [
+    { selector: 'a' },
+    { delimiter: '/' },
+    { variable: 'A' },
+    { options: { revision: 1n } },
+    { pageToken, deleted: false },
+  ])
+    await expect(deleted('root', request)).rejects.toBeDefined();
+});

@@ -35,7 +35,7 @@ import { environmentName, namePrefix, namespaceOf, variableName } from '../../ca
 import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
-import { type ValueView, writeEnvironment, writeLabels } from '../../calls/responses/environment-writer.ts';
+import { type ValueView, writeEnvironment, writeLabels, writeTombstone } from '../../calls/responses/environment-writer.ts';
 import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
@@ -200,8 +200,9 @@ export function listPageSize(request: ListRequest): number {
   return pageSize(request.pageSize, listSize.default, listSize.max);
 }
 
-/** The part of a page token for folders and variables. It is empty without them, as in the tokens of earlier versions. */
-export function browsingScopeOf({ delimiter, variable }: ListRequest): readonly string[] {
+/** The part of a page token for folders, variables and deletions. It is empty without them, as in the tokens of earlier versions. */
+export function browsingScopeOf({ delimiter, variable, deleted }: ListRequest): readonly string[] {
+  if (deleted) return ['deleted'];
   return delimiter === '' && variable === '' ? [] : [delimiter, variable];
 }
 
@@ -217,6 +218,8 @@ export function respondToList(
   const prefix = namePrefix(request.prefix, 'prefix');
   const labels = selectorOf(request.selector, 'selector');
   if (request.delimiter !== '' && request.delimiter !== '/') throw invalid('delimiter', 'must be "/" or empty');
+  if (request.deleted && (request.selector + request.delimiter + request.variable !== '' || requirements.revision !== 0))
+    throw invalid('deleted', 'cannot be used with a selector, a delimiter, a variable or a revision');
   const rowsMax = listPageSize(request);
   const scope: PageScope = {
     method: 'Environments.List',
@@ -238,6 +241,7 @@ export function respondToList(
     ranges: part?.narrow?.(ranges) ?? ranges,
     accepts: isHeld === undefined ? part?.accepts : (name) => isHeld(name, revision ?? Infinity) && part?.accepts(name) !== false,
     labels,
+    deleted: request.deleted,
     variable: request.variable === '' ? undefined : variableName(request.variable, 'variable'),
     foldersFrom: request.delimiter === '' ? undefined : (part?.prefixLength ?? prefix.length),
     after: (part ?? from)?.after ?? null,
@@ -268,6 +272,9 @@ export function respondToList(
     next = result.environments[at - 1]!.name;
     break;
   }
+  // A region that drops its copy deletes environments that still exist at their home.
+  for (const row of result.deleted)
+    if (!absentPrefixes.some((absent) => row.name.startsWith(absent))) writeTombstone(writer, listField.environments, row);
   if (next !== null)
     writer.string(
       listField.nextPageToken,
