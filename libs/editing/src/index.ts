@@ -1,5 +1,8 @@
 export { type CellRelation, type ComparedRow, compareStages } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
+export { coversName } from './definition.ts';
+export { planMove } from './environment-move.ts';
+export { deletionOrder, expiryLabel, expiryLabelValue, expiryOf } from './expiry.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export {
   contentOf,
@@ -24,3 +27,5 @@ export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
+export { familyOf, planRename, renameObstacle, type RenameObstacle } from './variable-rename.ts';
+export { planVariableRollback } from './variable-rollback.ts';

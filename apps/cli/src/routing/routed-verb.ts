@@ -17,10 +17,11 @@ export interface VerbCall {
     readonly fromRevision?: number;
     readonly prefix?: string;
     readonly manifest?: boolean;
+    readonly expired?: boolean;
   };
 }
 
-/** Their first argument is their only environment. `run` and `agent` change the region by themselves. */
+/** Their first argument selects the region. `run` and `agent` change the region by themselves. */
 const verbsOfOneName: ReadonlySet<string> = new Set([
   'get',
   'export',
@@ -35,6 +36,7 @@ const verbsOfOneName: ReadonlySet<string> = new Set([
   'uses',
   'instances',
   'rename',
+  'move',
   'undelete',
   'link grant',
   'link revoke',
@@ -83,7 +85,7 @@ function namesRevision({ verb, operands, flags }: VerbCall): boolean {
 /** Null: the verb uses the first region. */
 function namesOf({ verb, operands, flags }: VerbCall): { readonly name: string } | { readonly prefix: string } | null {
   const [first] = operands;
-  if (verb === 'list') return { prefix: first ?? '' };
+  if (verb === 'list' || (verb === 'delete' && flags.expired === true)) return { prefix: first ?? '' };
   if (verb === 'watch') return first === undefined ? { prefix: flags.prefix ?? '' } : { name: first };
   const hasOneName = verb === 'diff' ? operands.length === 1 : verbsOfOneName.has(verb) && flags.manifest !== true;
   return hasOneName ? { name: first! } : null;

@@ -4,6 +4,7 @@ import type { ProgramState } from '../../verb-action.ts';
 import { addEditVerb } from '../edit/edit-command.ts';
 import { addImportVerb } from '../import/import-command.ts';
 import { addInstancesVerb } from '../instances/instances-command.ts';
+import { addMoveVerb, addRenameVerb, addUndeleteVerb } from '../lifecycle/lifecycle-commands.ts';
 import { addExplainVerb, addLinkVerbs, addUsesVerb } from '../links/link-commands.ts';
 import { addApplyVerb, addSealVerb } from '../manifests/manifest-commands.ts';
 import { addCompareVerb, addPromoteVerb } from '../promotion/promotion-commands.ts';
@@ -43,8 +44,11 @@ export function addEnvironmentVerbs(program: Command, state: ProgramState): void
     addPromoteVerb,
     addEditVerb,
     addRollbackVerb,
+    addRenameVerb,
+    addMoveVerb,
     addDeleteVerb,
     addRedactVerb,
+    addUndeleteVerb,
     addImportVerb,
     addExportVerb,
     addApplyVerb,

@@ -1,4 +1,4 @@
-import type { ListPage } from '@env-cli/client';
+import type { Environment, ListPage } from '@env-cli/client';
 
 import { usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
@@ -8,7 +8,7 @@ import { formatJsonLine } from '../../output/json.ts';
 import { PagedData } from '../../output/paged-data.ts';
 import type { Settings } from '../../settings/settings.ts';
 import { cell, TableWriter, type Column } from '../../output/table.ts';
-import { formatLabels, oneLine } from '../../output/text.ts';
+import { formatLabels, formatTime, oneLine } from '../../output/text.ts';
 import { RevealedList } from './revealed-list.ts';
 
 const columns: readonly Column[] = [
@@ -20,6 +20,20 @@ const columns: readonly Column[] = [
   { title: 'DESCRIPTION', optional: true, wraps: true },
 ];
 
+const deletedColumns: readonly Column[] = [
+  { title: 'NAME' },
+  { title: 'REVISION', align: 'right' },
+  { title: 'DELETED' },
+  { title: 'BY' },
+];
+
+export interface ListFlags {
+  readonly selector?: string;
+  readonly variable?: string;
+  readonly names?: boolean;
+  readonly deleted?: boolean;
+}
+
 /** The maximum of the cluster. With large pages, the columns of the table have the same width for most lists. */
 const pageSize = 1000;
 
@@ -27,22 +41,18 @@ const pageSize = 1000;
  * `env-cli list [PREFIX]`. Each page is printed when it arrives, because the whole list may not fit into memory. With `--reveal`, it fails at the end
  * if environments are missing, so that a script does not use the output as a complete export.
  */
-export async function list(
-  invocation: Invocation,
-  prefix: string,
-  options: { readonly selector?: string; readonly variable?: string; readonly names?: boolean },
-): Promise<void> {
+export async function list(invocation: Invocation, prefix: string, options: ListFlags): Promise<void> {
   const namesOnly = options.names === true;
-  const { selector = '', variable = '' } = options;
+  const { selector = '', variable = '', deleted = false } = options;
   const { reveal } = invocation.settings;
   if (reveal && namesOnly) throw usageError('--reveal cannot be used with --names, because it prints no values');
   if (reveal && invocation.output === 'table')
     throw usageError('--reveal requires -o json, yaml or jsonl, because the table contains no values');
   await withClient(invocation, async (client) => {
-    const query = { ...readOptions(invocation), prefix, selector, variable, pageSize, namesOnly };
+    const query = { ...readOptions(invocation), prefix, selector, variable, pageSize, namesOnly, deleted };
     const listing = client.environments.list(query);
     let revealed: RevealedList | null = null;
-    const table = new TableWriter(columns, invocation);
+    const table = new TableWriter(deleted ? deletedColumns : columns, invocation);
     const data = PagedData.of(invocation.output, 'environments', 'line-per-item');
     let found = 0;
     let isMixed = false;
@@ -85,7 +95,7 @@ export async function list(
 
 function emptyListMessage(
   { namespace, revision }: Settings,
-  { prefix, selector, variable }: Readonly<Record<'prefix' | 'selector' | 'variable', string>>,
+  { prefix, selector, variable, deleted }: Required<Omit<ListFlags, 'names'>> & { readonly prefix: string },
 ): string {
   const when = revision === 0 ? '' : ` at revision ${revision}`;
   const what = [
@@ -93,6 +103,8 @@ function emptyListMessage(
     ...(selector === '' ? [] : [`with labels that match '${oneLine(selector)}'`]),
     ...(variable === '' ? [] : [`with the variable ${oneLine(variable)}`]),
   ].join(' and ');
+  if (deleted)
+    return `Namespace ${namespace} has no deleted environment${what && ` ${what}`}. A compaction of the history removes them.`;
   if (what !== '')
     return `Namespace ${namespace} has no environment ${what}${when}. To list all environments, run 'env-cli list'.`;
   return `Namespace ${namespace} has no environment${when}. To create one, run 'env-cli create NAME'.`;
@@ -101,15 +113,11 @@ function emptyListMessage(
 function formatPage(table: TableWriter, page: ListPage, namesOnly: boolean): string {
   if (namesOnly) return page.items.map(({ name }) => `${name}\n`).join('');
   if (page.items.length === 0) return '';
-  const rows = page.items.map((environment) => [
-    cell(environment.name),
-    String(environment.variables.length),
-    environment.home === undefined
-      ? String(environment.modifyRevision)
-      : cell(`${environment.home}:${environment.modifyRevision}`),
-    String(environment.version),
-    cell(formatLabels(environment.labels)),
-    cell(environment.description),
-  ]);
-  return table.formatRows(rows);
+  return table.formatRows(page.items.map(cellsOf));
+}
+
+function cellsOf({ name, variables, home, modifyRevision, version, labels, description, deletion }: Environment): string[] {
+  const revision = home === undefined ? String(modifyRevision) : cell(`${home}:${modifyRevision}`);
+  if (deletion !== undefined) return [cell(name), revision, formatTime(deletion.time), cell(deletion.principal)];
+  return [cell(name), String(variables.length), revision, String(version), cell(formatLabels(labels)), cell(description)];
 }

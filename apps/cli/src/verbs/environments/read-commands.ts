@@ -7,6 +7,7 @@ import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { ManifestFlags } from '../manifests/apply.ts';
 import { fileOption } from '../manifests/manifest-commands.ts';
 import { addCodeVariableOptions, type CodeVariableFlags } from '../run/code-variable-options.ts';
+import type { ListFlags } from './list.ts';
 import type { WatchFlags } from './watch.ts';
 
 export function addGetVerb(program: Command, state: ProgramState): void {
@@ -30,15 +31,24 @@ export function addListVerb(program: Command, state: ProgramState): void {
   addOutputOption(addRevealOption(addReadOptions(list)), 'table', 'jsonl')
     .option('-l, --selector <labels>', "only environments with these labels: 'team=payments,tier!=test,region in (eu,us)'")
     .option('--variable <name>', 'only environments that have this variable')
-    .option('--names', 'print only the names');
+    .option('--names', 'print only the names')
+    .addOption(
+      new Option('--deleted', "list the deleted environments that 'env-cli undelete' can restore").conflicts([
+        'selector',
+        'variable',
+        'revision',
+        'reveal',
+      ]),
+    );
   addExamples(list, [
     'env-cli list',
     'env-cli list payments/',
     "env-cli list -l 'team=payments,!legacy'",
     'env-cli list --names | wc -l',
+    'env-cli list payments/ --deleted',
     "env-cli list --reveal -o jsonl > all.jsonl   # one environment per line, for 'env-cli import'",
   ]);
-  setAction<{ selector?: string; variable?: string; names?: boolean }>(
+  setAction<ListFlags>(
     list,
     state,
     async (invocation, { optional }, flags) => (await import('./list.ts')).list(invocation, optional(0) ?? '', flags),

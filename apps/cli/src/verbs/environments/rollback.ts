@@ -8,6 +8,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { expiryWarnings } from '../lifecycle/expiry.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
@@ -69,9 +70,10 @@ export async function rollback(
       invocation.io,
       `Because sources have changed, these variables still differ from revision ${revision}: ${differing.join(', ')}.`,
     );
-  for (const { scope, variables } of lost) {
-    const only = variables.length === 0 ? [] : ['--only', variables.join()];
-    const command = proposedCommand(invocation.settings.namespace, 'link', 'grant', environment, formatLinkScope(scope), ...only);
+  for (const warning of response.changed ? expiryWarnings(invocation, environment, present?.labels ?? {}) : [])
+    await printMessage(invocation.io, warning);
+  for (const grant of lost) {
+    const command = linkGrantCommand(invocation, environment, grant);
     await printMessage(
       invocation.io,
       `A rollback restores no link grant. To give that of revision ${revision} again, run ${command}.`,
@@ -106,6 +108,8 @@ async function showRollback(
       if (present !== ifRevision)
         throw new CliError(exitCodes.conflict, `${environment} is at revision ${present}, not ${ifRevision}.`);
     }
+    for (const warning of expiryWarnings(invocation, environment, difference.labelsAfter))
+      await printMessage(invocation.io, warning);
     const isDerived = derivedNamesOf(difference).length > 0;
     if (
       tried?.preview &&
@@ -126,6 +130,11 @@ async function skipPreview({ io }: Invocation, error: EnvCliError): Promise<null
   if (error.code !== 'PERMISSION_DENIED') throw error;
   await printMessage(io, 'Without the rights write and reveal, this dry run checks neither schemas nor dependents.');
   return null;
+}
+
+export function linkGrantCommand({ settings }: Invocation, source: string, { scope, variables }: Required<LinkGrant>): string {
+  const only = variables.length === 0 ? [] : ['--only', variables.join()];
+  return proposedCommand(settings.namespace, 'link', 'grant', source, formatLinkScope(scope), ...only);
 }
 
 function hasGrant({ links }: Environment, { scope, variables }: Required<LinkGrant>): boolean {

@@ -38,8 +38,9 @@ export function addSetVerb(program: Command, state: ProgramState): void {
     .addOption(
       new Option('--for <duration>', 'return to the earlier definitions after this time, such as 2h')
         .argParser(durationArgument)
-        .conflicts('expires'),
-    );
+        .conflicts(['expires', 'deleteAfter']),
+    )
+    .addOption(deleteAfterOption());
   addExamples(
     addDryRunOption(set),
     [
@@ -53,6 +54,7 @@ export function addSetVerb(program: Command, state: ProgramState): void {
       'env-cli set payments/prod RETRIES=3 --wait mirrored',
       'env-cli set payments/prod POOL_SIZE=40 --request',
       'env-cli set payments/dev LOG_LEVEL=debug --for 2h',
+      'env-cli set pr/412 --delete-after 7d            # extends its time',
     ],
     valuesHelp,
   );
@@ -100,10 +102,15 @@ export function addCreateVerb(program: Command, state: ProgramState): void {
     .option('--label <key=value>', 'label of the environment; can be repeated', labelArgument)
     .option('--description <text>', 'description of the environment')
     .option('--parents <environments>', 'environments to inherit from; a later one wins: A,B', filledNamesArgument)
+    .addOption(deleteAfterOption())
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
     addDryRunOption(create),
-    ['env-cli create payments/prod --label team=payments --label tier=prod', 'env-cli create payments/dev DEBUG=1'],
+    [
+      'env-cli create payments/prod --label team=payments --label tier=prod',
+      'env-cli create payments/dev DEBUG=1',
+      'env-cli create pr/412 --parents payments/dev --delete-after 7d',
+    ],
     valuesHelp,
   );
   setAction<CreateFlags>(create, state, async (invocation, { one, many }, flags) => {
@@ -130,7 +137,8 @@ export function addCopyVerb(program: Command, state: ProgramState): void {
     ],
     `The copy has the same variables with their values, types, comments and secret marks. It is written as a whole or
 not at all. --if-revision applies to the target, and --revision to the source.
-Parents and templates are copied, so their sources need link grants for the target. Link grants are not copied.`,
+Parents and templates are copied, so their sources need link grants for the target. Link grants and the time of
+--delete-after are not copied.`,
   );
   setAction<CopyFlags>(copy, state, async (invocation, { one }, flags) => {
     await (await import('./copy.ts')).copy(invocation, one(0), one(1), flags);
@@ -142,17 +150,23 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
     .command('rollback')
     .argument('<environment>')
     .argument('<revision>', 'revision to restore', requiredRevisionArgument)
-    .description('Restore an environment to its state at an earlier revision; this creates a new revision');
+    .argument('[names...]', 'restore only these variables')
+    .description('Restore an environment or variables to an earlier revision; this creates a new revision');
   addDryRunOption(addOutputOption(addRevealOption(addWaitOption(addWriteOptions(rollback)))));
   addExamples(rollback, [
     'env-cli rollback payments/prod 12 --dry-run',
+    'env-cli rollback payments/prod 12 DB_URL      # other variables do not change',
     "env-cli rollback payments/prod 12 --if-revision 14 --reason 'the new URL is wrong'",
   ]);
   setAction<RollbackFlags>(
     rollback,
     state,
-    async (invocation, { one }, flags) => {
-      await (await import('./rollback.ts')).rollback(invocation, one(0), Number(one(1)), flags);
+    async (invocation, { one, many }, flags) => {
+      if (many(2).length === 0) await (await import('./rollback.ts')).rollback(invocation, one(0), Number(one(1)), flags);
+      else
+        await (
+          await import('../lifecycle/variable-rollback.ts')
+        ).rollbackVariables(invocation, one(0), Number(one(1)), many(2), flags);
     },
     { paged: true },
   );
@@ -160,16 +174,31 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
 
 export function addDeleteVerb(program: Command, state: ProgramState): void {
   const remove = program.command('delete <environment>').description('Delete an environment; its history remains');
-  addOutputOption(addWaitOption(addWriteOptions(remove)));
+  addOutputOption(addWaitOption(addWriteOptions(remove))).addOption(
+    new Option(
+      '--expired',
+      'delete the environments with this prefix whose --delete-after has passed; without a terminal, needs --yes',
+    ).conflicts(['ifRevision', 'freeze', 'request', 'at', 'emergency']),
+  );
   addExamples(addYesOption(addDryRunOption(remove)), [
     'env-cli delete payments/old',
     'env-cli delete payments/old --if-revision 12',
+    'env-cli delete --expired pr/ --yes',
   ]);
-  setAction<WriteFlags & ConfirmFlags>(remove, state, async (invocation, { one }, flags) => {
+  setAction<WriteFlags & ConfirmFlags & { expired?: boolean }>(remove, state, async (invocation, { one }, flags) => {
+    if (flags.expired === true)
+      return await (await import('../lifecycle/delete-expired.ts')).deleteExpired(invocation, one(0), flags);
     const loss = `the environment ${withNamespace(invocation, one(0))}. A rollback can restore it until the history is compacted`;
     await confirmDeletion(invocation, flags, loss);
     await (await import('./write.ts')).remove(invocation, one(0), flags);
   });
+}
+
+function deleteAfterOption(): Option {
+  return new Option(
+    '--delete-after <time>',
+    "when 'env-cli delete --expired' deletes the environment: 7d, 2027-03-01 or never",
+  ).argParser(expiryArgument);
 }
 
 function addValueOptions(command: Command): Command {

@@ -1,4 +1,5 @@
 import type {
+  Condition,
   SetOptions,
   TemplateUpdate,
   Updates,
@@ -15,6 +16,7 @@ import { printAsData } from '../../output/data-output.ts';
 import { usageError } from '../../errors/cli-error.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { expiryChangeOf } from '../lifecycle/expiry.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDryRun } from './dry-run.ts';
@@ -41,6 +43,7 @@ export interface SetFlags extends WriteFlags, PropertyFlags {
   readonly template?: readonly string[];
   /** In milliseconds. Only `set` has it. */
   readonly for?: number;
+  readonly deleteAfter?: (now: Date) => Date | null;
 }
 
 export interface CreateFlags extends SetFlags {
@@ -56,7 +59,7 @@ export async function set(
   assignments: readonly string[],
   flags: SetFlags,
 ): Promise<void> {
-  if (assignments.length === 0 && (flags.generate ?? flags.template) === undefined)
+  if (assignments.length === 0 && (flags.generate ?? flags.template ?? flags.deleteAfter) === undefined)
     throw usageError(
       environment.includes('=')
         ? "name the environment first, or a dot for that of the folder: 'env-cli set . NAME=value'"
@@ -73,13 +76,21 @@ export async function set(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
-    const response = await client.environments.set(environment, variables, {
-      ...setOptions(flags),
-      ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }),
-    });
+    const expiry = await expiryChangeOf(invocation, client, environment, flags);
+    const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions(flags);
+    const response = await client.environments.write(
+      {
+        operations: [
+          { kind: 'set', environment, variables, createIfAbsent },
+          ...(expiry === null ? [] : [{ kind: 'label', environment, set: expiry.set, remove: expiry.remove } as const]),
+        ],
+        conditions: revisionConditions(environment, flags),
+      },
+      { ...options, ...(flags.for !== undefined && { temporaryMs: Math.ceil(flags.for / 1_000) * 1_000 }) },
+    );
     const end =
       flags.for === undefined
-        ? ''
+        ? (expiry?.note ?? '')
         : `. The earlier definitions return at about ${formatTime(new Date(invocation.io.now().getTime() + flags.for))}`;
     await confirm(invocation, response, flags, `${environment} is at revision ${writtenRevision(response)}${end}`, () =>
       hint.print(client),
@@ -121,9 +132,10 @@ export async function create(
   const hint = new SecretMarksHint(invocation);
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
+    const expiry = await expiryChangeOf(invocation, client, environment, flags);
     const response = await client.environments.create(environment, {
       variables,
-      labels,
+      labels: { ...labels, ...expiry?.set },
       description,
       parents,
       reason,
@@ -133,7 +145,7 @@ export async function create(
       invocation,
       response,
       flags,
-      `${environment} was created at revision ${writtenRevision(response)}`,
+      `${environment} was created at revision ${writtenRevision(response)}${expiry?.note ?? ''}`,
       async () => {
         await hint.print(client);
         await warnOfLostOverrides(invocation, client, environment, parents);
@@ -193,6 +205,11 @@ export function setOptions(flags: WriteFlags & { readonly create?: boolean }): S
     ...(createIfAbsent === undefined ? {} : { createIfAbsent }),
     ...writeModeOf(flags),
   };
+}
+
+/** The condition of `--if-revision`. */
+export function revisionConditions(environment: string, { ifRevision }: WriteFlags): Condition[] {
+  return ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }];
 }
 
 /** Prints the response of a write as data, or `sentence` for a user. After `printNotes`, it throws if the write waited in vain. */

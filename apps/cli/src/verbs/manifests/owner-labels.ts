@@ -1,4 +1,5 @@
 import type { Environment } from '@env-cli/client';
+import { expiryLabel } from '@env-cli/editing';
 
 import { setLabel } from './manifest.ts';
 
@@ -9,14 +10,14 @@ export function isDeclaredByOperator({ labels }: Environment): boolean {
   return labels[`${operatorPrefix}object`] !== undefined;
 }
 
-/** The labels of a copy. The target keeps its own owner, because the owner of the source would prune it. */
+/** The labels of a copy. The target keeps its own owner and its own expiry, because those of the source would delete it. */
 export function copiedLabels(source: Environment, target: Environment | null): Environment['labels'] {
   return Object.fromEntries([
-    ...Object.entries(source.labels).filter(([key]) => !namesOwner(source, key)),
-    ...(target === null ? [] : Object.entries(target.labels).filter(([key]) => namesOwner(target, key))),
+    ...Object.entries(source.labels).filter(([key]) => !controlsDeletion(source, key)),
+    ...(target === null ? [] : Object.entries(target.labels).filter(([key]) => controlsDeletion(target, key))),
   ]);
 }
 
-function namesOwner(environment: Environment, key: string): boolean {
-  return key === setLabel || (key.startsWith(operatorPrefix) && isDeclaredByOperator(environment));
+function controlsDeletion(environment: Environment, key: string): boolean {
+  return key === setLabel || key === expiryLabel || (key.startsWith(operatorPrefix) && isDeclaredByOperator(environment));
 }

@@ -1,0 +1,64 @@
+import type { Client, EnvCliError, Environment } from '@env-cli/client';
+import { expiryLabel, expiryLabelValue, expiryOf } from '@env-cli/editing';
+
+import { refusedError, usageError } from '../../errors/cli-error.ts';
+import { proposedCommand } from '../../errors/link-advice.ts';
+import type { Invocation } from '../../invocation.ts';
+import { formatTime } from '../../output/text.ts';
+
+export interface ExpiryChange {
+  readonly set: Environment['labels'];
+  readonly remove: readonly string[];
+  /** Continues the sentence that confirms the write. */
+  readonly note: string;
+}
+
+/** The label has four digits for the year. */
+const yearMax = 9999;
+
+/** The change of the labels for `--delete-after`. Null without the option. Throws if the environment cannot expire. */
+export async function expiryChangeOf(
+  { io }: Invocation,
+  client: Client,
+  environment: string,
+  { deleteAfter }: { readonly deleteAfter?: (now: Date) => Date | null },
+): Promise<ExpiryChange | null> {
+  const time = deleteAfter?.(io.now());
+  if (time === undefined) return null;
+  if (time === null) return { set: {}, remove: [expiryLabel], note: '. It does not expire' };
+  if (!(time.getUTCFullYear() <= yearMax)) throw usageError(`--delete-after must end before the year ${yearMax + 1}`);
+  const obstacle = await expiryObstacle(client, environment);
+  if (obstacle !== null) throw refusedError(`${environment} cannot expire, because ${obstacle}. Omit --delete-after.`);
+  return { set: { [expiryLabel]: expiryLabelValue(time) }, remove: [], note: `. It expires at ${formatTime(time)}` };
+}
+
+/** Why an environment does not expire, or null. */
+export async function expiryObstacle(client: Client, environment: string): Promise<string | null> {
+  try {
+    // An exempt principal could delete it, so the refusal of the cluster is not enough.
+    for await (const _ of client.protections.list({ environment })) return 'it is protected';
+  } catch (error) {
+    if ((error as EnvCliError).reason !== 'EARLIER_VERSION') throw error;
+  }
+  return (await isShared(client, environment))
+    ? 'a deletion in a shared placement can miss a later time from another region'
+    : null;
+}
+
+/** The list of placements needs the right `inspect`. Each writer can preview a temporary value, which a shared placement refuses. */
+async function isShared({ regions, environments }: Client, environment: string): Promise<boolean> {
+  if ((await regions.list()).regions.length === 0) return false;
+  return await environments.set(environment, { PROBE: '' }, { createIfAbsent: true, temporaryMs: 1_000, dryRun: true }).then(
+    () => false,
+    (error: EnvCliError) => error.message.includes('shared placement'),
+  );
+}
+
+/** For a write that restores labels. */
+export function expiryWarnings({ io, settings }: Invocation, environment: string, labels: Environment['labels']): string[] {
+  const time = expiryOf(labels);
+  if (!(time instanceof Date)) return [];
+  const command = proposedCommand(settings.namespace, 'set', environment, '--delete-after', '7d');
+  const state = time <= io.now() ? 'has expired' : 'expires';
+  return [`This state of ${environment} ${state} at ${formatTime(time)}. To keep it longer, run ${command}.`];
+}

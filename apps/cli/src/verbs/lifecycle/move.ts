@@ -1,0 +1,77 @@
+import type { Client, Environment } from '@env-cli/client';
+import { planMove } from '@env-cli/editing';
+
+import { refusedError, usageError } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { oneLine } from '../../output/text.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
+import { isEnvironmentName } from '../../project/choices.ts';
+import type { WriteFlags } from '../environments/write.ts';
+import { hintReader } from '../links/hint-reader.ts';
+import { LinkedReader } from './linked-reader.ts';
+import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
+import { notesOfMove } from './name-notes.ts';
+
+/** `env-cli move OLD NEW`. */
+export async function move(
+  invocation: Invocation,
+  { from, to }: { readonly from: string; readonly to: string },
+  flags: WriteFlags,
+): Promise<void> {
+  if (from === to) throw usageError('the new name is equal to the old one');
+  // The name becomes a part of templates.
+  if (!isEnvironmentName(to)) throw refusedError(`'${oneLine(to)}' is not the name of an environment, such as payments/prod.`);
+  invocation.attempt = { environment: from, ifRevision: flags.ifRevision };
+  await withClient(invocation, async (client) => {
+    const reader = new LinkedReader(client);
+    const root = await reader.read(from);
+    const mayHaveDependents = (root.links?.grants.length ?? 0) > 0;
+    for (const { environment } of mayHaveDependents ? await reader.uses(from) : []) await reader.readIfAllowed(environment);
+    for (const { name, variables } of reader.environments) {
+      const written = variables.filter(({ template }) => name === from || template?.sources.includes(from));
+      await reader.reveal(
+        name,
+        written.map((each) => each.name),
+      );
+    }
+    const [moved = root, ...dependents] = reader.environments;
+    await assertNoTemporaryValue(invocation, client, reader.environments);
+    const sources = await readSources(client, moved);
+    const notes = await notesOfMove(invocation, client, moved, to);
+    const grantors: Environment[] = [];
+    for (const source of sources.filter(({ links }) => links?.grants.some(({ scope }) => scope === from))) {
+      if (await mayGrant(client, source.name)) grantors.push(source);
+      else
+        notes.push(
+          `${source.name} keeps its link grant for ${from}, because you cannot change it. Ask its maintainer to revoke it.`,
+        );
+    }
+    const parents = sources.filter(({ name }) => moved.links?.parents.includes(name));
+    const operations = planMove({ moved, to, dependents, parents, grantors });
+    invocation.attempt = { ...invocation.attempt, environment: to };
+    const read = [moved, ...dependents, ...grantors];
+    const response = await writeLinked(client, { operations, read, origin: `moved from ${from}`, mayHaveDependents }, flags);
+    const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== from && name !== to);
+    if (response.changed && response.preview === undefined && others.length > 0)
+      notes.unshift(`Also updated: ${others.join(', ')}.`);
+    await confirmWithNotes(invocation, response, flags, `${from} is now ${to}, at revision ${writtenRevision(response)}`, notes);
+  });
+}
+
+/** The direct and indirect sources that the caller can read. The cluster refuses the write if another one lacks a link grant. */
+async function readSources(client: Client, moved: Environment): Promise<readonly Environment[]> {
+  const read = hintReader(client);
+  const found = new Map([[moved.name, moved]]);
+  // The loop also visits the environments that it adds.
+  for (const { links, variables } of found.values())
+    for (const name of [...(links?.parents ?? []), ...variables.flatMap(({ template }) => template?.sources ?? [])]) {
+      const source = found.get(name) ?? (await read(name));
+      if (source !== null) found.set(name, source);
+    }
+  return [...found.values()].slice(1);
+}
+
+async function mayGrant({ access }: Client, environment: string): Promise<boolean> {
+  const { allowed, mode } = await access.canI('grant', { environment });
+  return allowed || mode !== 'on';
+}

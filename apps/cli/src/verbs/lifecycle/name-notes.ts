@@ -1,0 +1,113 @@
+import type { Client, EnvCliError, Environment, Use } from '@env-cli/client';
+import { coversName } from '@env-cli/editing';
+
+import type { Invocation } from '../../invocation.ts';
+import { formatLinkScope } from '../../output/link-text.ts';
+import { setLabel } from '../manifests/manifest.ts';
+import { isDeclaredByOperator } from '../manifests/owner-labels.ts';
+
+/** Names in one note. */
+const namesMax = 20;
+
+/** The rules and targets that select only one of the two names of a moved environment. */
+export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
+  const { name: from } = moved;
+  const inNamespace = ({ namespace }: { readonly namespace: string }): boolean => [settings.namespace, '*'].includes(namespace);
+  const finders: Readonly<Record<string, (environment: string) => Promise<readonly string[]>>> = {
+    grants: async (name) =>
+      (await allOf(client.access.show()))
+        .filter((grant) => inNamespace(grant) && coversName(grant.environments, name))
+        .map(({ subject, role, environments }) => `the grant of ${role} to ${subject} for ${formatLinkScope(environments)}`),
+    schemas: async (environment) => (await allOf(client.schemas.list({ environment }))).map(({ name }) => `the schema ${name}`),
+    protections: async (environment) =>
+      (await allOf(client.protections.list({ environment }))).map(({ scope }) => `the protection of ${formatLinkScope(scope)}`),
+    mirrors: async (name) => {
+      const selecting = [];
+      for (const mirror of (await client.mirrors.list()).mirrors)
+        if (name.startsWith(mirror.prefix) && (await hasLabels(client, from, mirror.selector)))
+          selecting.push(`the mirror ${mirror.name}`);
+      return selecting;
+    },
+    placements: async (name) =>
+      (await client.regions.list()).regions.length === 0
+        ? []
+        : (await client.regions.placements()).placements
+            .filter((placement) => inNamespace(placement) && name.startsWith(placement.prefix))
+            .map(({ prefix }) => `the placement ${prefix}`),
+  };
+  const [lost, gained, unchecked]: [string[], string[], string[]] = [[], [], []];
+  for (const [kind, find] of Object.entries(finders)) {
+    try {
+      const [before, after] = await Promise.all([find(from), find(to)]);
+      lost.push(...before.filter((each) => !after.includes(each)));
+      gained.push(...after.filter((each) => !before.includes(each)));
+    } catch (error) {
+      if ((error as EnvCliError).reason !== 'EARLIER_VERSION') unchecked.push(kind);
+    }
+  }
+  return [
+    ...listNote(`These match ${from}, but not ${to}`, lost),
+    ...listNote(`These match ${to}, but not ${from}`, gained),
+    ...listNote('Not compared, because you cannot list them here', unchecked),
+    ...(await notesOfOldName(client, moved)),
+  ];
+}
+
+/** The schemas and mirrors that know a renamed variable by its name. */
+export async function notesOfRename(
+  client: Client,
+  { from, to }: { readonly from: string; readonly to: string },
+  family: readonly Environment[],
+  uses: readonly Use[],
+): Promise<string[]> {
+  const found = await Promise.all(family.map(({ name }) => allOf(client.schemas.list({ environment: name })).catch(() => [])));
+  const withRule = (variable: string): string[] =>
+    found.flat().flatMap(({ name, variables }) => (Object.hasOwn(variables, variable) ? `the schema ${name}` : []));
+  const mirrors = uses
+    .filter(({ environment }) => family.some(({ name }) => name === environment))
+    .flatMap((use) => use.mirrors.map(({ mirror }) => `the mirror ${mirror}`));
+  return [
+    ...listNote(`These have a rule for ${from}, which no longer applies to the value`, withRule(from)),
+    ...listNote(`These have a rule for ${to}`, withRule(to)),
+    ...listNote(`These replace ${from} by ${to} at their targets`, mirrors),
+    ...(await Promise.all(family.map((each) => notesOfOldName(client, each, from)))).flat(),
+  ];
+}
+
+/** The requests and declarations that would write the old name again. */
+async function notesOfOldName({ requests }: Client, environment: Environment, variable?: string): Promise<string[]> {
+  const { name, labels } = environment;
+  const open = (await allOf(requests.list({ scope: name })).catch(() => [])).filter(({ targets }) =>
+    targets.some((each) => each.environment === name && (variable === undefined || each.variables.includes(variable))),
+  );
+  const declarer = isDeclaredByOperator(environment)
+    ? 'A Kubernetes object'
+    : labels[setLabel] && `The set ${labels[setLabel]} of manifests`;
+  return [
+    ...listNote(
+      `These open requests for ${name} use the old name, and become outdated`,
+      open.map(({ number }) => String(number)),
+    ),
+    ...(declarer ? [`${declarer} declares ${name}. Change the name there too, and seal its secrets again.`] : []),
+  ];
+}
+
+/** Lets the cluster evaluate the selector. The environment is the first one with its name as a prefix. */
+async function hasLabels({ environments }: Client, name: string, selector: string): Promise<boolean> {
+  if (selector === '') return true;
+  for await (const page of environments.list({ prefix: name, selector, namesOnly: true, pageSize: 1 }).pages())
+    return page.items[0]?.name === name;
+  return false;
+}
+
+function listNote(title: string, items: readonly string[]): string[] {
+  const names = [...new Set(items)];
+  const rest = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
+  return names.length === 0 ? [] : [`${title}: ${names.slice(0, namesMax).join(', ')}${rest}.`];
+}
+
+async function allOf<Item>(listing: AsyncIterable<Item>): Promise<Item[]> {
+  const items: Item[] = [];
+  for await (const item of listing) items.push(item);
+  return items;
+}

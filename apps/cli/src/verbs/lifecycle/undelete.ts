@@ -1,0 +1,55 @@
+import type { Change, Client } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
+import { writeModeOf } from '../environments/mirror-wait.ts';
+import { linkGrantCommand } from '../environments/rollback.ts';
+import type { WriteFlags } from '../environments/write.ts';
+import { expiryWarnings } from './expiry.ts';
+import { confirmWithNotes } from './linked-write.ts';
+
+/** `env-cli undelete ENVIRONMENT`. Restores the state just before the deletion. */
+export async function undelete(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
+  invocation.attempt = { environment };
+  await withClient(invocation, async (client) => {
+    const { deletion, home } = await readDeletion(client, environment);
+    const response = await client.environments.write(
+      {
+        operations: [{ kind: 'restore', environment, revision: deletion.revision - 1 }],
+        conditions: [{ kind: 'absent', environment }],
+      },
+      { reason: flags.reason ?? `undo of the deletion at revision ${deletion.revision}`, ...writeModeOf(flags), home },
+    );
+    // A deletion ends the link grants like a revocation, so only a maintainer can give them again.
+    const grants = (deletion.linksBefore?.grants ?? []).map(
+      (grant) => `A link grant does not return. To give it again, run ${linkGrantCommand(invocation, environment, grant)}.`,
+    );
+    const notes = [...grants, ...expiryWarnings(invocation, environment, deletion.labelsBefore)];
+    await confirmWithNotes(
+      invocation,
+      response,
+      flags,
+      `${environment} exists again, at revision ${writtenRevision(response)}`,
+      notes,
+    );
+  });
+}
+
+async function readDeletion(
+  { environments }: Client,
+  name: string,
+): Promise<{ readonly deletion: Change; readonly home: string | false }> {
+  for await (const { items, header } of environments.history(name, { pageSize: 1 }).pages()) {
+    const [last] = items;
+    if (last?.kind === 'deleted') return { deletion: last, home: header.home ?? false };
+    break;
+  }
+  if ((await environments.batchGet([name])).environments.length > 0)
+    throw new CliError(
+      exitCodes.conflict,
+      `${name} exists. For an earlier state, run 'env-cli rollback ${shellWord(name)} REVISION'.`,
+    );
+  throw new CliError(exitCodes.notFound, `${name} never existed, or its history was compacted. See 'env-cli list --deleted'.`);
+}

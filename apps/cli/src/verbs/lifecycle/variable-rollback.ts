@@ -1,0 +1,59 @@
+import type { Condition, Environment, View } from '@env-cli/client';
+import { planVariableRollback } from '@env-cli/editing';
+
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { writtenRevision } from '../../output/written-revision.ts';
+import { writeModeOf } from '../environments/mirror-wait.ts';
+import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
+import { confirmWithNotes } from './linked-write.ts';
+
+/** `env-cli rollback ENVIRONMENT REVISION NAME…`. */
+export async function rollbackVariables(
+  invocation: Invocation,
+  environment: string,
+  revision: number,
+  given: readonly string[],
+  flags: WriteFlags,
+): Promise<void> {
+  assertOnlyNames('rollback', given);
+  const names = [...new Set(given)];
+  await withClient(invocation, async ({ environments }) => {
+    // Other variables of that revision can be redacted, and are no concern of this write.
+    const read = async (at: number, view: View = 'masked', variables = names): Promise<Environment> => {
+      invocation.attempt = { environment, atRevision: at, variables };
+      return (await environments.get(environment, { revision: at, view, variables, home: false })).environment;
+    };
+    const present = await read(0);
+    const masked = await read(revision);
+    const unknown = names.find((name) => ![...present.variables, ...masked.variables].some((each) => each.name === name));
+    if (unknown !== undefined)
+      throw new CliError(exitCodes.notFound, `${environment} has no variable ${unknown}, and had none at revision ${revision}.`);
+    const own = masked.variables.filter(({ origin }) => origin === undefined);
+    const secrets = own.filter(({ value }) => value === null).map(({ name }) => name);
+    const revealed = secrets.length === 0 ? [] : (await read(revision, 'full', secrets)).variables;
+    const past = [...own.filter(({ value }) => value !== null), ...revealed];
+    const pins = names.map((variable): Condition => {
+      const changed = present.variables.find(({ name }) => name === variable)?.modifyRevision ?? 0;
+      return { kind: 'variable-at-revision', environment, variable, revision: changed };
+    });
+    invocation.attempt = { environment, ifRevision: flags.ifRevision };
+    const response = await environments.write(
+      {
+        operations: planVariableRollback(names, present, past),
+        conditions: [...revisionConditions(environment, flags), ...pins],
+      },
+      { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf(flags) },
+    );
+    const notes = [
+      ...revealed
+        .filter(({ valueHash }) => valueHash === '')
+        .map(({ name }) => `${name} was plain at revision ${revision}, and stays a secret. Earlier readers may know this value.`),
+      ...masked.variables
+        .filter(({ origin, template }) => origin ?? template)
+        .map(({ name }) => `${name} follows its present sources, so its value can differ from revision ${revision}.`),
+    ];
+    const sentence = `${environment} has ${names.join(', ')} as at revision ${revision}. Its new revision is ${writtenRevision(response)}`;
+    await confirmWithNotes(invocation, response, flags, sentence, notes);
+  });
+}

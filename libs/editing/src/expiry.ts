@@ -1,0 +1,29 @@
+/** The label with the time from which `delete --expired` deletes an environment. */
+export const expiryLabel = 'expiry/time';
+
+/** The basic format of ISO 8601, such as `20270109T030000Z`, because the value of a label cannot contain a colon. */
+export function expiryLabelValue(time: Date): string {
+  return time.toISOString().replace(/[-:]|\.\d+/g, '');
+}
+
+/** Null if the environment does not expire. */
+export function expiryOf(labels: Readonly<Record<string, string>>): Date | 'invalid' | null {
+  const value = labels[expiryLabel];
+  if (value === undefined) return null;
+  const time = new Date(value.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/, '$1-$2-$3:$4:$5'));
+  // `Date` also accepts other formats, and reads 30 February as a day in March.
+  return Number.isNaN(time.getTime()) || expiryLabelValue(time) !== value ? 'invalid' : time;
+}
+
+/** Sorts environments so that each follows those of its dependents that are among them. The order within a cycle is arbitrary. */
+export function deletionOrder(dependentsByName: ReadonlyMap<string, readonly string[]>): string[] {
+  const [seen, order]: [Set<string>, string[]] = [new Set(), []];
+  const visit = (name: string): void => {
+    if (seen.has(name) || !dependentsByName.has(name)) return;
+    seen.add(name);
+    for (const dependent of dependentsByName.get(name)!) visit(dependent);
+    order.push(name);
+  };
+  for (const name of dependentsByName.keys()) visit(name);
+  return order;
+}

@@ -1,0 +1,93 @@
+import { Environments } from '@env-cli/wire';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
+import { OperatedRegions } from './operated-regions.ts';
+
+// ap gets no copy of pay/.
+const regions = await TestRegions.federated(['eu', 'us', 'ap']);
+const cli = new OperatedRegions(regions);
+const failure = async (region: string, command: string): Promise<string> => {
+  const { exitCode, stderr } = await cli.attempt(region, command);
+  return `${exitCode} ${stderr}`;
+};
+
+beforeAll(async () => {
+  await cli.run('eu', 'placement set pay/ --copies us');
+  // The revisions of the regions must differ.
+  for (const [region, count] of [
+    ['us', 3],
+    ['ap', 7],
+  ] as const)
+    for (let at = 0; at < count; at++) await cli.run(region, `create local-${at}`);
+}, 120_000);
+afterAll(() => regions.close());
+
+test.each(['us', 'ap'])(
+  'the verbs work in %s, which is not the home',
+  async (region) => {
+    const [base, moved, child] = ['base', 'moved', 'child'].map((name) => `pay/${region}/${name}`);
+    await cli.run('eu', `create ${base} KEY=first --secret`);
+    await cli.run('eu', `link grant ${base} pay/`);
+    await cli.run('eu', `create ${child} --parents ${base} --template URL=db://\${KEY}`);
+    await cli.run(region, `rename ${base} KEY TOKEN`);
+    await cli.run(region, `move ${base} ${moved}`);
+    await cli.run(region, `set ${child} --delete-after 1ms`);
+    expect(await cli.run(region, `delete --expired pay/${region}/ --yes`)).toContain(`${child} was deleted`);
+    expect(await cli.run(region, `list pay/${region}/ --deleted --names`)).toBe(`${base}\n${child}\n`);
+    await cli.run(region, `undelete ${child}`);
+    expect(await cli.run('eu', `get ${child} URL --reveal`)).toBe('db://first\n');
+  },
+  120_000,
+);
+
+test('a copy restores a variable by its own revisions, and leaves a value that may be temporary to the home', async () => {
+  const revision = /revision (\d+)/.exec(await cli.run('us', 'create pay/one A=1'))![1]!;
+  await cli.run('eu', 'set pay/one A=2 B=2');
+  await cli.run('us', `rollback pay/one ${revision} A`);
+  expect(await cli.run('eu', 'export pay/one')).toBe('A=1\nB=2\n');
+  await cli.run('eu', 'set pay/one B=3 --for 1h');
+  expect(await failure('us', 'rename pay/one B C')).toMatch(/^1 .*may be temporary/);
+}, 120_000);
+
+test('a move names a change of the placement, and cannot change the home', async () => {
+  await cli.run('us', 'placement set west/');
+  await cli.run('eu', 'create pay/two A=1');
+  expect(await failure('eu', 'move pay/two west/two')).toMatch(/^1 .*home/);
+  expect(await cli.run('eu', 'move pay/two unplaced')).toContain('but not unplaced: the placement pay/.');
+}, 120_000);
+
+test('a shared placement allows a rename, a move and an undelete, but no expiry', async () => {
+  await cli.run('eu', 'placement set flags/ --shared --copies us');
+  await cli.run('us', 'create flags/a A=1 --label expiry/time=20200101T000000Z');
+  expect(await failure('us', 'create flags/b --delete-after 1d')).toMatch(/^1 .*shared placement/);
+  expect(await cli.run('us', 'delete --expired flags/ --yes')).toMatch(/flags\/a stays: .*shared placement/);
+  for (const command of ['rename flags/a A B', 'move flags/a flags/b', 'delete flags/b', 'undelete flags/b'])
+    await cli.run('us', command);
+  await until(async () => (await cli.attempt('eu', 'export flags/b')).stdout === 'B=1\n');
+}, 120_000);
+
+test('a list of deleted environments spans the slots of a spread placement, in pages', async () => {
+  await cli.run('eu', 'placement set wide/ --home hash --copies 1 --slots 6');
+  const names = Array.from({ length: 8 }, (_, at) => `wide/${at}`);
+  for (const name of names) await cli.run('eu', `create ${name} --delete-after ${name === 'wide/3' ? '1d' : '1ms'}`);
+  await cli.run('eu', 'delete --expired wide/ --yes');
+  await cli.run('eu', 'undelete wide/5');
+  const listed: string[] = [];
+  let pageToken = '';
+  do {
+    const request = { prefix: 'wide/', deleted: true, pageSize: 2, pageToken, options: { home: '*' } };
+    const page = await regions.get('us').client.call(Environments, 'list', request);
+    listed.push(...page.environments.map(({ name }) => name));
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
+  expect(listed).toEqual(names.filter((name) => name !== 'wide/3' && name !== 'wide/5'));
+}, 120_000);
+
+test('the environments of a dropped copy do not count as deleted', async () => {
+  await cli.run('eu', 'placement set pay/ --copies ap');
+  await until(async () => (await cli.run('us', 'list --deleted --names')).includes('has no copy: pay/'));
+  await until(async () => !(await cli.run('us', 'list --names')).includes('pay/one'));
+  expect(await cli.run('us', 'list --deleted --names')).not.toContain('pay/one');
+}, 120_000);
