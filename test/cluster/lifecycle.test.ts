@@ -9,6 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
 
 jest.setTimeout(120_000);
 
@@ -61,7 +62,9 @@ const valuesOf = async (name: string): Promise<Record<string, string | null>> =>
 
 const withoutRevisions = ({ variables, labels, description, links }: Environment) => ({
   variables: variables.map(({ modifyRevision: _revision, ...rest }) => rest),
-  ...{ labels, description, links },
+  labels,
+  description,
+  links,
 });
 
 /** Runs commands of another client between the reads and the write of the next verb. */
@@ -98,6 +101,10 @@ test('the commands of docs/lifecycle.md work in their order', async () => {
   expect(text).toMatch(/pr\/412 .* expiry\/time=\d{8}T\d{6}Z\nNo environment with the prefix 'pr\/' has expired/);
   expect(await valuesOf('shop/dev')).toEqual({ DB_HOST: 'db.local', TIMEOUT: '5s', URL: 'postgres://db.local/shop' });
 });
+
+const expectRefusals = async (message: RegExp, user?: string): Promise<void> => {
+  for (const command of ['rename c/base A B', 'move c/base c/new']) expect(await refusal(command, user)).toMatch(message);
+};
 
 describe('rename', () => {
   test('a rename keeps all properties, and updates overrides, references and link grants in one revision', async () => {
@@ -168,9 +175,6 @@ describe('rename', () => {
       'create z/child A=2 --parents c/base',
       'access grant dev developer c/',
     );
-    const expectRefusals = async (message: RegExp, user?: string): Promise<void> => {
-      for (const command of ['rename c/base A B', 'move c/base c/new']) expect(await refusal(command, user)).toMatch(message);
-    };
     await expectRefusals(/^1 .*1 dependent that you cannot see/, 'dev');
     await given('access grant dev maintainer c/');
     await expectRefusals(/^1 (?!.*--freeze).*z\/child/, 'dev');
@@ -290,6 +294,14 @@ test('under a protection, each verb needs a request or an emergency, and nothing
   );
   expect(await output('history free/b')).toContain('moved from guarded/b: an outage');
 });
+
+if (isFullRun)
+  test('a rename and a move change nothing if the dependents do not fit into one write', async () => {
+    await given('create k/base A=1', 'link grant k/base k/');
+    for (let at = 0; at < 150; at++) await output(`create k/${at} --parents k/base`);
+    for (const command of ['rename k/base A B', 'move k/base k/new'])
+      expect(await refusal(command)).toMatch(/^1 .*do not fit into one write/);
+  });
 
 describe('restoring', () => {
   test('the rollback of variables restores a value, a template and an absence, and keeps secret marks', async () => {

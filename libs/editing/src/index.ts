@@ -1,8 +1,8 @@
 export { type CellRelation, type ComparedRow, compareStages } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName } from './definition.ts';
+export { deletionOrder } from './deletion-order.ts';
 export { planMove } from './environment-move.ts';
-export { deletionOrder, expiryLabel, expiryLabelValue, expiryOf } from './expiry.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export {
   contentOf,

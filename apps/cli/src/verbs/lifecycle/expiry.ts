@@ -1,8 +1,8 @@
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
-import { expiryLabel, expiryLabelValue, expiryOf } from '@env-cli/editing';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { proposedCommand } from '../../errors/link-advice.ts';
+import { expiryLabel, expiryLabelValue, expiryOf } from '../../formats/expiry-label.ts';
 import type { Invocation } from '../../invocation.ts';
 import { formatTime } from '../../output/text.ts';
 
@@ -59,6 +59,6 @@ export function expiryWarnings({ io, settings }: Invocation, environment: string
   const time = expiryOf(labels);
   if (!(time instanceof Date)) return [];
   const command = proposedCommand(settings.namespace, 'set', environment, '--delete-after', '7d');
-  const state = time <= io.now() ? 'has expired' : 'expires';
+  const state = time <= io.now() ? 'expired' : 'expires';
   return [`This state of ${environment} ${state} at ${formatTime(time)}. To keep it longer, run ${command}.`];
 }

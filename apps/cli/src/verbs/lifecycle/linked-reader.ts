@@ -74,7 +74,7 @@ export function changedError(name: string): CliError {
 
 export function tooManyError(source: string): CliError {
   return refusedError(
-    `the dependents of ${source} do not fit into one write. Nothing was changed. Create the new name beside the old one, change the dependents in steps, and then remove the old name.`,
+    `${source} and its dependents do not fit into one write. Nothing was changed. Create the new name beside the old one, change the dependents in steps, and then remove the old name.`,
   );
 }
 

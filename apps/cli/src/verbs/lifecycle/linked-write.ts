@@ -40,7 +40,8 @@ export async function writeLinked(
     const { environment = subject, source = subject, dependent } = error.details?.metadata ?? {};
     if (error.reason === 'CONDITION_FAILED' && (flags.ifRevision ?? modifyRevision) === modifyRevision)
       throw changedError(environment);
-    if (error.reason === 'TOO_MANY_DEPENDENTS') throw tooManyError(source);
+    const isTooLarge = error.reason === 'TOO_LARGE' && error.details.violations[0]?.field === 'operations';
+    if (isTooLarge || error.reason === 'TOO_MANY_DEPENDENTS') throw tooManyError(source);
     if (error.reason === 'SEVERAL_HOMES')
       throw refusedError(
         `the new name has another home region than ${subject}, so one write cannot move it. Use 'env-cli copy --flatten' and 'env-cli delete'.`,

@@ -10,7 +10,7 @@ import type { WriteFlags } from '../environments/write.ts';
 import { hintReader } from '../links/hint-reader.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
-import { notesOfMove } from './name-notes.ts';
+import { listNote, notesOfMove } from './name-notes.ts';
 
 /** `env-cli move OLD NEW`. */
 export async function move(
@@ -52,8 +52,7 @@ export async function move(
     const read = [moved, ...dependents, ...grantors];
     const response = await writeLinked(client, { operations, read, origin: `moved from ${from}`, mayHaveDependents }, flags);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== from && name !== to);
-    if (response.changed && response.preview === undefined && others.length > 0)
-      notes.unshift(`Also updated: ${others.join(', ')}.`);
+    if (response.changed && response.preview === undefined) notes.unshift(...listNote('Also updated', others));
     await confirmWithNotes(invocation, response, flags, `${from} is now ${to}, at revision ${writtenRevision(response)}`, notes);
   });
 }

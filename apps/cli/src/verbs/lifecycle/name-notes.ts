@@ -100,7 +100,7 @@ async function hasLabels({ environments }: Client, name: string, selector: strin
   return false;
 }
 
-function listNote(title: string, items: readonly string[]): string[] {
+export function listNote(title: string, items: readonly string[]): string[] {
   const names = [...new Set(items)];
   const rest = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
   return names.length === 0 ? [] : [`${title}: ${names.slice(0, namesMax).join(', ')}${rest}.`];

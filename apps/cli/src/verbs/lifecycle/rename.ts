@@ -10,7 +10,7 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
-import { notesOfRename } from './name-notes.ts';
+import { listNote, notesOfRename } from './name-notes.ts';
 
 interface Rename {
   readonly environment: string;
@@ -52,7 +52,7 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
     const response = await writeLinked(client, write, flags);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);
     if (response.changed && response.preview === undefined) {
-      if (others.length > 0) notes.unshift(`Also updated: ${others.join(', ')}.`);
+      notes.unshift(...listNote('Also updated', others));
       if (isGranted) notes.push(...(await notesOfLateChildren(client, names)));
     }
     await confirmWithNotes(

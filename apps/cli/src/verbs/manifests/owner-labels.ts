@@ -1,6 +1,6 @@
 import type { Environment } from '@env-cli/client';
-import { expiryLabel } from '@env-cli/editing';
 
+import { expiryLabel } from '../../formats/expiry-label.ts';
 import { setLabel } from './manifest.ts';
 
 /** The start of the labels by which the operator marks the environments that its objects declare. */

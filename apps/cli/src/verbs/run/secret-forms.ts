@@ -52,10 +52,12 @@ function percentDecoded(text: string): string {
   }
 }
 
+/** `trim` would also remove the byte 0xA0, which can be a part of a character. */
+const trimmed = (text: string): string => text.replace(/^[ \t\r\n]+/, '').replace(/(?<![ \t\r\n])[ \t\r\n]+$/, '');
+
 /** The forms in which output can contain a secret. Each string has one character for each byte. */
 export function formsOf(secret: string | Uint8Array): string[] {
   const bytes = Buffer.from(secret);
-  const trimmed = (text: string): string => text.replace(/^[ \t\r\n]+/, '').replace(/(?<![ \t\r\n])[ \t\r\n]+$/, '');
   const whole = trimmed(bytes.toString('latin1'));
   if (whole.length < maskedBytesMin) return [];
   const lines = whole.split(/\r?\n/);

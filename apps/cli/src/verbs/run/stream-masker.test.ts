@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { formsOf, secretsOf } from './secret-forms.ts';
 import { PatternSet, StreamMasker } from './stream-masker.ts';
@@ -45,7 +45,8 @@ test('each split of a stream gives the same output, and holds back only the star
         const seen = text.slice(0, end);
         const isOpen = (at: number): boolean =>
           patterns.some((each) => each.length > seen.length - at && each.startsWith(seen.slice(at)));
-        if (!Array.from(seen, (_, at) => at).some(isOpen)) expect(output).toBe(expected(patterns, seen));
+        const mayHold = Array.from(seen, (_, at) => at).some(isOpen);
+        expect(mayHold || output === expected(patterns, seen)).toBe(true);
       }
       output += masker.push(set, Buffer.alloc(0), { isLast: true }).toString('latin1');
       expect(output).toBe(expected(patterns, text));
@@ -87,7 +88,7 @@ test.each<[string, string, string, string | RegExp]>([
   ['nothing of a short secret', 'abc', 'abc YWJj', 'abc YWJj'],
 ])('--mask replaces %s', (_what, secret, output, wanted) => {
   const result = String(masked(new PatternSet(formsOf(secret)), [Buffer.from(output)]));
-  expect(result).toEqual(typeof wanted === 'string' ? wanted : expect.stringMatching(wanted));
+  expect(result).toMatch(typeof wanted === 'string' ? new RegExp(`^${wanted.replace(/[*?{}]/g, '\\$&')}$`) : wanted);
 });
 
 test('the secrets of a template include its parts from other environments, and the password of a URL', () => {
@@ -96,9 +97,9 @@ test('the secrets of a template include its parts from other environments, and t
   const secrets = secretsOf([
     { ...common, name: 'HOST', value: 'a@host', secret: false },
     { ...common, name: 'DSN', value: '${ admin:k%40y1@a@host', secret: true, template },
-    { ...common, name: 'URL', value: 'amqp://guest:r%2Fbbit@broker/', secret: true },
+    { ...common, name: 'URL', value: 'amqp://admin2:r%2Fbbit@broker/', secret: true },
   ]);
   expect(new Set(secrets)).toEqual(
-    new Set(['${ admin:k%40y1@a@host', 'admin', 'k%40y1', 'k@y1', 'amqp://guest:r%2Fbbit@broker/', 'r%2Fbbit', 'r/bbit']),
+    new Set(['${ admin:k%40y1@a@host', 'admin', 'k%40y1', 'k@y1', 'amqp://admin2:r%2Fbbit@broker/', 'r%2Fbbit', 'r/bbit']),
   );
 });

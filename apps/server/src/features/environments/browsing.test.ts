@@ -161,8 +161,9 @@ test('a merged page continues after a folder in which the scan of another region
   ).toEqual({ environments: [], folders: ['a/', 'b/'], next: 'b/~' });
 });
 
+const deleted = (caller: string, request: Request) => listAs(caller, { deleted: true, delimiter: '', ...request });
+
 test('a list of deleted environments has pages, needs the right read, and allows no filter', async () => {
-  const deleted = (caller: string, request: Request) => listAs(caller, { deleted: true, delimiter: '', ...request });
   const entries = (caller: string) => entriesOf((pageToken) => deleted(caller, { pageSize: 7, pageToken }), 7);
   expect([await entries('root'), await entries('eve')]).toEqual([['gone/x', ...numbered('many/', 30)], []]);
   const { environments, nextPageToken: pageToken } = await deleted('root', { pageSize: 1 });

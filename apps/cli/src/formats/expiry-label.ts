@@ -14,16 +14,3 @@ export function expiryOf(labels: Readonly<Record<string, string>>): Date | 'inva
   // `Date` also accepts other formats, and reads 30 February as a day in March.
   return Number.isNaN(time.getTime()) || expiryLabelValue(time) !== value ? 'invalid' : time;
 }
-
-/** Sorts environments so that each follows those of its dependents that are among them. The order within a cycle is arbitrary. */
-export function deletionOrder(dependentsByName: ReadonlyMap<string, readonly string[]>): string[] {
-  const [seen, order]: [Set<string>, string[]] = [new Set(), []];
-  const visit = (name: string): void => {
-    if (seen.has(name) || !dependentsByName.has(name)) return;
-    seen.add(name);
-    for (const dependent of dependentsByName.get(name)!) visit(dependent);
-    order.push(name);
-  };
-  for (const name of dependentsByName.keys()) visit(name);
-  return order;
-}
