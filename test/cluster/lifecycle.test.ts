@@ -323,6 +323,15 @@ describe('restoring', () => {
     expect(await output(`rollback h/one ${start} PLAIN T`)).toContain('Nothing was changed');
   });
 
+  test('a redacted variable cannot be restored, but another one of its revision can', async () => {
+    await given('create h/two LEAKED=1 OTHER=1 --secret');
+    const start = await revision();
+    await given('set h/two LEAKED=2 OTHER=2', 'redact h/two LEAKED --yes');
+    expect(await refusal(`rollback h/two ${start} LEAKED`)).toMatch(/^1 .*redacted/);
+    await output(`rollback h/two ${start} OTHER`);
+    expect(await valuesOf('h/two')).toEqual({ LEAKED: '2', OTHER: '1' });
+  });
+
   test('undelete restores the last state, and names the link grants and the expiry', async () => {
     await given('create i/one A=1 --secret --delete-after 1d', 'link grant i/one i/ --only A');
     expect(await refusal('undelete i/one')).toMatch(/^4 .*exists/);

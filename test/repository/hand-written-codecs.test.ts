@@ -139,7 +139,10 @@ async function responsesWithLinks(client: TestClient): Promise<[DescMessage, Mes
   await client.call(Environments, 'write', { operations });
   await client.call(Environments, 'write', { operations: [set('base', { A: '2' })] });
   await client.call(Environments, 'write', { operations: [revoke('base')] });
+  await client.call(Environments, 'write', { operations: [{ environment: 'gone', action: { case: 'create', value: {} } }] });
+  await client.call(Environments, 'write', { operations: [{ environment: 'gone', action: { case: 'delete', value: {} } }] });
   return [
+    [wire.ListResponseSchema, await client.call(Environments, 'list', { deleted: true })],
     [wire.GetResponseSchema, await client.call(Environments, 'get', { name: 'child', options: { view: wire.View.FULL } })],
     [wire.HistoryResponseSchema, await client.call(Environments, 'history', { name: 'child' })],
   ];
