@@ -16,6 +16,7 @@ import { addMirrorVerbs } from './verbs/mirrors/mirror-commands.ts';
 import { addProgramVerbs } from './verbs/program/program-commands.ts';
 import { addFederationVerbs } from './verbs/regions/region-commands.ts';
 import { addRequestVerbs } from './verbs/requests/request-commands.ts';
+import { addRotateVerb } from './verbs/rotate/rotate-command.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { overviewOf } from './help/overview.ts';
@@ -74,6 +75,7 @@ export function createProgram(state: ProgramState): Command {
   addGlobalOptions(program);
   addEnvironmentVerbs(program, state);
   addRequestVerbs(program, state);
+  addRotateVerb(program, state);
   addMirrorVerbs(program, state);
   addCloudVerbs(program, state);
   addMemberVerbs(program, state);

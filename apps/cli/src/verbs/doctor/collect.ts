@@ -7,6 +7,7 @@ import { type Invocation, lazyClient } from '../../invocation.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
+import { stateLabel } from '../rotate/state.ts';
 import type { ClusterFacts, Facts, Gap, Scan, Seen } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
@@ -22,6 +23,7 @@ const withoutConnection: ClusterFacts = {
   tokens: unasked,
   mirrors: unasked,
   environments: unasked,
+  rotations: unasked,
   federation: unasked,
 };
 
@@ -115,10 +117,11 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     inNamespaces(async function* findingsOf(namespace) {
       for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
     }),
+    inNamespaces((namespace) => client.environments.list({ ...call, namespace, selector: stateLabel, consistency: 'eventual', home: false })),
     see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
   ] as const;
-  const [identity, readsAll, members, keys, tokens, mirrors, environments, federation] = await Promise.all(pending);
-  return { identity, readsAll, members, keys, tokens, mirrors, environments, federation };
+  const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation] = await Promise.all(pending);
+  return { identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation };
 }
 
 /** Deliveries to a target that is down stay pending, and do not count as failed. */

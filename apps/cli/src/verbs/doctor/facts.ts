@@ -1,4 +1,4 @@
-import type { ClusterKeys, FederationStatus, Finding, Identity, MemberReport, Mirror, ServiceToken } from '@env-cli/client';
+import type { ClusterKeys, Environment, FederationStatus, Finding, Identity, MemberReport, Mirror, ServiceToken } from '@env-cli/client';
 
 /** Why a fact is missing. */
 export interface Gap {
@@ -28,6 +28,8 @@ export interface ClusterFacts {
   /** `retryError`: the error of a pending delivery, or empty. */
   readonly mirrors: Scan<Mirror & { readonly retryError: string }>;
   readonly environments: Scan<Finding & { readonly namespace: string }>;
+  /** The masked states of `env-cli rotate`. */
+  readonly rotations: Scan<Environment>;
   /** Null outside of a federation. */
   readonly federation: Seen<FederationStatus | null>;
 }

@@ -2,7 +2,7 @@ import { exitCodes } from '../../errors/cli-error.ts';
 import { access, tokens } from './checks/access.ts';
 import { context, dns, identity, isConnected, tls } from './checks/client.ts';
 import { alarms, members, quorum, quota, versions } from './checks/cluster.ts';
-import { environments, mirrors, regions } from './checks/data.ts';
+import { environments, mirrors, regions, rotations } from './checks/data.ts';
 import { backups, certificates, clocks, disks, keys } from './checks/machines.ts';
 import type { Facts } from './facts.ts';
 import type { Check, Finding } from './finding.ts';
@@ -27,6 +27,7 @@ const checks: Readonly<Record<string, (facts: Facts) => Check>> = {
   tokens,
   mirrors,
   environments,
+  rotations,
   regions,
 };
 

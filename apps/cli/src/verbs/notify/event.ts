@@ -6,6 +6,7 @@ export type EventType =
   | `request.${'submitted' | 'approved' | 'applied' | 'closed' | 'failed'}`
   | 'secrets.expiring'
   | 'mirror.failed'
+  | `rotation.${'overdue' | 'stuck'}`
   | 'alarm.raised'
   | 'gap'
   | 'test';

@@ -1,13 +1,16 @@
 import { type ChangeRequest, EnvCliError, type Finding, type Reason } from '@env-cli/client';
 
+import { stateLabel } from '../rotate/state.ts';
 import { type Event, namesMax } from './event.ts';
 import type { Part } from './health.ts';
 import { expiryIntervalMs } from './position.ts';
-import { alarmEvent, expiryEvent, mirrorEvent, newProblems } from './problem-events.ts';
+import { alarmEvent, expiryEvent, mirrorEvent, newProblems, rotationEvent } from './problem-events.ts';
 import { requestEvents } from './request-events.ts';
 import { isDenial, isFolder, recover, type SourceContext } from './source.ts';
 
 const pollIntervalMs = 5_000;
+/** The search for a label reads all environments of the scope. */
+const rotationIntervalMs = 60_000;
 
 /** Reads a source once, and queues its events. Returns null, or the reason for which this source has no events here. */
 type Poll = () => Promise<string | null>;
@@ -25,11 +28,12 @@ export function pollSources(context: SourceContext): readonly Promise<void>[] {
     repeat(context, 'requests', requestPoll(context)),
     repeat(context, 'expiries', expiryPoll(context)),
     repeat(context, 'mirrors', mirrorPoll(context)),
+    repeat(context, 'rotations', rotationPoll(context), rotationIntervalMs),
     repeat(context, 'alarms', alarmPoll(context)),
   ];
 }
 
-async function repeat(context: SourceContext, part: Part, poll: Poll): Promise<void> {
+async function repeat(context: SourceContext, part: Part, poll: Poll, intervalMs = pollIntervalMs): Promise<void> {
   let reported: string | null = null;
   for (let failures = 1; ; failures++) {
     try {
@@ -37,7 +41,7 @@ async function repeat(context: SourceContext, part: Part, poll: Poll): Promise<v
       if (absence !== reported) context.log(absence === null ? `${part} are sent now` : `${part} are not sent: ${absence}`);
       [reported, failures] = [absence, 0];
       context.health.worked(part);
-      await context.pause(pollIntervalMs);
+      await context.pause(intervalMs);
     } catch (error) {
       await recover(context, part, error, failures);
     }
@@ -116,6 +120,21 @@ function mirrorPoll(context: SourceContext): Poll {
   };
 }
 
+function rotationPoll(context: SourceContext): Poll {
+  const { client, scope, signal, now } = context;
+  const report = problemReporter(context, 'rotations');
+  return async () => {
+    const active: Event[] = [];
+    const selection = { prefix: scope, selector: stateLabel, consistency: 'eventual', home: false, signal } as const;
+    for await (const own of client.environments.list(selection)) {
+      const event = isFolder(scope) || own.name === scope ? rotationEvent(own, now()) : null;
+      if (event !== null) active.push(event);
+    }
+    await report(active);
+    return null;
+  };
+}
+
 /** Asks for the right first, because the audit log records a denied call, also in a dry run. */
 function alarmPoll(context: SourceContext): Poll {
   const { client, signal, now } = context;
@@ -137,7 +156,7 @@ function alarmPoll(context: SourceContext): Poll {
   };
 }
 
-function problemReporter({ start, queue }: SourceContext, source: 'mirrors' | 'alarms'): (active: Event[]) => Promise<void> {
+function problemReporter({ start, queue }: SourceContext, source: 'mirrors' | 'rotations' | 'alarms'): (active: Event[]) => Promise<void> {
   let position = start[source];
   return async (active) => {
     const next = newProblems(position, active);

@@ -23,6 +23,7 @@ export interface Position {
   /** The time of the last check, in milliseconds since 1970. */
   readonly expiries: number;
   readonly mirrors: ProblemPosition;
+  readonly rotations: ProblemPosition;
   readonly alarms: ProblemPosition;
   /** When a damaged state file was found, in milliseconds since 1970. Null if there was none, or if its gap was sent. */
   readonly damage: number | null;
@@ -30,13 +31,13 @@ export interface Position {
 
 export const expiryIntervalMs = 24 * 3_600_000;
 
-/** Part of the checksum. Raise it when `Position` changes. */
+/** Part of the checksum. Raise it when a field of `Position` changes. A new field starts with its first value. */
 const formatVersion = 1;
 
 /** The counters start at the time, so that a new state file repeats no id of an earlier one. */
 export function firstPosition(nowMs: number): Position {
   const none = { active: [], round: nowMs };
-  return { changes: '', requests: null, expiries: nowMs - expiryIntervalMs, mirrors: none, alarms: none, damage: null };
+  return { changes: '', requests: null, expiries: nowMs - expiryIntervalMs, mirrors: none, rotations: none, alarms: none, damage: null };
 }
 
 export function encodePosition(position: Position): string {

@@ -1,7 +1,8 @@
-import type { Alarm, Finding, Mirror } from '@env-cli/client';
+import type { Alarm, Environment, Finding, Mirror } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { formatCount, formatTime } from '../../output/text.ts';
+import { stateIn, troubleOf } from '../rotate/state.ts';
 import { clip, type Event, idOf, listText, textOf } from './event.ts';
 import type { ProblemPosition } from './position.ts';
 
@@ -35,6 +36,22 @@ export function mirrorEvent(mirror: Mirror, time: Date): Event | null {
     time,
     data: { namespace, mirror: name, cause, failedCount },
     text: textOf(namespace, `The mirror ${name} ${problem}. See 'env-cli mirror status ${shellWord(name)}'.`),
+  };
+}
+
+/** Null if the rotation with this state environment needs no operator. */
+export function rotationEvent(own: Environment, time: Date): Event | null {
+  const { namespace, name } = own;
+  const state = stateIn(own);
+  const trouble = troubleOf(state, time.getTime());
+  if (trouble === null) return null;
+  const { kind, problem } = trouble;
+  return {
+    type: `rotation.${kind}`,
+    id: idOf('rotation', namespace, name, problem),
+    time,
+    data: { namespace, state: name, problem },
+    text: textOf(namespace, `The rotation in ${name} is ${kind}: ${problem}. See 'env-cli rotate -f FILE --status'.`),
   };
 }
 

@@ -38,7 +38,7 @@ function readPosition(path: string, nowMs: number, log: (line: string) => void):
   }
   try {
     const position = decodePosition(readFileWithin(path, inputLimits.settings).toString());
-    if (position !== null) return position;
+    if (position !== null) return { ...firstPosition(nowMs), ...position };
     // The option can name another file by mistake.
     copyFileSync(path, `${path}.damaged`);
   } catch (error) {

@@ -2,6 +2,7 @@ import { shellWord } from '@env-cli/support';
 
 import { formatCount } from '../../../output/text.ts';
 import { formatMembers } from '../../cluster/member-warnings.ts';
+import { stateIn, troubleOf } from '../../rotate/state.ts';
 import type { Facts, Scan } from '../facts.ts';
 import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from '../finding.ts';
 import { statusesOf } from './seen-members.ts';
@@ -62,6 +63,18 @@ export function* environments(facts: Facts): Check {
     if (rule) yield rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next);
   }
   return `No environment ${facts.federation.value === null ? '' : 'of this region '}is frozen, invalid or expired.`;
+}
+
+export function* rotations(facts: Facts): Check {
+  yield* gapsOf(facts, facts.rotations);
+  for (const environment of facts.rotations.items) {
+    const trouble = troubleOf(stateIn(environment), facts.now.getTime());
+    if (trouble === null) continue;
+    const message = `The rotation in ${environment.name} is ${trouble.kind}: ${trouble.problem}.`;
+    const next = `env-cli rotate -f FILE --status${namespaceFlag(facts, environment.namespace)}`;
+    yield (trouble.kind === 'stuck' ? problem : warning)(`rotation-${trouble.kind}`, message, next);
+  }
+  return `${formatCount(facts.rotations.items.length, 'rotation')}, none overdue or stuck`;
 }
 
 export function* regions({ federation: { value, gap } }: Facts): Check {

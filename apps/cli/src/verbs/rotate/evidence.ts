@@ -1,0 +1,123 @@
+import { type Client, EnvCliError, type Use } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { refusedError } from '../../errors/cli-error.ts';
+import { failureOf } from '../../errors/failure.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { formatCount } from '../../output/text.ts';
+import { readOwnSettings } from '../../settings/settings.ts';
+import type { Evidence, Wait } from './next-step.ts';
+import type { RotationFile } from './rotation-file.ts';
+
+/** The number of environments whose instances are listed at the same time. */
+const parallelListsMax = 16;
+const pageSize = 1_000;
+
+/** Finds what may still have the old password, in the home and in each region of `copies`. A failure is a reason to wait. */
+export async function collectEvidence(
+  invocation: Invocation,
+  home: Client,
+  file: RotationFile,
+  copies: readonly string[],
+): Promise<Evidence> {
+  const search = new Search(file, invocation);
+  const holders = await search.dependents(home);
+  await search.mirrorsAndInstances(home, holders, '');
+  for (const region of copies) await search.inCopy(region, holders);
+  return { waits: search.waits, received: [...search.received] };
+}
+
+class Search {
+  readonly waits: Wait[] = [];
+  readonly received = new Set<string>();
+  readonly #file: RotationFile;
+  readonly #invocation: Invocation;
+
+  constructor(file: RotationFile, invocation: Invocation) {
+    this.#file = file;
+    this.#invocation = invocation;
+  }
+
+  /** Returns the environments that have the new password, with the published one. */
+  async dependents(home: Client): Promise<Use[]> {
+    const { uses, hidden } = await this.#uses(home, 'strong');
+    if (hidden > 0) this.#wait('dependent', `the rights of the rotator hide ${formatCount(hidden, 'dependent')}`);
+    return uses.filter(({ environment, state, variables }) => {
+      const problem = state === 'pending' || state === 'frozen' ? state : variables.length === 0 ? 'hidden from the rotator' : null;
+      if (problem !== null) this.#wait('dependent', `the dependent ${environment} is ${problem}`);
+      return problem === null;
+    });
+  }
+
+  async inCopy(region: string, holders: readonly Use[]): Promise<void> {
+    const context = this.#file.regions.get(region);
+    if (context === undefined) return this.#wait('region', `the region ${region} has a copy, but no context in the field regions`);
+    const { io, settings } = this.#invocation;
+    try {
+      // The flags and variables of the connection are those of the home.
+      const { XDG_CONFIG_HOME, HOME, USERPROFILE } = io.env;
+      const own = readOwnSettings({ context, namespace: settings.namespace }, { XDG_CONFIG_HOME, HOME, USERPROFILE });
+      await withClient({ ...this.#invocation, settings: { ...own, isRegion: true } }, async (client) => {
+        if ((await client.regions.list()).region !== region)
+          throw refusedError(`its context leads to another cluster. See 'env-cli context show --context ${shellWord(context)}'`);
+        // This read waits until the copy is current. A strong list of uses would show the mirrors of the home.
+        await client.environments.get(this.#file.environment, { consistency: 'strong', home: false });
+        const local = new Map((await this.#uses(client, 'eventual')).uses.map((use) => [use.environment, use.mirrors]));
+        const place = ` in the region ${region}`;
+        for (const { environment } of holders)
+          if (!local.has(environment)) this.#wait('dependent', `the dependent ${environment}${place} is hidden or has not arrived`);
+        const copies = holders.map((use) => ({ ...use, mirrors: local.get(use.environment) ?? [] }));
+        await this.mirrorsAndInstances(client, copies, place);
+      });
+    } catch (error) {
+      // A region of a spread placement need not hold this slot.
+      if (error instanceof EnvCliError && error.reason === 'NOT_HOME' && error.details.metadata['copy'] === 'none') return;
+      this.#wait('region', `the region ${region} cannot be checked: ${this.#problemOf(error)}`);
+    }
+  }
+
+  async mirrorsAndInstances(client: Client, holders: readonly Use[], place: string): Promise<void> {
+    for (const { environment, mirrors } of holders)
+      for (const { mirror } of mirrors.filter(({ delivered }) => !delivered))
+        this.#wait('mirror', `the mirror ${mirror}${place} has not delivered ${environment}`);
+    for (let at = 0; at < holders.length; at += parallelListsMax)
+      await Promise.all(holders.slice(at, at + parallelListsMax).map((use) => this.#instances(client, use, place)));
+  }
+
+  async #instances(client: Client, { environment: name, variables }: Use, place: string): Promise<void> {
+    const incomplete = (cause: string): void => this.#wait('incomplete', `the list of instances of ${name}${place} is incomplete: ${cause}`);
+    try {
+      const { environment } = await client.environments.get(name, { variables, consistency: 'strong', home: false });
+      if (environment.variables.length === 0) return incomplete('the environment has just changed');
+      // Each region and each dependent gets the password in a revision of its own. Later changes of other variables do not count.
+      const arrival = Math.max(...environment.variables.map(({ modifyRevision }) => modifyRevision));
+      const list = await client.instances.list(name);
+      if (list.incomplete.length > 0) incomplete(list.incomplete.join('; '));
+      for (const { principal, host, revision, subscribed } of list.instances) {
+        if (revision >= arrival) this.received.add(principal);
+        else if (subscribed) this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
+      }
+    } catch (error) {
+      incomplete(this.#problemOf(error));
+    }
+  }
+
+  async #uses(client: Client, consistency: 'strong' | 'eventual'): Promise<{ readonly uses: Use[]; readonly hidden: number }> {
+    const options = { variable: this.#file.variables.password, consistency, home: false, pageSize } as const;
+    const uses: Use[] = [];
+    let hidden = 0;
+    for await (const page of client.links.uses(this.#file.environment, options).pages()) {
+      uses.push(...page.items);
+      hidden += page.hidden;
+    }
+    return { uses, hidden };
+  }
+
+  #wait(kind: Wait['kind'], message: string): void {
+    this.waits.push({ kind, message });
+  }
+
+  #problemOf(error: unknown): string {
+    return failureOf(error, {}, this.#invocation.io.now()).message;
+  }
+}

@@ -1,0 +1,35 @@
+import { type Command, Option } from 'commander';
+
+import { addExamples, addOutputOption } from '../../arguments/command-options.ts';
+import { setAction, type ProgramState } from '../../verb-action.ts';
+import type { RotateFlags } from './rotate.ts';
+
+export function addRotateVerb(program: Command, state: ProgramState): void {
+  const requests = ['now', 'repair', 'retire', 'unretire'];
+  const option = (flag: string, text: string, ...conflicts: string[]): Option => new Option(flag, text).conflicts(conflicts);
+  const rotate = program
+    .command('rotate')
+    .description('Replace the password of a database without a failed login')
+    .requiredOption('-f, --file <file>', 'the rotation file')
+    .addOption(option('--status', 'show the state and what it waits for, and change nothing', 'dryRun', ...requests))
+    .addOption(option('--dry-run', 'check the next step, and change nothing'))
+    .addOption(option('--print-setup', 'print the SQL that creates the roles', 'status', 'dryRun', ...requests))
+    .addOption(option('--now', 'after a leak: rotate at once, disable the old login and end its connections'))
+    .addOption(option('--retire', 'disable the old login without further waiting', 'now', 'repair', 'unretire'))
+    .addOption(option('--unretire', 'enable the old login again, until --retire', 'now', 'repair'))
+    .addOption(option('--repair', 'start a stopped rotation again, with a new password for the user that is not published'));
+  addExamples(
+    addOutputOption(rotate),
+    [
+      'env-cli rotate -f rotation.yaml --print-setup',
+      'env-cli rotate -f rotation.yaml',
+      'env-cli rotate -f rotation.yaml --status',
+      'env-cli rotate -f rotation.yaml --now',
+    ],
+    `A run executes the steps that are possible, and exits. Run it every few minutes.
+The exit code is 1 if the rotation has stopped or is stuck. See docs/rotation.md.`,
+  );
+  setAction<RotateFlags>(rotate, state, async (invocation, _operands, flags) => {
+    await (await import('./rotate.ts')).rotate(invocation, flags);
+  });
+}
