@@ -94,7 +94,7 @@ class Search {
       const list = await client.instances.list(name);
       if (list.incomplete.length > 0) incomplete(list.incomplete.join('; '));
       for (const { principal, host, revision, subscribed } of list.instances) {
-        if (revision >= arrival) this.received.add(principal);
+        if (revision >= arrival) this.received.add(principal.replace(/ via \S+$/, ''));
         else if (subscribed) this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
       }
     } catch (error) {

@@ -44,8 +44,11 @@ function notHome(environment: string, home: string): CliError {
 
 /** Otherwise, a writer of the state could choose the next password of a protected environment. */
 export async function requireSameProtection(client: Client, { environment, state }: RotationFile): Promise<void> {
-  const rulesOf = async (name: string): Promise<string[]> =>
-    (await client.protections.list({ environment: name })).protections.map((each) => JSON.stringify({ ...each, scope: '' }));
+  const rulesOf = async (name: string): Promise<string[]> => {
+    const rules: string[] = [];
+    for await (const each of client.protections.list({ environment: name })) rules.push(JSON.stringify({ ...each, scope: '' }));
+    return rules;
+  };
   const [needed, present] = await Promise.all([rulesOf(environment), rulesOf(state)]);
   if (needed.some((rules) => !present.includes(rules)))
     throw refusedError(`${state} needs the same protection as ${environment}. Name both in one 'env-cli protect'.`);

@@ -44,7 +44,7 @@ export async function rotate(invocation: Invocation, flags: RotateFlags): Promis
     const repair = `env-cli rotate -f ${shellWord(flags.file)} --repair${flags.now === true ? ' --now' : ''}`;
     throw refusedError(`${subject} has stopped: ${cause}. Remove the cause, or publish a new password with '${repair}'.`);
   }
-  if (step.kind === 'wait' && status.trouble?.kind === 'stuck')
+  if (step.kind === 'wait' && status.trouble?.kind === 'stuck' && flags.unretire !== true)
     throw refusedError(`${subject} is stuck: ${status.trouble.problem}. End the listed uses, or disable the old login with --retire.`);
 }
 

@@ -1,0 +1,305 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { GuardedCluster } from '../agent/guarded-cluster.ts';
+import { examine } from '../cluster/examine.ts';
+import { Notifier } from '../notify/notifier.ts';
+import { isFullRun } from '../support/full-run.ts';
+import { dayMs, generatedPassword, Rotation } from './rotation.ts';
+
+const world = new GuardedCluster();
+let admin: Client;
+
+beforeAll(async () => {
+  await world.start();
+  ({ admin } = world);
+});
+afterAll(() => world.close());
+
+function envOf(user: string): Record<string, string> {
+  const pem = (name: string): string => join(world.folder, `${name}.pem`);
+  const identity = { ENV_CLI_CERT: pem(`user-${user}`), ENV_CLI_KEY: pem(`user-${user}-key`) };
+  return { ENV_CLI_ENDPOINT: world.cluster.addresses, ENV_CLI_CA: pem('ca'), ...identity };
+}
+
+async function cli(line: string, stdin = ''): Promise<void> {
+  const { exitCode, stderr } = await run(line.split(' '), { env: envOf('admin'), stdin, now: () => new Date() });
+  if (exitCode !== 0) throw new Error(`${line}: ${stderr}`);
+}
+
+async function serviceEnv(service: string, role: string, scope: string): Promise<Record<string, string>> {
+  await cli(`access grant service:default/${service} ${role} ${scope}`);
+  const { ENV_CLI_CERT: _cert, ENV_CLI_KEY: _key, ...env } = envOf('');
+  return { ...env, ENV_CLI_TOKEN: (await admin.identities.createToken(service)).token };
+}
+
+/** The rotation of `NAME/db`. Its rotator is a developer of that folder. */
+async function create(name: string): Promise<Rotation> {
+  await admin.environments.create(`${name}/db`);
+  return new Rotation(world.folder, `${name}/db`, await serviceEnv(name, 'developer', `${name}/`));
+}
+
+/** A rotation that has published the user `a`. */
+async function started(name: string): Promise<Rotation> {
+  const rotation = await create(name);
+  await rotation.step();
+  return rotation;
+}
+
+/** Publishes `b`, lets the consumer read it, and returns the remaining reasons to wait. */
+async function waitsAfterPublication(rotation: Rotation): Promise<string[]> {
+  await rotation.due();
+  await rotation.read(admin);
+  const waits = await rotation.waits();
+  expect(rotation.enabled).toBe('ab');
+  return waits;
+}
+
+async function expectRetirement(rotation: Rotation): Promise<void> {
+  await world.until(async () => (await rotation.step()).phase === 'idle');
+  expect(rotation.enabled).toBe('b');
+}
+
+async function revision(): Promise<number> {
+  return (await admin.access.whoAmI()).header.revision;
+}
+
+const testInFullRun = isFullRun ? test : test.skip;
+
+test('two users alternate, and the old one is retired after the drain, when the consumer has the new password', async () => {
+  const rotation = await create('cycle');
+  rotation.set({ drain: undefined });
+  const before = await revision();
+  expect((await rotation.run('--dry-run')).stdout).toBe('cycle/db: not rotated yet\nNext step: prepare\n');
+  expect(await revision()).toBe(before);
+  expect(await rotation.step()).toMatchObject({ phase: 'idle', user: 'a', done: ['prepare', 'install', 'publish'] });
+  const first = await rotation.read(admin);
+  expect((await rotation.step()).done).toEqual([]);
+  expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['drain', 'consumer']);
+  rotation.aheadMs += 3_600_000;
+  expect((await rotation.run('--status')).stdout).toBe(
+    'cycle/db: draining, generation 2, user b\nThe old login stays enabled, because:\n  - the consumer admin has not received the new password\n',
+  );
+  const second = await rotation.read(admin);
+  expect([second.user, second.password === first.password, generatedPassword.test(second.password)]).toEqual(['b', false, true]);
+  await admin.environments.set('cycle/db', { OTHER: 'a later change that the consumer has not read' });
+  expect([(await rotation.step('--status')).next, rotation.enabled]).toEqual(['retire', 'ab']);
+  expect([(await rotation.step()).done, rotation.enabled]).toEqual([['retire'], 'b']);
+
+  await rotation.step('--unretire');
+  expect([await rotation.waits(), rotation.enabled]).toEqual([['--unretire keeps the old login enabled until --retire'], 'ab']);
+  expect([(await rotation.step('--retire')).phase, rotation.enabled]).toEqual(['idle', 'b']);
+  expect((await admin.environments.get(rotation.state)).environment.variables.map(({ name }) => name)).toEqual(['STATE']);
+});
+
+describe('each use alone prevents the retirement, and is named', () => {
+  test('a paused mirror', async () => {
+    const rotation = await started('mirrored');
+    await cli(`mirror create files --provider file --directory ${world.folder}/mirror --prefix mirrored/db`);
+    await cli('mirror pause files');
+    expect(await waitsAfterPublication(rotation)).toEqual(['the mirror files has not delivered mirrored/db']);
+    await cli('mirror resume files');
+    await expectRetirement(rotation);
+  });
+
+  test('a frozen dependent', async () => {
+    const rotation = await started('frozen');
+    await cli('link grant frozen/db frozen/');
+    await admin.environments.create('frozen/app', { parents: ['frozen/db'] });
+    await cli('link revoke frozen/db frozen/');
+    expect(await waitsAfterPublication(rotation)).toEqual(['the dependent frozen/app is frozen']);
+    await cli('link grant frozen/db frozen/');
+    await expectRetirement(rotation);
+  });
+
+  test('a hidden dependent', async () => {
+    const rotation = await started('hidden');
+    await cli('link grant hidden/db elsewhere/');
+    await admin.environments.create('elsewhere/app', { parents: ['hidden/db'] });
+    expect(await waitsAfterPublication(rotation)).toEqual(['the rights of the rotator hide 1 dependent']);
+    await cli('access grant service:default/hidden viewer elsewhere/');
+    await expectRetirement(rotation);
+  });
+
+  test('a program that is behind, and has the password from a template of a dependent', async () => {
+    const rotation = await started('behind');
+    await cli('link grant behind/db behind/');
+    await admin.environments.create('behind/app', { variables: { URL: { template: 'db://${behind/db:DB_PASSWORD}' } } });
+    const { ENV_CLI_TOKEN: token, ENV_CLI_CA: caFile } = await serviceEnv('app', 'consumer', 'behind/app');
+    const app = await connect(world.cluster.addresses, { tls: { caFile: caFile! }, credentials: async () => token! });
+    try {
+      await app.environments.get('behind/app', { view: 'full' });
+      await app.environments.watch({ name: 'behind/app', progress: true })[Symbol.asyncIterator]().next();
+      expect(await waitsAfterPublication(rotation)).toEqual(['service:default/app at 127.0.0.1 has an earlier revision of behind/app']);
+      await app.environments.get('behind/app', { view: 'full' });
+      await expectRetirement(rotation);
+    } finally {
+      await app.close();
+    }
+  });
+});
+
+test('--now replaces the password during a drain, ends the connections of both users, and cannot be undone', async () => {
+  const rotation = await started('leak');
+  await rotation.due();
+  expect(await rotation.step('--now')).toMatchObject({ user: 'a', done: ['prepare', 'install', 'publish', 'retire'] });
+  expect([rotation.enabled, readFileSync(join(rotation.folder, 'disconnected'), 'utf8')]).toEqual(['a', 'a\nb\n']);
+  expect(await rotation.failure('--unretire')).toMatch(/^1 .*counts as leaked/);
+});
+
+test('a command that fails is quoted without the password, and the next run continues', async () => {
+  const rotation = await started('failing');
+  writeFileSync(join(rotation.folder, 'fail-install'), '');
+  rotation.aheadMs = 30 * dayMs;
+  expect(await rotation.failure()).toMatch(/failed at the step install: its exit code is 7: cannot handle .*\(password\)/);
+  expect([(await rotation.read(admin)).user, rotation.enabled]).toEqual(['a', 'a']);
+  rmSync(join(rotation.folder, 'fail-install'));
+  expect((await rotation.step()).done).toEqual(['install', 'publish']);
+  rotation.set({ command: ['./absent'] });
+  expect(await rotation.failure()).toMatch(/^1 .*could not be run \(ENOENT\)/);
+  rotation.set({ command: ['cat'] });
+  expect(await rotation.failure()).toMatch(/^1 .*inspect: it must print JSON/);
+});
+
+test('a rollback stops the rotation, a viewer sees that in doctor and notify, and --repair starts again', async () => {
+  const rotation = await started('rolled');
+  const before = await revision();
+  await rotation.due();
+  await admin.environments.write({ operations: [{ kind: 'restore', environment: 'rolled/db', revision: before }] });
+  expect(await rotation.failure('--retire')).toMatch(/^1 .*has stopped: the published variables differ from the state.*--repair/);
+  expect(rotation.enabled).toBe('ab');
+  const viewer = await serviceEnv('viewer', 'viewer', 'rolled/');
+  expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck no-right');
+  expect(await rotation.step('--repair')).toMatchObject({ phase: 'draining', generation: 3, user: 'b' });
+  expect((await examine(viewer)).found['rotations']).toBe('no-right');
+});
+
+test('a rotation that is a day late is overdue, and a drain that lasts a day is stuck and lists its uses', async () => {
+  const [late, slow] = [await create('payments/late'), await create('payments/slow')];
+  late.aheadMs = -32 * dayMs;
+  slow.aheadMs = -32 * dayMs;
+  await late.step();
+  await slow.step();
+  await slow.due();
+  slow.aheadMs = 0;
+  expect(await slow.run()).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('the consumer admin'),
+    stderr: expect.stringContaining('is stuck'),
+  });
+  const viewer = await serviceEnv('notifier', 'viewer', 'payments/');
+  expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck rotation-overdue no-right');
+  const notifier = await Notifier.create(viewer);
+  try {
+    await notifier.start();
+    await notifier.event('rotation.overdue', { state: late.state });
+    await notifier.event('rotation.stuck', { state: slow.state });
+  } finally {
+    await notifier.close();
+  }
+});
+
+test('under a protection, a rotator is refused before any change, unless it is exempt and the state is protected too', async () => {
+  const rotation = await create('guarded');
+  await cli(`certs user rotator --directory ${world.folder}`);
+  await cli('access grant rotator developer guarded/');
+  rotation.env = envOf('rotator');
+  await cli('protect guarded/db --approvers lea --exempt rotator');
+  expect(await rotation.failure()).toMatch(/^1 .*guarded\/db-state needs the same protection/);
+  await cli('protect guarded/db guarded/db-state --approvers lea');
+  const before = await revision();
+  expect(await rotation.failure()).toMatch(/^1 .*is protected, and the rotator is not exempt/);
+  expect([await revision(), rotation.enabled]).toEqual([before, '']);
+  await cli('protect guarded/db guarded/db-state --approvers lea --exempt rotator');
+  await rotation.step();
+  await rotation.due();
+  await cli('protect guarded/db guarded/db-state --approvers lea');
+  expect(await rotation.failure('--retire')).toMatch(/^1 .*not exempt/);
+  expect(rotation.enabled).toBe('ab');
+});
+
+testInFullRun('wrong environments and missing rights are refused before any change', async () => {
+  const other = await started('wrong/other');
+  const rotation = await create('wrong');
+  await admin.environments.create('wrong/app', { variables: { A: '1' } });
+  await cli('link grant wrong/other/db wrong/');
+  await admin.environments.create('wrong/child', { parents: ['wrong/other/db'] });
+  const [before, { fields }] = [await revision(), rotation];
+  for (const [wrong, message] of [
+    [{ environment: 'wrong/absent' }, /^3 .*wrong\/absent does not exist/],
+    [{ environment: 'wrong/child' }, /^1 .*inherited or a template/],
+    [{ state: 'wrong/app' }, /^1 .*contains other variables/],
+    [{ state: other.state }, /^1 .*contains the rotation of wrong\/other\/db/],
+    [{ state: 'elsewhere/state' }, /^1 .*right/],
+  ] as const) {
+    rotation.set({ ...fields, ...wrong });
+    expect(await rotation.failure('--repair')).toMatch(message);
+  }
+  rotation.set(fields);
+  rotation.env = await serviceEnv('reader', 'consumer', 'wrong/');
+  expect(await rotation.failure()).toMatch(/^1 .*"write"/);
+  expect([await revision(), rotation.enabled]).toEqual([before, '']);
+});
+
+testInFullRun('a schema that would refuse the publication prevents the first step', async () => {
+  const rotation = await started('typed');
+  const schema = { apiVersion: 'env-cli.io/v1alpha1', kind: 'Schema', metadata: { name: 'typed' } };
+  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'typed/db', variables: [{ name: 'DB_USER', enum: ['a'] }] } }));
+  const before = await revision();
+  rotation.aheadMs = 30 * dayMs;
+  for (const flags of [['--dry-run'], []]) expect(await rotation.failure(...flags)).toMatch(/^1 .*DB_USER/);
+  expect([await revision(), rotation.enabled]).toEqual([before, 'a']);
+});
+
+testInFullRun('--now freezes a dependent whose schema refuses the new user', async () => {
+  const rotation = await started('strict');
+  await cli('link grant strict/db strict/');
+  await admin.environments.create('strict/app', { parents: ['strict/db'] });
+  const schema = { apiVersion: 'env-cli.io/v1alpha1', kind: 'Schema', metadata: { name: 'strict' } };
+  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'strict/app', variables: [{ name: 'DB_USER', enum: ['a'] }] } }));
+  expect((await rotation.step('--now')).user).toBe('b');
+  expect((await admin.environments.get('strict/app')).environment.links?.frozen).toBe(true);
+});
+
+testInFullRun('a manifest that declares the variables without values and a new data key do not disturb a rotation', async () => {
+  const rotation = await started('declared');
+  const spec = { name: 'declared/db', variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
+  await cli('apply -f - --adopt', JSON.stringify({ apiVersion: 'env-cli.io/v1alpha1', kind: 'Environment', metadata: { name: 'db' }, spec }));
+  await cli('cluster rotate-key');
+  expect((await rotation.due()).user).toBe('b');
+});
+
+testInFullRun('an import of drift stops the rotation', async () => {
+  const rotation = await started('drift');
+  await cli(`mirror create drift --provider file --directory ${world.folder}/drift --prefix drift/db --on-drift import`);
+  await cli('mirror wait drift');
+  const file = join(world.folder, 'drift/default/drift/db.env');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));
+  await cli('mirror sync drift');
+  await world.until(async () => (await rotation.read(admin)).password === 'edited');
+  expect(await rotation.failure()).toMatch(/^1 .*differ from the state/);
+});
+
+testInFullRun('a foreign user and a damaged state need --repair, which says that the foreign user can still log in', async () => {
+  const rotation = await create('legacy');
+  await admin.environments.set('legacy/db', { DB_USER: 'old', DB_PASSWORD: 'hush' });
+  expect(await rotation.failure('--now')).toMatch(/^1 .*not one of the two users.*--repair --now/);
+  expect(await rotation.failure('--repair')).toMatch(/^0 [^]*can still log in/);
+  await admin.environments.set(rotation.state, { STATE: '{}' });
+  expect(await rotation.failure()).toMatch(/^1 .*is damaged/);
+  expect(await rotation.step('--repair')).toMatchObject({ generation: 2, user: 'b' });
+});
+
+testInFullRun('at a full quota, a rotation changes nothing, and continues when there is space', async () => {
+  const rotation = await started('full');
+  await admin.environments.set('full/db', Object.fromEntries(['A', 'B', 'C', 'D', 'E'].map((name) => [name, 'x'.repeat(250_000)])));
+  await cli('cluster quota 1MiB');
+  rotation.aheadMs = 30 * dayMs;
+  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*quota/), 'a']);
+  await cli('cluster quota 1GiB');
+  expect((await rotation.step()).user).toBe('b');
+});

@@ -1,0 +1,123 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { describeWhere } from '../support/capability.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
+import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
+import { dayMs, generatedPassword, Rotation } from './rotation.ts';
+
+const testInFullRun = isFullRun ? test : test.skip;
+
+for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
+  describeWhere(`PostgreSQL ${version}`, postgresMissing(version), () => {
+    let server: PostgresServer;
+    let cluster: LocalCluster;
+    let client: Client;
+    beforeAll(async () => {
+      server = new PostgresServer();
+      await server.start(version);
+      cluster = await LocalCluster.start({ memberCount: 1 });
+      client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+    }, 120_000);
+    afterAll(async () => {
+      await client?.close();
+      await cluster?.close();
+      await server.close();
+    });
+
+    async function started(name: string): Promise<Rotation> {
+      await client.environments.create(name);
+      const rotation = new Rotation(cluster.directory, name, { ENV_CLI_ENDPOINT: cluster.addresses });
+      await rotation.usePostgres(server, name);
+      await rotation.step();
+      return rotation;
+    }
+
+    test('an open connection alone prevents the retirement, the users share tables, and no log has a password', async () => {
+      const rotation = await started('shop');
+      const first = await rotation.read(client);
+      const old = await server.connect(first);
+      await old.query('CREATE TABLE orders (id int)');
+      expect((await rotation.due()).waitsFor).toEqual([{ kind: 'connection', message: 'shop_a has 1 open connection' }]);
+      const second = await rotation.read(client);
+      const current = await server.connect(second);
+      await current.query('ALTER TABLE orders ADD total int');
+      await old.end();
+      expect((await rotation.step()).done).toEqual(['retire']);
+      await expect(server.connect(first)).rejects.toThrow('not permitted to log in');
+      await rotation.step('--unretire');
+      await (await server.connect(first)).end();
+
+      await rotation.step('--now');
+      await expect(current.query('SELECT 1')).rejects.toThrow(/terminat|not queryable/);
+      await expect(server.connect(first)).rejects.toThrow('password authentication failed');
+      await expect(server.connect(second)).rejects.toThrow('not permitted to log in');
+      await (await server.connect(await rotation.read(client))).end();
+      const logs = server.log + cluster.member(1).log;
+      expect(logs).toContain('ALTER ROLE "shop_b" LOGIN PASSWORD \'SCRAM-SHA-256$');
+      expect([generatedPassword.test(logs), logs.includes('hush')]).toEqual([false, false]);
+    });
+
+    testInFullRun('a wrong connection or a missing right is refused with its cause, and the published login works', async () => {
+      const rotation = await started('refused');
+      const setup = (await rotation.run('--print-setup')).stdout;
+      const published = await rotation.read(client);
+      const { postgres } = rotation.fields;
+      writeFileSync(join(rotation.folder, 'wrong'), 'hush, but wrong');
+      rotation.aheadMs = 30 * dayMs;
+      const expectRefusal = async (message: RegExp, ...flags: string[]): Promise<void> => {
+        expect(await rotation.failure(...flags)).toMatch(message);
+        expect((await client.environments.get(rotation.state)).environment.version).toBe(2);
+        await (await server.connect(published)).end();
+      };
+      for (const [fields, message] of [
+        [{ port: (await freePorts(1))[0] }, /^5 .*ECONNREFUSED/],
+        [{ caFile: undefined }, /^1 .*certificate.*postgres\.caFile/],
+        [{ caFile: 'wrong' }, /^1 .*certificate.*postgres\.caFile/],
+        [{ host: 'localhost' }, /^1 .*altnames/],
+        [{ passwordFile: 'wrong' }, /^1 .*password authentication failed/],
+        [{ passwordFile: 'absent' }, /^1 .*rotation\.yaml, line \d+: cannot read/],
+        [{ database: 'absent' }, /^1 .*"absent" does not exist/],
+        [{ owner: 'absent' }, /^1 .*not a member of the owner absent/],
+      ] as const) {
+        rotation.setPostgres(fields);
+        await expectRefusal(message);
+        rotation.set({ postgres });
+      }
+      for (const [statement, message, ...flags] of [
+        ['ALTER ROLE refused_rotator NOCREATEROLE', /^1 .*needs CREATEROLE.*--print-setup/],
+        ['DROP ROLE refused_b', /^1 .*refused_b does not exist/],
+        ['ALTER ROLE refused_a RESET role', /^1 .*does not act as the owner/],
+        ['REVOKE pg_signal_backend FROM refused_rotator', /^1 .*pg_signal_backend/, '--now'],
+        ...(version > 15 ? ([['REVOKE refused_b FROM refused_rotator', /^1 .*cannot change refused_b/]] as const) : []),
+      ] as const) {
+        await server.sql(statement);
+        await expectRefusal(message, ...flags);
+        await server.sql(setup);
+      }
+      expect((await rotation.step()).user).toBe('refused_b');
+    });
+
+    testInFullRun('a login that was enabled by hand, and a published password that fails, each stop the rotation', async () => {
+      const rotation = await started('stopped');
+      await server.sql('ALTER ROLE stopped_b LOGIN');
+      expect(await rotation.failure()).toMatch(/^1 .*not published can log in/);
+      await server.sql("ALTER ROLE stopped_b NOLOGIN; ALTER ROLE stopped_a PASSWORD 'other'");
+      expect(await rotation.failure()).toMatch(/^1 .*published credential does not work \(password authentication failed/);
+      expect(await rotation.step('--repair')).toMatchObject({ user: 'stopped_b', phase: 'idle', trouble: null });
+    });
+
+    testInFullRun('a new credential that cannot log in is not published', async () => {
+      const rotation = await started('limited');
+      await server.sql('ALTER ROLE limited_b VALID UNTIL \'2000-01-01\'');
+      expect(await rotation.failure('--now')).toMatch(/^1 [^]*new credential does not work/);
+      await (await server.connect(await rotation.read(client))).end();
+      await server.sql("ALTER ROLE limited_b VALID UNTIL 'infinity'");
+      expect((await rotation.step()).done).toEqual(['publish', 'retire']);
+    });
+  });

@@ -1,0 +1,93 @@
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import { createAuthority, issue } from '@env-cli/certificates';
+import { until } from '@env-cli/support/testing';
+import { Client } from 'pg';
+
+import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { condaPrograms } from './conda-programs.ts';
+
+/** PostgreSQL refuses to run as root. */
+const account = process.geteuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : null;
+
+export type PostgresVersion = 15 | 18;
+
+/** The programs of Debian if they are installed, or else those of conda-forge. */
+function programsOf(version: PostgresVersion): { readonly bin: string } | { readonly missing: string } {
+  const bin = `/usr/lib/postgresql/${version}/bin`;
+  if (existsSync(join(bin, 'initdb'))) return { bin };
+  const programs = condaPrograms(`postgresql=${version}`);
+  if ('bin' in programs) chmodSync(dirname(programs.bin), 0o755);
+  return programs;
+}
+
+export function postgresMissing(version: PostgresVersion): string | null {
+  const programs = programsOf(version);
+  return 'missing' in programs ? programs.missing : null;
+}
+
+/** A server with TLS that logs each statement. The role `payments` owns the database `payments`. Only `postgres` needs no password. */
+export class PostgresServer {
+  readonly folder = mkdtempSync(join(tmpdir(), 'env-cli-postgres-'));
+  bin = '';
+  port = 0;
+  ca = '';
+  log = '';
+  #process: ChildProcess | null = null;
+  #admin: Client | null = null;
+
+  async start(version: PostgresVersion, host = '127.0.0.1'): Promise<void> {
+    const { folder } = this;
+    const programs = programsOf(version);
+    if ('missing' in programs) throw new Error(programs.missing);
+    this.bin = programs.bin;
+    this.port = (await freePorts(1))[0]!;
+    const authority = await createAuthority();
+    const { certificate, key } = await issue(authority, { member: 1, hosts: [host] }, 30);
+    this.ca = authority.certificate;
+    const files = { 'cert.pem': certificate, 'key.pem': key, hba: 'host all postgres all trust\nhost all all all scram-sha-256\n' };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600 });
+    if (account !== null) for (const name of ['', ...Object.keys(files)]) chownSync(join(folder, name), account.uid, account.gid);
+    const options = { ...account, cwd: folder, env: {} };
+    execFileSync(join(this.bin, 'initdb'), ['-D', 'data', '-U', 'postgres', '--no-sync', '-E', 'UTF8'], { ...options, stdio: 'pipe' });
+    const settings = [
+      ...`port=${this.port} listen_addresses=${host} unix_socket_directories= fsync=off log_statement=all ssl=on`.split(' '),
+      ...Object.entries({ hba_file: 'hba', ssl_cert_file: 'cert.pem', ssl_key_file: 'key.pem' }).map(
+        ([setting, name]) => `${setting}=${join(folder, name)}`,
+      ),
+    ];
+    const words = ['-D', 'data', ...settings.map((setting) => `--${setting}`)];
+    const child = (this.#process = spawn(join(this.bin, 'postgres'), words, { ...options, stdio: ['ignore', 'ignore', 'pipe'] }));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (this.log += text));
+    await until(() => this.log.includes('ready to accept connections') || child.exitCode !== null, 60_000);
+    if (child.exitCode !== null) throw new Error(this.log);
+    this.#admin = await this.connect({ user: 'postgres', password: '', database: 'postgres', host });
+    await this.sql('CREATE ROLE payments');
+    await this.sql('CREATE DATABASE payments OWNER payments');
+  }
+
+  /** Runs statements as the superuser. */
+  async sql(text: string): Promise<unknown[]> {
+    return (await this.#admin!.query(text)).rows;
+  }
+
+  async connect(options: { user: string; password: string; database?: string; host?: string }): Promise<Client> {
+    const client = new Client({ host: '127.0.0.1', port: this.port, database: 'payments', ssl: false, ...options });
+    client.on('error', () => undefined);
+    await client.connect();
+    return client;
+  }
+
+  async close(): Promise<void> {
+    await this.#admin?.end();
+    if (this.#process?.exitCode === null) {
+      this.#process.kill('SIGINT');
+      await once(this.#process, 'exit');
+    }
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
