@@ -19,9 +19,9 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the systemd unit file', () => {
-  test('systemd accepts the unit file', () => {
-    const copy = join(folder, 'env-cli-server.service');
-    writeFileSync(copy, unit.replaceAll('/opt/env-cli/', `${resolve('.')}/`));
+  test.each(['env-cli-server.service', 'env-cli-rotate@.service', 'env-cli-rotate@.timer'])('systemd accepts %s', (name) => {
+    const copy = join(folder, name);
+    writeFileSync(copy, readFileSync(join('deploy', name), 'utf8').replaceAll('/opt/env-cli/', `${resolve('.')}/`));
     const verify = () =>
       execFileSync('systemd-analyze', ['verify', copy], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';

@@ -99,7 +99,7 @@ test('two users alternate, and the old one is retired after the drain, when the 
 describe('each use alone prevents the retirement, and is named', () => {
   test('a paused mirror', async () => {
     const rotation = await started('mirrored');
-    await cli(`mirror create files --provider file --directory ${world.folder}/mirror --prefix mirrored/db`);
+    await cli(`mirror create files --file ${world.folder}/mirror --prefix mirrored/db`);
     await cli('mirror pause files');
     expect(await waitsAfterPublication(rotation)).toEqual(['the mirror files has not delivered mirrored/db']);
     await cli('mirror resume files');
@@ -247,8 +247,8 @@ testInFullRun('wrong environments and missing rights are refused before any chan
 
 testInFullRun('a schema that would refuse the publication prevents the first step', async () => {
   const rotation = await started('typed');
-  const schema = { apiVersion: 'env-cli.io/v1alpha1', kind: 'Schema', metadata: { name: 'typed' } };
-  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'typed/db', variables: [{ name: 'DB_USER', enum: ['a'] }] } }));
+  const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'typed' } };
+  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'typed/db', variables: { DB_USER: { enum: ['a'] } } } }));
   const before = await revision();
   rotation.aheadMs = 30 * dayMs;
   for (const flags of [['--dry-run'], []]) expect(await rotation.failure(...flags)).toMatch(/^1 .*DB_USER/);
@@ -259,27 +259,26 @@ testInFullRun('--now freezes a dependent whose schema refuses the new user', asy
   const rotation = await started('strict');
   await cli('link grant strict/db strict/');
   await admin.environments.create('strict/app', { parents: ['strict/db'] });
-  const schema = { apiVersion: 'env-cli.io/v1alpha1', kind: 'Schema', metadata: { name: 'strict' } };
-  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'strict/app', variables: [{ name: 'DB_USER', enum: ['a'] }] } }));
+  const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'strict' } };
+  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'strict/app', variables: { DB_USER: { enum: ['a'] } } } }));
   expect((await rotation.step('--now')).user).toBe('b');
   expect((await admin.environments.get('strict/app')).environment.links?.frozen).toBe(true);
 });
 
 testInFullRun('a manifest that declares the variables without values and a new data key do not disturb a rotation', async () => {
   const rotation = await started('declared');
-  const spec = { name: 'declared/db', variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
-  await cli('apply -f - --adopt', JSON.stringify({ apiVersion: 'env-cli.io/v1alpha1', kind: 'Environment', metadata: { name: 'db' }, spec }));
-  await cli('cluster rotate-key');
+  const spec = { variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
+  await cli('apply -f -', JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'db', namespace: 'declared' }, spec }));
+  await cli('cluster rotate-data-key');
   expect((await rotation.due()).user).toBe('b');
 });
 
 testInFullRun('an import of drift stops the rotation', async () => {
   const rotation = await started('drift');
-  await cli(`mirror create drift --provider file --directory ${world.folder}/drift --prefix drift/db --on-drift import`);
+  await cli(`mirror create drift --file ${world.folder}/drift --prefix drift/db --drift import`);
   await cli('mirror wait drift');
   const file = join(world.folder, 'drift/default/drift/db.env');
   writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));
-  await cli('mirror sync drift');
   await world.until(async () => (await rotation.read(admin)).password === 'edited');
   expect(await rotation.failure()).toMatch(/^1 .*differ from the state/);
 });

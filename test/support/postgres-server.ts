@@ -47,7 +47,7 @@ export class PostgresServer {
     this.bin = programs.bin;
     this.port = (await freePorts(1))[0]!;
     const authority = await createAuthority();
-    const { certificate, key } = await issue(authority, { member: 1, hosts: [host] }, 30);
+    const { certificate, key } = await issue(authority, { memberId: 1, hosts: [host] }, 30);
     this.ca = authority.certificate;
     const files = { 'cert.pem': certificate, 'key.pem': key, hba: 'host all postgres all trust\nhost all all all scram-sha-256\n' };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600 });

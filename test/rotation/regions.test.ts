@@ -1,0 +1,171 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { levelOf, packedBuilds, unpackBuild } from '../compat/packed-build.ts';
+import { LocalFederation } from '../regions/federation.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { restoreInto } from '../support/restore.ts';
+import { Rotation } from './rotation.ts';
+
+const waitMs = 60_000;
+let federation: LocalFederation;
+let eu: Client;
+let us: Client;
+
+beforeAll(async () => {
+  federation = await LocalFederation.start({ regions: ['eu', 'us'] });
+  [eu, us] = [federation.client('eu'), federation.client('us')];
+  for (const region of federation.names) await cli(region, `context set ${region} --endpoint ${federation.cluster(region).addresses}`);
+}, 180_000);
+afterAll(() => federation.close());
+
+function envOf(region: string): Record<string, string> {
+  return { ENV_CLI_ENDPOINT: federation.cluster(region).addresses, XDG_CONFIG_HOME: federation.directory };
+}
+
+async function cli(region: string, line: string): Promise<void> {
+  const { exitCode, stderr } = await run(line.split(' '), { env: envOf(region) });
+  if (exitCode !== 0) throw new Error(`${line}: ${stderr}`);
+}
+
+async function create(name: string, client = eu, env = envOf('eu')): Promise<Rotation> {
+  await client.environments.create(name);
+  const rotation = new Rotation(federation.directory, name, env);
+  rotation.set({ consumers: ['unauthenticated'], regions: { eu: 'eu', us: 'us' } });
+  return rotation;
+}
+
+async function place(prefix: string, options: Parameters<Client['regions']['setPlacement']>[1] = {}): Promise<void> {
+  await eu.regions.setPlacement(prefix, options);
+  await cli('eu', `placement wait ${prefix}`);
+}
+
+test('a copy prevents the retirement without a context, with a wrong one, and with a mirror or a program that is behind', async () => {
+  await place('copied/');
+  const rotation = await create('copied/db');
+  await rotation.step();
+  await cli('us', `mirror create files --file ${federation.directory}/mirror --prefix copied/db --copies`);
+  await cli('us', 'mirror pause files');
+  await rotation.read(us);
+  const stop = new AbortController();
+  await us.environments.watch({ name: 'copied/db', progress: true, signal: stop.signal })[Symbol.asyncIterator]().next();
+  await rotation.due();
+  await rotation.read(eu);
+  rotation.set({ regions: undefined });
+  expect(await rotation.waits()).toEqual(['the region us has a copy, but no context in the field regions']);
+  for (const context of ['eu', 'absent']) {
+    rotation.set({ regions: { us: context } });
+    expect(await rotation.waits()).toEqual([expect.stringMatching(/^the region us cannot be checked: .*context/)]);
+  }
+  rotation.set({ regions: { us: 'us' } });
+  expect(await rotation.waits()).toEqual([
+    'the mirror files in the region us has not delivered copied/db',
+    'unauthenticated at 127.0.0.1 has an earlier revision of copied/db in the region us',
+  ]);
+  await cli('us', 'mirror resume files');
+  await rotation.read(us);
+  await until(async () => (await rotation.step()).phase === 'idle', waitMs);
+  stop.abort();
+  expect(rotation.enabled).toBe('b');
+});
+
+test('a rotation continues after a placement is added, moved and removed, and a copy names the home', async () => {
+  const rotation = await create('moved/db');
+  await rotation.step();
+  await place('moved/');
+  await rotation.due();
+  await eu.regions.movePlacement('moved/', 'us');
+  await federation.settled('moved/', 'us');
+  expect(await rotation.failure()).toMatch(/^1 .*the home of moved\/db is the region us/);
+  rotation.env = envOf('us');
+  await rotation.read(eu);
+  expect((await rotation.step()).done).toEqual(['retire']);
+  await us.regions.removePlacement('moved/');
+  expect((await rotation.due()).user).toBe('a');
+});
+
+test('a shared placement, and a state in another placement or slot, are refused', async () => {
+  await place('shared/', { shared: true });
+  expect(await (await create('shared/db')).failure()).toMatch(/^1 .*is shared between regions/);
+  await place('hashed/', { hashedHome: true, slotCount: 4 });
+  const rotation = await create('hashed/shop/db');
+  for (const state of ['local', 'hashed/other/state']) {
+    rotation.set({ state });
+    expect(await rotation.failure()).toMatch(/^1 .*name an environment below hashed\/shop\//);
+  }
+  rotation.set({ state: rotation.state });
+  const results: string[] = [];
+  for (const region of federation.names) {
+    rotation.env = envOf(region);
+    results.push(await rotation.failure());
+  }
+  expect(results.toSorted()).toEqual([expect.stringMatching(/^0 Prepared/), expect.stringMatching(/^1 .*the home of .* is the region (eu|us)/)]);
+  rotation.env = envOf(results[0]!.startsWith('0') ? 'eu' : 'us');
+  await rotation.due();
+  await rotation.read(eu);
+  expect((await rotation.step()).done).toEqual(['retire']);
+});
+
+test('after a forced move that has lost a publication, the rotation stops and changes no login', async () => {
+  await place('forced/');
+  const rotation = await create('forced/db');
+  await rotation.step();
+  await rotation.read(us);
+  federation.cut('eu');
+  rotation.set({ regions: undefined });
+  await rotation.due();
+  await us.regions.movePlacement('forced/', 'us', { force: 'eu is lost' });
+  rotation.env = envOf('us');
+  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*later generation than the state/), 'ab']);
+  expect(await rotation.step('--repair')).toMatchObject({ generation: 3, user: 'b' });
+  federation.heal();
+});
+
+test('after a restart, the incomplete list alone prevents the retirement, and after a restore, the rotation stops', async () => {
+  const cluster = await LocalCluster.start({ memberCount: 1 });
+  const open = (): Promise<Client> => connect(cluster.addresses, { timeoutMs: waitMs });
+  const client = await open();
+  try {
+    const rotation = await create('db', client, { ENV_CLI_ENDPOINT: cluster.addresses });
+    await rotation.step();
+    const backup = join(cluster.directory, 'a.backup');
+    await writeFile(backup, await client.cluster.backup());
+    rotation.set({ drain: '1h' });
+    await rotation.due();
+    await rotation.read(client);
+    await rotation.step();
+    rotation.set({ drain: '0s' });
+    await cluster.end(1, 'SIGTERM');
+    cluster.startMember(1);
+    await cluster.ready();
+    expect(await rotation.waits()).toEqual([expect.stringMatching(/^the list of instances of db is incomplete: member 1 has restarted/)]);
+
+    await cluster.end(1, 'SIGTERM');
+    rmSync(cluster.member(1).dataDir, { recursive: true });
+    await restoreInto(cluster, backup, `--master-key-file=${cluster.masterKeyFile}`);
+    cluster.startMember(1);
+    await cluster.ready();
+    expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*as after a restore/), 'ab']);
+  } finally {
+    await client.close();
+    await cluster.close();
+  }
+}, 180_000);
+
+test('a cluster of feature level 4 is refused before any change', async () => {
+  const build = packedBuilds().find((each) => levelOf(each) === 4)!;
+  const program = unpackBuild(build, mkdtempSync(join(federation.directory, 'build-')));
+  const cluster = await LocalCluster.start({ memberCount: 1, program: () => program });
+  try {
+    const rotation = new Rotation(federation.directory, 'db', { ENV_CLI_ENDPOINT: cluster.addresses });
+    expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*version/), '']);
+  } finally {
+    await cluster.close();
+  }
+}, 180_000);
