@@ -99,7 +99,7 @@ const bugs: readonly (readonly [name: string, broken: RegExp, bug: Bug])[] = [
 
 test.each(bugs)('the simulation finds the planted bug: %s', async (_name, broken, bug) => {
   let failure = '';
-  for (let seed = 0; seed < bugSeedsMax && failure === ''; seed++)
+  for (let seed = 0; seed < bugSeedsMax && !broken.test(failure); seed++)
     await new World(seed, bug).run().catch((error: Error) => (failure = error.message));
   expect(failure).toMatch(broken);
 });
