@@ -15,7 +15,7 @@ const world = new GuardedCluster();
 let admin: Client;
 
 beforeAll(async () => {
-  await world.start();
+  await world.start({ ENV_CLI_MIRRORS_SCAN_INTERVAL: '2s' });
   ({ admin } = world);
 });
 afterAll(() => world.close());
@@ -133,7 +133,7 @@ describe('each use alone prevents the retirement, and is named', () => {
     const app = await connect(world.cluster.addresses, { tls: { caFile: caFile! }, credentials: async () => token! });
     try {
       await app.environments.get('behind/app', { view: 'full' });
-      await app.environments.watch({ name: 'behind/app', progress: true })[Symbol.asyncIterator]().next();
+      await app.environments.watch({ name: 'behind/app', view: 'full', namesOnly: true, progress: true }).next();
       expect(await waitsAfterPublication(rotation)).toEqual(['service:default/app at 127.0.0.1 has an earlier revision of behind/app']);
       await app.environments.get('behind/app', { view: 'full' });
       await expectRetirement(rotation);
@@ -222,6 +222,12 @@ test('under a protection, a rotator is refused before any change, unless it is e
   expect(rotation.enabled).toBe('ab');
 });
 
+test('the read of the rotator does not count as that of a consumer with the same principal', async () => {
+  const rotation = await started('same');
+  rotation.set({ consumers: ['service:default/same'] });
+  expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['consumer']);
+});
+
 testInFullRun('wrong environments and missing rights are refused before any change', async () => {
   const other = await started('wrong/other');
   const rotation = await create('wrong');
@@ -277,7 +283,7 @@ testInFullRun('an import of drift stops the rotation', async () => {
   const rotation = await started('drift');
   await cli(`mirror create drift --file ${world.folder}/drift --prefix drift/db --drift import`);
   await cli('mirror wait drift');
-  const file = join(world.folder, 'drift/default/drift/db.env');
+  const file = join(world.folder, 'drift/drift/db.env');
   writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));
   await world.until(async () => (await rotation.read(admin)).password === 'edited');
   expect(await rotation.failure()).toMatch(/^1 .*differ from the state/);
@@ -295,8 +301,8 @@ testInFullRun('a foreign user and a damaged state need --repair, which says that
 
 testInFullRun('at a full quota, a rotation changes nothing, and continues when there is space', async () => {
   const rotation = await started('full');
-  await admin.environments.set('full/db', Object.fromEntries(['A', 'B', 'C', 'D', 'E'].map((name) => [name, 'x'.repeat(250_000)])));
-  await cli('cluster quota 1MiB');
+  for (let at = 0; at < 70; at++) await admin.environments.create(`full/${at}`, { variables: { A: 'x'.repeat(250_000) } });
+  await cli('cluster quota 16MiB');
   rotation.aheadMs = 30 * dayMs;
   expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*quota/), 'a']);
   await cli('cluster quota 1GiB');

@@ -41,6 +41,11 @@ async function create(name: string, client = eu, env = envOf('eu')): Promise<Rot
   return rotation;
 }
 
+/** Makes `client` the consumer. */
+async function subscribe({ environment }: Rotation, client: Client): Promise<void> {
+  await client.environments.watch({ name: environment, view: 'full', progress: true }).next();
+}
+
 async function place(prefix: string, options: Parameters<Client['regions']['setPlacement']>[1] = {}): Promise<void> {
   await eu.regions.setPlacement(prefix, options);
   await cli('eu', `placement wait ${prefix}`);
@@ -54,9 +59,9 @@ test('a copy prevents the retirement without a context, with a wrong one, and wi
   await cli('us', 'mirror pause files');
   await rotation.read(us);
   const stop = new AbortController();
-  await us.environments.watch({ name: 'copied/db', progress: true, signal: stop.signal })[Symbol.asyncIterator]().next();
+  await us.environments.watch({ name: 'copied/db', view: 'full', namesOnly: true, progress: true, signal: stop.signal }).next();
+  await subscribe(rotation, eu);
   await rotation.due();
-  await rotation.read(eu);
   rotation.set({ regions: undefined });
   expect(await rotation.waits()).toEqual(['the region us has a copy, but no context in the field regions']);
   for (const context of ['eu', 'absent']) {
@@ -84,8 +89,8 @@ test('a rotation continues after a placement is added, moved and removed, and a 
   await federation.settled('moved/', 'us');
   expect(await rotation.failure()).toMatch(/^1 .*the home of moved\/db is the region us/);
   rotation.env = envOf('us');
-  await rotation.read(eu);
-  expect((await rotation.step()).done).toEqual(['retire']);
+  await subscribe(rotation, eu);
+  expect(await rotation.step()).toMatchObject({ waitsFor: [], done: ['retire'] });
   await us.regions.removePlacement('moved/');
   expect((await rotation.due()).user).toBe('a');
 });
@@ -106,10 +111,11 @@ test('a shared placement, and a state in another placement or slot, are refused'
     results.push(await rotation.failure());
   }
   expect(results.toSorted()).toEqual([expect.stringMatching(/^0 Prepared/), expect.stringMatching(/^1 .*the home of .* is the region (eu|us)/)]);
-  rotation.env = envOf(results[0]!.startsWith('0') ? 'eu' : 'us');
+  const home = results[0]!.startsWith('0') ? 'eu' : 'us';
+  rotation.env = envOf(home);
   await rotation.due();
-  await rotation.read(eu);
-  expect((await rotation.step()).done).toEqual(['retire']);
+  await subscribe(rotation, federation.client(home));
+  expect(await rotation.step()).toMatchObject({ waitsFor: [], done: ['retire'] });
 });
 
 test('after a forced move that has lost a publication, the rotation stops and changes no login', async () => {
@@ -138,7 +144,7 @@ test('after a restart, the incomplete list alone prevents the retirement, and af
     await writeFile(backup, await client.cluster.backup());
     rotation.set({ drain: '1h' });
     await rotation.due();
-    await rotation.read(client);
+    await subscribe(rotation, client);
     await rotation.step();
     rotation.set({ drain: '0s' });
     await cluster.end(1, 'SIGTERM');

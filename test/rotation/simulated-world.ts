@@ -138,7 +138,8 @@ export class World {
     }
     if (this.#former !== null) this.#former.isLost = true;
     old.programs.delete('batch');
-    this.#cluster = { ...old, content: this.#random.pick(this.#history.slice(-6)), programs: new Map(old.programs) };
+    this.#history.length = Math.max(1, this.#history.length - Math.floor(this.#random.span(0, 6)));
+    this.#cluster = { ...old, content: this.#history.at(-1)!, programs: new Map(old.programs) };
     old.isLost = kind === 'restore';
     this.#former = old.isLost ? null : old;
   }

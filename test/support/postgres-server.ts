@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,11 @@ function programsOf(version: PostgresVersion): { readonly bin: string } | { read
   const bin = `/usr/lib/postgresql/${version}/bin`;
   if (existsSync(join(bin, 'initdb'))) return { bin };
   const programs = condaPrograms(`postgresql=${version}`);
-  if ('bin' in programs) chmodSync(dirname(programs.bin), 0o755);
+  if ('missing' in programs) return programs;
+  chmodSync(dirname(programs.bin), 0o755);
+  // The programs look for their files in the folder of the installation, which has been renamed.
+  const prefix = /--prefix=([^']+)/.exec(execFileSync(join(programs.bin, 'pg_config'), ['--configure'], { encoding: 'utf8' }))![1]!;
+  if (!existsSync(prefix)) spawnSync('ln', ['-sfn', dirname(programs.bin), prefix]);
   return programs;
 }
 

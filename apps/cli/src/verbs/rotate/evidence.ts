@@ -20,7 +20,7 @@ export async function collectEvidence(
   file: RotationFile,
   copies: readonly string[],
 ): Promise<Evidence> {
-  const search = new Search(file, invocation);
+  const search = new Search(file, invocation, (await home.access.whoAmI()).principal ?? 'unauthenticated');
   const holders = await search.dependents(home);
   await search.mirrorsAndInstances(home, holders, '');
   for (const region of copies) await search.inCopy(region, holders);
@@ -32,8 +32,10 @@ class Search {
   readonly received = new Set<string>();
   readonly #file: RotationFile;
   readonly #invocation: Invocation;
+  readonly #principal: string;
 
-  constructor(file: RotationFile, invocation: Invocation) {
+  constructor(file: RotationFile, invocation: Invocation, principal: string) {
+    this.#principal = principal;
     this.#file = file;
     this.#invocation = invocation;
   }
@@ -94,6 +96,8 @@ class Search {
       const list = await client.instances.list(name);
       if (list.incomplete.length > 0) incomplete(list.incomplete.join('; '));
       for (const { principal, host, revision, subscribed } of list.instances) {
+        // The rotator reads the password too, and is no consumer.
+        if (principal === this.#principal && !subscribed) continue;
         if (revision >= arrival) this.received.add(principal.replace(/ via \S+$/, ''));
         else if (subscribed) this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
       }
