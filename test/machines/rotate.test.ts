@@ -30,7 +30,9 @@ describeWhere('the rotator of docs/rotation.md under systemd', labMissing() ?? p
       const local = (text: string): string => text.replaceAll('db.internal', lab.ownHost).replace('5432', String(server.port));
       writeFileSync(lab.path('prod/rotation.yaml'), local(blockWith('every: 30d')));
       writeFileSync(lab.path('prod/db-ca.pem'), server.ca);
-      await lab.sh(`set -e; cd prod; export PGPORT=${server.port} PATH="$PATH:${server.bin}"\n${local(blockWith('--print-setup'))}`);
+      await lab.sh(
+        `set -e; cd prod; export PGPORT=${server.port} PATH="$PATH:${server.bin}"\n${local(blockWith('--print-setup'))}`,
+      );
       for (const file of ['rotation.yaml', 'db-password', 'db-ca.pem', 'ca.pem', 'cert.pem', 'key.pem'])
         await machine.sh(`cat > /root/${file}`, readFileSync(lab.path(`prod/${file}`), 'utf8'));
       await machine.sh(`set -e; cd /root\n${lab.local(blockWith('systemctl'))}`);

@@ -134,7 +134,9 @@ describe('each use alone prevents the retirement, and is named', () => {
     try {
       await app.environments.get('behind/app', { view: 'full' });
       await app.environments.watch({ name: 'behind/app', view: 'full', namesOnly: true, progress: true }).next();
-      expect(await waitsAfterPublication(rotation)).toEqual(['service:default/app at 127.0.0.1 has an earlier revision of behind/app']);
+      expect(await waitsAfterPublication(rotation)).toEqual([
+        'service:default/app at 127.0.0.1 has an earlier revision of behind/app',
+      ]);
       await app.environments.get('behind/app', { view: 'full' });
       await expectRetirement(rotation);
     } finally {
@@ -274,7 +276,10 @@ testInFullRun('--now freezes a dependent whose schema refuses the new user', asy
 testInFullRun('a manifest that declares the variables without values and a new data key do not disturb a rotation', async () => {
   const rotation = await started('declared');
   const spec = { variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
-  await cli('apply -f -', JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'db', namespace: 'declared' }, spec }));
+  await cli(
+    'apply -f -',
+    JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'db', namespace: 'declared' }, spec }),
+  );
   await cli('cluster rotate-data-key');
   expect((await rotation.due()).user).toBe('b');
 });

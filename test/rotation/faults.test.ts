@@ -174,7 +174,8 @@ for (const version of [15, 18] as const)
               await cluster.ready();
             }
             await runUntil(({ phase }) => phase === 'idle');
-            if (paused.length > pausedRotatorsMax || (paused.length > 0 && fault !== 'pause')) await paused.shift()!.release('SIGCONT');
+            if (paused.length > pausedRotatorsMax || (paused.length > 0 && fault !== 'pause'))
+              await paused.shift()!.release('SIGCONT');
           }
         } finally {
           for (const rotator of paused) await rotator.release('SIGKILL');

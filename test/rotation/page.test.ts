@@ -55,7 +55,10 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
       ENV_CLI_KEY: 'certs/user-admin-key.pem',
     };
     const shell = async (lines: string): Promise<string> => {
-      const { stdout, stderr } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', local(lines)], { cwd: user.home, env });
+      const { stdout, stderr } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', local(lines)], {
+        cwd: user.home,
+        env,
+      });
       return stdout + stderr;
     };
     await shell(blockWith('--print-setup'));
@@ -72,7 +75,10 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
       expect(leak).toContain('Disabled the login of payments_a, and ended its connections.');
       expect(await shell(blockWith('session_user'))).toMatch(/session_user\s+-+\s+payments_b\b/);
       const logs = first + leak + server.log + world.cluster.member(1).log;
-      expect([generatedPassword.test(logs), logs.includes(readFileSync(join(home, 'db-password'), 'utf8').trim())]).toEqual([false, false]);
+      expect([generatedPassword.test(logs), logs.includes(readFileSync(join(home, 'db-password'), 'utf8').trim())]).toEqual([
+        false,
+        false,
+      ]);
     },
     installMsMax,
   );
@@ -85,14 +91,30 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
         const kubernetes = await TestCluster.start({ nodes: 1, controllers: ['job-controller'] });
         try {
           await kubernetes.createNamespace('payments', { 'pod-security.kubernetes.io/enforce': 'restricted' });
-          const cronJob = readFileSync('deploy/rotate-cronjob.yaml', 'utf8').replace(/[\w.-]+\.svc:7371/, world.cluster.addresses);
+          const cronJob = readFileSync('deploy/rotate-cronjob.yaml', 'utf8').replace(
+            /[\w.-]+\.svc:7371/,
+            world.cluster.addresses,
+          );
           writeFileSync(join(home, 'rotate-cronjob.yaml'), cronJob);
-          for (const line of [...blockWith('kubectl').trim().split('\n'), 'kubectl create job -n payments now --from=cronjob/rotate-db'])
-            await kubernetes.run('kubectl', line.replaceAll(/(?<=file=|,|-f )/g, `${home}/`).split(' ').slice(1));
-          await eventually('the job has published', () => {
-            expect(kubernetes.kubelet.logs('payments/now')).toContain('idle, generation 1, user payments_a');
-            return true;
-          }, 120_000);
+          for (const line of [
+            ...blockWith('kubectl').trim().split('\n'),
+            'kubectl create job -n payments now --from=cronjob/rotate-db',
+          ])
+            await kubernetes.run(
+              'kubectl',
+              line
+                .replaceAll(/(?<=file=|,|-f )/g, `${home}/`)
+                .split(' ')
+                .slice(1),
+            );
+          await eventually(
+            'the job has published',
+            () => {
+              expect(kubernetes.kubelet.logs('payments/now')).toContain('idle, generation 1, user payments_a');
+              return true;
+            },
+            120_000,
+          );
         } finally {
           await kubernetes.stop();
         }

@@ -114,7 +114,7 @@ for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
 
     testInFullRun('a new credential that cannot log in is not published', async () => {
       const rotation = await started('limited');
-      await server.sql('ALTER ROLE limited_b VALID UNTIL \'2000-01-01\'');
+      await server.sql("ALTER ROLE limited_b VALID UNTIL '2000-01-01'");
       expect(await rotation.failure('--now')).toMatch(/^1 [^]*new credential does not work/);
       await (await server.connect(await rotation.read(client))).end();
       await server.sql("ALTER ROLE limited_b VALID UNTIL 'infinity'");

@@ -21,7 +21,8 @@ let us: Client;
 beforeAll(async () => {
   federation = await LocalFederation.start({ regions: ['eu', 'us'] });
   [eu, us] = [federation.client('eu'), federation.client('us')];
-  for (const region of federation.names) await cli(region, `context set ${region} --endpoint ${federation.cluster(region).addresses}`);
+  for (const region of federation.names)
+    await cli(region, `context set ${region} --endpoint ${federation.cluster(region).addresses}`);
 }, 180_000);
 afterAll(() => federation.close());
 
@@ -110,7 +111,10 @@ test('a shared placement, and a state in another placement or slot, are refused'
     rotation.env = envOf(region);
     results.push(await rotation.failure());
   }
-  expect(results.toSorted()).toEqual([expect.stringMatching(/^0 Prepared/), expect.stringMatching(/^1 .*the home of .* is the region (eu|us)/)]);
+  expect(results.toSorted()).toEqual([
+    expect.stringMatching(/^0 Prepared/),
+    expect.stringMatching(/^1 .*the home of .* is the region (eu|us)/),
+  ]);
   const home = results[0]!.startsWith('0') ? 'eu' : 'us';
   rotation.env = envOf(home);
   await rotation.due();
@@ -128,7 +132,10 @@ test('after a forced move that has lost a publication, the rotation stops and ch
   await rotation.due();
   await us.regions.movePlacement('forced/', 'us', { force: 'eu is lost' });
   rotation.env = envOf('us');
-  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*later generation than the state/), 'ab']);
+  expect([await rotation.failure(), rotation.enabled]).toEqual([
+    expect.stringMatching(/^1 .*later generation than the state/),
+    'ab',
+  ]);
   expect(await rotation.step('--repair')).toMatchObject({ generation: 3, user: 'b' });
   federation.heal();
 });
@@ -150,7 +157,9 @@ test('after a restart, the incomplete list alone prevents the retirement, and af
     await cluster.end(1, 'SIGTERM');
     cluster.startMember(1);
     await cluster.ready();
-    expect(await rotation.waits()).toEqual([expect.stringMatching(/^the list of instances of db is incomplete: member 1 has restarted/)]);
+    expect(await rotation.waits()).toEqual([
+      expect.stringMatching(/^the list of instances of db is incomplete: member 1 has restarted/),
+    ]);
 
     await cluster.end(1, 'SIGTERM');
     rmSync(cluster.member(1).dataDir, { recursive: true });

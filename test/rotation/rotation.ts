@@ -57,7 +57,10 @@ export class Rotation {
 
   /** Fails if the output contains a password. */
   async run(...flags: string[]): Promise<RunResult> {
-    const result = await run(['rotate', '-f', this.path, ...flags], { env: this.env, now: () => new Date(Date.now() + this.aheadMs) });
+    const result = await run(['rotate', '-f', this.path, ...flags], {
+      env: this.env,
+      now: () => new Date(Date.now() + this.aheadMs),
+    });
     assert(!generatedPassword.test(result.stdout + result.stderr) && !(result.stdout + result.stderr).includes('hush'));
     return result;
   }
@@ -87,7 +90,9 @@ export class Rotation {
 
   /** The users that `set-password` lets log in. */
   get enabled(): string {
-    return readdirSync(this.folder).flatMap((name) => /^(.)\.enabled$/.exec(name)?.[1] ?? []).join('');
+    return readdirSync(this.folder)
+      .flatMap((name) => /^(.)\.enabled$/.exec(name)?.[1] ?? [])
+      .join('');
   }
 
   /** Makes `client` an instance that has received the credential. */

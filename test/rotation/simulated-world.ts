@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 
-import { type Evidence, nextStep, otherUser, type Plan, type Request, type Step } from '../../apps/cli/src/verbs/rotate/next-step.ts';
+import {
+  type Evidence,
+  nextStep,
+  otherUser,
+  type Plan,
+  type Request,
+  type Step,
+} from '../../apps/cli/src/verbs/rotate/next-step.ts';
 import { type Ports, runRotation, type Stored, type Update } from '../../apps/cli/src/verbs/rotate/rotator.ts';
 import type { Credential, Target } from '../../apps/cli/src/verbs/rotate/target.ts';
 import { Random } from '../support/random.ts';
@@ -128,7 +135,8 @@ export class World {
     const kind = this.#random.pick(['restore', 'forced move', 'by hand', 'by hand']);
     if (kind === 'by hand') {
       const { state } = old.content;
-      if (state?.phase !== 'idle' || this.#rotators.size > 1 || this.#former !== null || this.#generation !== state.generation) return;
+      if (state?.phase !== 'idle' || this.#rotators.size > 1 || this.#former !== null || this.#generation !== state.generation)
+        return;
       for (const rotator of this.#rotators) this.#end(rotator);
       const user = otherUser(plan, state.user);
       this.#enabled.add(user);
@@ -161,7 +169,10 @@ export class World {
       if (error === undefined || error instanceof Fault || /did not end within/.test(String(error))) this.#settle!.resolve();
       else this.#settle!.reject(error);
     };
-    rotator.resume = () => void runRotation(plan, request, ports, decide).then((step) => void (this.#last = step)).then(end, end);
+    rotator.resume = () =>
+      void runRotation(plan, request, ports, decide)
+        .then((step) => void (this.#last = step))
+        .then(end, end);
     this.#rotators.add(rotator);
     return rotator;
   }
@@ -229,7 +240,8 @@ export class World {
       const { content } = cluster;
       const { state } = content;
       rotator.isForced = rotator.request.kind === 'retire' || state?.mode === 'urgent' || state?.isRepair === true;
-      const write = (update: Update): Promise<boolean> => inCluster(() => cluster.content === content && this.#write(cluster, update));
+      const write = (update: Update): Promise<boolean> =>
+        inCluster(() => cluster.content === content && this.#write(cluster, update));
       return { ...content, write, check: () => inCluster(() => cluster.content === content) };
     };
     return {
@@ -249,7 +261,11 @@ export class World {
       assert(this.#installed.has(published.password), 'a password was published before its installation');
       this.publications++;
     }
-    cluster.content = { state, published: published ?? before.published, prepared: published ? null : (prepared ?? before.prepared) };
+    cluster.content = {
+      state,
+      published: published ?? before.published,
+      prepared: published ? null : (prepared ?? before.prepared),
+    };
     if (cluster === this.#cluster) this.#history.push(cluster.content);
     return true;
   }
@@ -257,7 +273,8 @@ export class World {
   #assertUnused({ cluster, isForced }: Rotator, user: string): void {
     const isHit = (credential: Credential | null): boolean => credential?.user === user && this.#works(credential);
     assert(!isHit(cluster.content.published), 'the published credential was changed');
-    for (const [program, credential] of cluster.programs) assert(isForced || !isHit(credential), `the program ${program} lost its login`);
+    for (const [program, credential] of cluster.programs)
+      assert(isForced || !isHit(credential), `the program ${program} lost its login`);
   }
 }
 

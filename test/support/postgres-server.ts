@@ -24,7 +24,9 @@ function programsOf(version: PostgresVersion): { readonly bin: string } | { read
   if ('missing' in programs) return programs;
   chmodSync(dirname(programs.bin), 0o755);
   // The programs look for their files in the folder of the installation, which has been renamed.
-  const prefix = /--prefix=([^']+)/.exec(execFileSync(join(programs.bin, 'pg_config'), ['--configure'], { encoding: 'utf8' }))![1]!;
+  const prefix = /--prefix=([^']+)/.exec(
+    execFileSync(join(programs.bin, 'pg_config'), ['--configure'], { encoding: 'utf8' }),
+  )![1]!;
   if (!existsSync(prefix)) spawnSync('ln', ['-sfn', dirname(programs.bin), prefix]);
   return programs;
 }
@@ -53,11 +55,18 @@ export class PostgresServer {
     const authority = await createAuthority();
     const { certificate, key } = await issue(authority, { memberId: 1, hosts: [host] }, 30);
     this.ca = authority.certificate;
-    const files = { 'cert.pem': certificate, 'key.pem': key, hba: 'host all postgres all trust\nhost all all all scram-sha-256\n' };
+    const files = {
+      'cert.pem': certificate,
+      'key.pem': key,
+      hba: 'host all postgres all trust\nhost all all all scram-sha-256\n',
+    };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600 });
     if (account !== null) for (const name of ['', ...Object.keys(files)]) chownSync(join(folder, name), account.uid, account.gid);
     const options = { ...account, cwd: folder, env: {} };
-    execFileSync(join(this.bin, 'initdb'), ['-D', 'data', '-U', 'postgres', '--no-sync', '-E', 'UTF8'], { ...options, stdio: 'pipe' });
+    execFileSync(join(this.bin, 'initdb'), ['-D', 'data', '-U', 'postgres', '--no-sync', '-E', 'UTF8'], {
+      ...options,
+      stdio: 'pipe',
+    });
     const settings = [
       ...`port=${this.port} listen_addresses=${host} unix_socket_directories= fsync=off log_statement=all ssl=on`.split(' '),
       ...Object.entries({ hba_file: 'hba', ssl_cert_file: 'cert.pem', ssl_key_file: 'key.pem' }).map(

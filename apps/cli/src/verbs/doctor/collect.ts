@@ -117,7 +117,9 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     inNamespaces(async function* findingsOf(namespace) {
       for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
     }),
-    inNamespaces((namespace) => client.environments.list({ ...call, namespace, selector: stateLabel, consistency: 'eventual', home: false })),
+    inNamespaces((namespace) =>
+      client.environments.list({ ...call, namespace, selector: stateLabel, consistency: 'eventual', home: false }),
+    ),
     see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
   ] as const;
   const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation] = await Promise.all(pending);

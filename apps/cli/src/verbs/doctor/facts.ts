@@ -1,4 +1,13 @@
-import type { ClusterKeys, Environment, FederationStatus, Finding, Identity, MemberReport, Mirror, ServiceToken } from '@env-cli/client';
+import type {
+  ClusterKeys,
+  Environment,
+  FederationStatus,
+  Finding,
+  Identity,
+  MemberReport,
+  Mirror,
+  ServiceToken,
+} from '@env-cli/client';
 
 /** Why a fact is missing. */
 export interface Gap {

@@ -156,7 +156,10 @@ function alarmPoll(context: SourceContext): Poll {
   };
 }
 
-function problemReporter({ start, queue }: SourceContext, source: 'mirrors' | 'rotations' | 'alarms'): (active: Event[]) => Promise<void> {
+function problemReporter(
+  { start, queue }: SourceContext,
+  source: 'mirrors' | 'rotations' | 'alarms',
+): (active: Event[]) => Promise<void> {
   let position = start[source];
   return async (active) => {
     const next = newProblems(position, active);

@@ -37,7 +37,15 @@ const formatVersion = 1;
 /** The counters start at the time, so that a new state file repeats no id of an earlier one. */
 export function firstPosition(nowMs: number): Position {
   const none = { active: [], round: nowMs };
-  return { changes: '', requests: null, expiries: nowMs - expiryIntervalMs, mirrors: none, rotations: none, alarms: none, damage: null };
+  return {
+    changes: '',
+    requests: null,
+    expiries: nowMs - expiryIntervalMs,
+    mirrors: none,
+    rotations: none,
+    alarms: none,
+    damage: null,
+  };
 }
 
 export function encodePosition(position: Position): string {

@@ -27,7 +27,13 @@ export class CommandTarget implements Target {
 
   async inspect(): Promise<TargetFacts> {
     const { generation, enabled } = (this.#run({ step: 'inspect' }) ?? {}) as Partial<TargetFacts>;
-    if (generation === undefined || !Number.isInteger(generation) || generation < 0 || generation >= 1e14 || !Array.isArray(enabled))
+    if (
+      generation === undefined ||
+      !Number.isInteger(generation) ||
+      generation < 0 ||
+      generation >= 1e14 ||
+      !Array.isArray(enabled)
+    )
       throw this.#failure('inspect', 'it must print JSON such as {"generation": 0, "enabled": []}');
     return { generation, enabled, connections: new Map() };
   }
@@ -79,6 +85,8 @@ export class CommandTarget implements Target {
 
   #failure(step: string, problem: string): Error {
     const program = oneLine(this.#options.words[0]!);
-    return refusedError(`the command ${program} has failed at the step ${step}: ${problem}. Fix the cause; the next run continues.`);
+    return refusedError(
+      `the command ${program} has failed at the step ${step}: ${problem}. Fix the cause; the next run continues.`,
+    );
   }
 }

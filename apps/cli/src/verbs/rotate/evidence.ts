@@ -45,7 +45,8 @@ class Search {
     const { uses, hidden } = await this.#uses(home, 'strong');
     if (hidden > 0) this.#wait('dependent', `the rights of the rotator hide ${formatCount(hidden, 'dependent')}`);
     return uses.filter(({ environment, state, variables }) => {
-      const problem = state === 'pending' || state === 'frozen' ? state : variables.length === 0 ? 'hidden from the rotator' : null;
+      const problem =
+        state === 'pending' || state === 'frozen' ? state : variables.length === 0 ? 'hidden from the rotator' : null;
       if (problem !== null) this.#wait('dependent', `the dependent ${environment} is ${problem}`);
       return problem === null;
     });
@@ -53,7 +54,8 @@ class Search {
 
   async inCopy(region: string, holders: readonly Use[]): Promise<void> {
     const context = this.#file.regions.get(region);
-    if (context === undefined) return this.#wait('region', `the region ${region} has a copy, but no context in the field regions`);
+    if (context === undefined)
+      return this.#wait('region', `the region ${region} has a copy, but no context in the field regions`);
     const { io, settings } = this.#invocation;
     try {
       // The flags and variables of the connection are those of the home.
@@ -67,7 +69,8 @@ class Search {
         const local = new Map((await this.#uses(client, 'eventual')).uses.map((use) => [use.environment, use.mirrors]));
         const place = ` in the region ${region}`;
         for (const { environment } of holders)
-          if (!local.has(environment)) this.#wait('dependent', `the dependent ${environment}${place} is hidden or has not arrived`);
+          if (!local.has(environment))
+            this.#wait('dependent', `the dependent ${environment}${place} is hidden or has not arrived`);
         const copies = holders.map((use) => ({ ...use, mirrors: local.get(use.environment) ?? [] }));
         await this.mirrorsAndInstances(client, copies, place);
       });
@@ -87,7 +90,8 @@ class Search {
   }
 
   async #instances(client: Client, { environment: name, variables }: Use, place: string): Promise<void> {
-    const incomplete = (cause: string): void => this.#wait('incomplete', `the list of instances of ${name}${place} is incomplete: ${cause}`);
+    const incomplete = (cause: string): void =>
+      this.#wait('incomplete', `the list of instances of ${name}${place} is incomplete: ${cause}`);
     try {
       const { environment } = await client.environments.get(name, { variables, consistency: 'strong', home: false });
       if (environment.variables.length === 0) return incomplete('the environment has just changed');

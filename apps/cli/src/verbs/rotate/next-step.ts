@@ -58,7 +58,12 @@ export type Step =
 /** All rules of a rotation. It has no clock and no I/O. */
 export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
   const state = facts.state && { ...facts.state, everyMs: plan.everyMs, drainMs: plan.drainMs, stop: null };
-  const stop = (cause: StopCause, detail = ''): Step => ({ kind: 'stop', state: state && { ...state, stop: cause }, cause, detail });
+  const stop = (cause: StopCause, detail = ''): Step => ({
+    kind: 'stop',
+    state: state && { ...state, stop: cause },
+    cause,
+    detail,
+  });
   if (request.kind === 'start' && request.isRepair) return prepare(plan, facts, request);
   const doubt = doubtOf(plan, facts);
   if (doubt !== null) return stop(doubt, doubt === 'login-failed' ? facts.loginProblems.published! : '');
@@ -135,7 +140,8 @@ function byHand(kind: 'retire' | 'unretire', state: State | null, facts: Facts):
   const refuse = (problem: string): Step => ({ kind: 'refuse', state: facts.state, problem });
   if (state === null || state.phase === 'prepared') return refuse(`there is no old login. Run the command without --${kind}`);
   if (kind === 'retire') return { kind, state: { ...state, phase: 'idle' } };
-  if (state.mode === 'urgent') return refuse('the old password was replaced with --now, so it counts as leaked and stays disabled');
+  if (state.mode === 'urgent')
+    return refuse('the old password was replaced with --now, so it counts as leaked and stays disabled');
   return { kind, state: { ...state, phase: 'draining', mode: 'held' } };
 }
 

@@ -12,7 +12,9 @@ export async function copyRegionsOf(client: Client, namespace: string, { environ
     placements.find((each) => each.namespace === namespace && name.startsWith(each.prefix)),
   );
   if (placement?.merge)
-    throw refusedError(`${environment} is shared between regions, so two rotators could publish at once. Use a placement with one home.`);
+    throw refusedError(
+      `${environment} is shared between regions, so two rotators could publish at once. Use a placement with one home.`,
+    );
   if (folderOf(placement, environment) !== folderOf(statePlacement, state)) {
     const place = placement === undefined ? 'outside of all placements' : `below ${folderOf(placement, environment)}`;
     throw refusedError(`one write must change ${environment} and ${state}. In the field state, name an environment ${place}.`);
@@ -34,7 +36,9 @@ async function requireHomeOfSlot(client: Client, environment: string): Promise<v
   try {
     await client.requests.list({ scope: environment })[Symbol.asyncIterator]().next();
   } catch (error) {
-    throw error instanceof EnvCliError && error.reason === 'NOT_HOME' ? notHome(environment, error.details.metadata['home']!) : error;
+    throw error instanceof EnvCliError && error.reason === 'NOT_HOME'
+      ? notHome(environment, error.details.metadata['home']!)
+      : error;
   }
 }
 

@@ -51,7 +51,12 @@ export class Postgres implements Target {
     return target;
   }
 
-  private constructor(options: PostgresOptions, users: readonly string[], ssl: NonNullable<ClientConfig['ssl']>, needsSignals: boolean) {
+  private constructor(
+    options: PostgresOptions,
+    users: readonly string[],
+    ssl: NonNullable<ClientConfig['ssl']>,
+    needsSignals: boolean,
+  ) {
     this.#options = options;
     this.#users = users;
     this.#ssl = ssl;
@@ -134,7 +139,16 @@ export class Postgres implements Target {
   async #connect({ user, password }: Credential): Promise<Client> {
     const { host, port, database, idleTimeoutMs } = this.#options;
     const limits = { connectionTimeoutMillis: responseMsMax, query_timeout: idleTimeoutMs + 2 * responseMsMax };
-    const client = new Client({ host, port, database, user, password, ssl: this.#ssl, application_name: 'env-cli rotate', ...limits });
+    const client = new Client({
+      host,
+      port,
+      database,
+      user,
+      password,
+      ssl: this.#ssl,
+      application_name: 'env-cli rotate',
+      ...limits,
+    });
     // The next statement reports a lost connection. Without a listener, it would end the process.
     client.on('error', () => undefined);
     await client.connect();
@@ -155,10 +169,14 @@ export class Postgres implements Target {
     const failure = (exitCode: number, advice: string): CliError =>
       new CliError(exitCode, `${this.#place}: ${oneLine(message || code).replace(/\.$/, '')}. ${advice}`);
     if (code === '55P03') return failure(exitCodes.conflict, 'Another rotator holds the lock. Run the command again later.');
-    if (isDenial(error)) return failure(exitCodes.refused, `Check postgres.user, postgres.passwordFile and pg_hba.conf. ${setupAdvice}`);
-    if (/^(?:3D|42|25)/.test(code)) return failure(exitCodes.refused, 'Check postgres.database, and that this is a primary server of version 14 or newer.');
-    if (/CERT|SIGNATURE|ISSUER/.test(code)) return failure(exitCodes.refused, 'Check postgres.host, and name the CA of the server in postgres.caFile.');
-    if (message.includes('does not support SSL')) return failure(exitCodes.refused, 'Turn on TLS in the server, or set postgres.tls to false.');
+    if (isDenial(error))
+      return failure(exitCodes.refused, `Check postgres.user, postgres.passwordFile and pg_hba.conf. ${setupAdvice}`);
+    if (/^(?:3D|42|25)/.test(code))
+      return failure(exitCodes.refused, 'Check postgres.database, and that this is a primary server of version 14 or newer.');
+    if (/CERT|SIGNATURE|ISSUER/.test(code))
+      return failure(exitCodes.refused, 'Check postgres.host, and name the CA of the server in postgres.caFile.');
+    if (message.includes('does not support SSL'))
+      return failure(exitCodes.refused, 'Turn on TLS in the server, or set postgres.tls to false.');
     return failure(exitCodes.unavailable, 'Check postgres.host and postgres.port. The next run continues the rotation.');
   }
 }

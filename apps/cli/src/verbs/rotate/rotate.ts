@@ -45,7 +45,9 @@ export async function rotate(invocation: Invocation, flags: RotateFlags): Promis
     throw refusedError(`${subject} has stopped: ${cause}. Remove the cause, or publish a new password with '${repair}'.`);
   }
   if (step.kind === 'wait' && status.trouble?.kind === 'stuck' && flags.unretire !== true)
-    throw refusedError(`${subject} is stuck: ${status.trouble.problem}. End the listed uses, or disable the old login with --retire.`);
+    throw refusedError(
+      `${subject} is stuck: ${status.trouble.problem}. End the listed uses, or disable the old login with --retire.`,
+    );
 }
 
 async function run(
@@ -56,7 +58,9 @@ async function run(
   const { io, settings } = invocation;
   const { now: isUrgent = false, repair: isRepair = false, retire, unretire, status, dryRun } = flags;
   const request: Request =
-    isUrgent || isRepair ? { kind: 'start', isUrgent, isRepair } : { kind: retire ? 'retire' : unretire ? 'unretire' : 'schedule' };
+    isUrgent || isRepair
+      ? { kind: 'start', isUrgent, isRepair }
+      : { kind: retire ? 'retire' : unretire ? 'unretire' : 'schedule' };
   return await withClient(invocation, async (client) => {
     const copies = await copyRegionsOf(client, settings.namespace, file);
     await requireSameProtection(client, file);

@@ -77,7 +77,8 @@ function rotationOf(root: Field, directory: string): RotationFile {
   const state = root.required('state').name(environmentRule);
   if (state === environment) throw root.required('state').refused('must be an environment of its own');
   const [first, second, ...further] = root.required('users').distinct((user) => user.name(userRule));
-  if (first === undefined || second === undefined || further.length > 0) throw root.required('users').refused('must have two names');
+  if (first === undefined || second === undefined || further.length > 0)
+    throw root.required('users').refused('must have two names');
   const names = root.optional('variables')?.only('user', 'password');
   const variables = {
     user: names?.optional('user')?.name(variableRule) ?? 'DB_USER',

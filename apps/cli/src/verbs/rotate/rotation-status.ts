@@ -45,7 +45,16 @@ export function statusOf(
   };
 }
 
-export function formatStatus({ environment, phase, generation, user, dueTime, next, waitsFor, waitCount }: RotationStatus): string {
+export function formatStatus({
+  environment,
+  phase,
+  generation,
+  user,
+  dueTime,
+  next,
+  waitsFor,
+  waitCount,
+}: RotationStatus): string {
   const lines = [
     phase === 'new' ? `${environment}: not rotated yet` : `${environment}: ${phase}, generation ${generation}, user ${user}`,
     ...(dueTime === null ? [] : [`Next rotation: ${formatTime(dueTime)}`]),

@@ -64,7 +64,8 @@ export async function previewRotation(
 ): Promise<{ readonly step: Step; readonly facts: Facts }> {
   const { facts, stored } = await observe(request, ports);
   const step = nextStep(plan, request, facts);
-  if (isChecked && step.kind !== 'stop' && step.state !== null) await check({ kind: step.kind, state: step.state }, stored, ports);
+  if (isChecked && step.kind !== 'stop' && step.state !== null)
+    await check({ kind: step.kind, state: step.state }, stored, ports);
   return { step, facts };
 }
 
@@ -83,13 +84,22 @@ async function observe({ kind }: Request, ports: Ports): Promise<{ readonly fact
 }
 
 /** A rotation does not begin, and the target does not change, if the cluster would refuse the result. */
-function check({ kind, state }: { readonly kind: Step['kind']; readonly state: State }, stored: Stored, ports: Ports): Promise<boolean> {
+function check(
+  { kind, state }: { readonly kind: Step['kind']; readonly state: State },
+  stored: Stored,
+  ports: Ports,
+): Promise<boolean> {
   const leadsToPublication = kind === 'prepare' || kind === 'install' || kind === 'publish';
   return stored.check(leadsToPublication ? { state, published: { user: state.user, password: ports.newPassword() } } : { state });
 }
 
 /** Within a step, a crash between the two changes leaves a state from which the next run continues. False after a conflict. */
-async function execute(plan: Plan, { kind, state }: Step & { readonly kind: Action }, stored: Stored, ports: Ports): Promise<boolean> {
+async function execute(
+  plan: Plan,
+  { kind, state }: Step & { readonly kind: Action },
+  stored: Stored,
+  ports: Ports,
+): Promise<boolean> {
   const { target } = ports;
   const { user, generation, mode } = state;
   const old = otherUser(plan, user);

@@ -21,7 +21,9 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
   }
   const linked = environment.variables.find(({ origin, template }) => origin !== undefined || template !== undefined);
   if (linked !== undefined)
-    throw refusedError(`${linked.name} in ${file.environment} is inherited or a template. Rotate the environment that defines it.`);
+    throw refusedError(
+      `${linked.name} in ${file.environment} is inherited or a template. Rotate the environment that defines it.`,
+    );
   const [user = '', password = ''] = names.map((name) => valueIn(environment, name));
   const state = own && stateOf(own, file, isRepair);
   const conditions: Condition[] = [
@@ -35,7 +37,12 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
   ];
   const send = async (update: Update, dryRun: boolean): Promise<boolean> => {
     const { generation, phase, mode } = update.state;
-    const options = { dryRun, freezeDependents: mode === 'urgent', reason: `rotation ${generation}: ${phase}`, home: false } as const;
+    const options = {
+      dryRun,
+      freezeDependents: mode === 'urgent',
+      reason: `rotation ${generation}: ${phase}`,
+      home: false,
+    } as const;
     let answer: WriteAnswer;
     try {
       answer = await client.environments.write({ operations: operationsOf(file, update), conditions }, options);
@@ -80,7 +87,9 @@ function stateOf(own: Environment, file: RotationFile, isRepair: boolean): State
   }
   if (state !== null && (state.phase !== 'prepared' || valueIn(own, preparedVariable) !== '')) return state;
   if (isRepair) return null;
-  throw refusedError(`the state in ${own.name} is damaged. See 'env-cli history ${shellWord(own.name)}'. To start again, add --repair.`);
+  throw refusedError(
+    `the state in ${own.name} is damaged. See 'env-cli history ${shellWord(own.name)}'. To start again, add --repair.`,
+  );
 }
 
 function operationsOf({ environment, state: own, variables: names }: RotationFile, update: Update): Operation[] {
@@ -95,7 +104,11 @@ function operationsOf({ environment, state: own, variables: names }: RotationFil
   ];
   if (published === undefined) return operations;
   const credential = { [names.user]: published.user, [names.password]: { value: published.password, secret: true } };
-  return [...operations, { kind: 'unset', environment: own, names: [preparedVariable] }, { kind: 'set', environment, variables: credential }];
+  return [
+    ...operations,
+    { kind: 'unset', environment: own, names: [preparedVariable] },
+    { kind: 'set', environment, variables: credential },
+  ];
 }
 
 function notExempt(environment: string): CliError {
