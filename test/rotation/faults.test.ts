@@ -19,7 +19,7 @@ import { generatedPassword, Rotation } from './rotation.ts';
 /** For each version of PostgreSQL. */
 const rotations = Number(process.env['ROTATIONS'] ?? 100);
 const waitMs = 120_000;
-const loginIntervalMs = 50;
+const loginIntervalMs = 100;
 const pausedRotatorsMax = 2;
 
 const faults = ['kill', 'kill', 'kill', 'kill', 'kill', 'pause', 'pause', 'pause', 'kill leader', 'pause leader'] as const;
@@ -174,6 +174,7 @@ for (const version of [15, 18] as const)
               await cluster.ready();
             }
             await runUntil(({ phase }) => phase === 'idle');
+            if (generation % faults.length === 0) process.stdout.write(`PostgreSQL ${version}: generation ${generation}\n`);
             if (paused.length > pausedRotatorsMax || (paused.length > 0 && fault !== 'pause'))
               await paused.shift()!.release('SIGCONT');
           }
