@@ -352,6 +352,6 @@ export const sampleBodies: Readonly<Record<string, CommandBody>> = {
   'approve-request': { kind: 'approve-request', number: 300, nonce: fill(16, 2), groups: ['c/l'] },
   'close-request': { kind: 'close-request', number: 300 },
   'run-request': { kind: 'run-request', number: 300, denied: ['c:d'], checks: [{ id: fill(16, 1), result: 'passed' }] },
-  redact: { kind: 'redact', environment: 'a', variable: 'KEY', revision: 300 as Revision },
+  redact: { kind: 'redact', environment: 'a', variable: 'KEY', revision: at(300) },
   revert: { kind: 'revert', environment: 'a', checks: [{ id: fill(16, 1), result: 'passed' }] },
 };
