@@ -102,9 +102,11 @@ test('the commands of docs/lifecycle.md work in their order', async () => {
   expect(await valuesOf('shop/dev')).toEqual({ DB_HOST: 'db.local', TIMEOUT: '5s', URL: 'postgres://db.local/shop' });
 });
 
-const expectRefusals = async (message: RegExp, user?: string): Promise<void> => {
-  for (const command of ['rename c/base A B', 'move c/base c/new']) expect(await refusal(command, user)).toMatch(message);
-};
+const refusals = async (user?: string): Promise<string[]> => [
+  await refusal('rename c/base A B', user),
+  await refusal('move c/base c/new', user),
+];
+const twice = (message: RegExp): unknown[] => [expect.stringMatching(message), expect.stringMatching(message)];
 
 describe('rename', () => {
   test('a rename keeps all properties, and updates overrides, references and link grants in one revision', async () => {
@@ -177,15 +179,15 @@ describe('rename', () => {
         'create z/child A=2 --parents c/base',
         'access grant dev developer c/',
       );
-      await expectRefusals(/^1 .*1 dependent that you cannot see/, 'dev');
+      expect(await refusals('dev')).toEqual(twice(/^1 .*1 dependent that you cannot see/));
       await given('access grant dev maintainer c/');
-      await expectRefusals(/^1 (?!.*--freeze).*z\/child/, 'dev');
+      expect(await refusals('dev')).toEqual(twice(/^1 (?!.*--freeze).*z\/child/));
       await given('access grant dev viewer z/');
-      await expectRefusals(/^1 .*write.*z\/child/, 'dev');
+      expect(await refusals('dev')).toEqual(twice(/^1 .*write.*z\/child/));
       await given('set z/child A=3 --for 1h');
-      await expectRefusals(/^1 .*A in z\/child is temporary/);
+      expect(await refusals()).toEqual(twice(/^1 .*A in z\/child is temporary/));
       await given('link grant c/base c/', 'link revoke c/base /');
-      await expectRefusals(/^1 .*z\/child is frozen/);
+      expect(await refusals()).toEqual(twice(/^1 .*z\/child is frozen/));
     });
 
   test('a change between the read and the write refuses the write, and a new override is reported', async () => {
