@@ -181,7 +181,7 @@ describe.each(pairs)('$title', ({ build, released }) => {
       const shown = [await all(environments.history('leak', { view: 'full' })), await environments.diff('leak', past)];
       expect(JSON.stringify(shown)).toMatch(/^(?!.*leaked).*fresh/);
       expect(await output('history', 'leak', '--reveal', '-o', 'json')).toMatch(/^(?![^]*leaked)[^]*fresh/);
-      expect(await cli('export', 'leak', '--revision', String(revision))).toEqual({ code: 1, stdout: '' });
+      expect(await cli('export', 'leak', '--reveal', '--revision', String(revision))).toEqual({ code: 1, stdout: '' });
     });
 
   test('the SDK manages mirrors and grants, and reads the status of the cluster', async () => {

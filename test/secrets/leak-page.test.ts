@@ -80,7 +80,7 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     await environments.create('payments/report', { variables: { DB_URL: `postgres://payments_a:${leaked}@db/payments` } });
     await environments.create('payments/prod', { variables: { STRIPE_KEY: { value: 'sk_first', secret: true } } });
     await shell(`env-cli certs user bob --directory certs; env-cli access grant bob developer payments/
-      env-cli export payments/db ${asBob} >/dev/null; env-cli export payments/prod ${asBob} >/dev/null`);
+      env-cli export payments/db --reveal ${asBob} >/dev/null; env-cli export payments/prod --reveal ${asBob} >/dev/null`);
     const [find, close, rotate, replace, relink, prove, redact, ...others] = blocks;
     expect(others).toEqual([]);
     const login = prove!.replace('--revision 7', `--revision ${environment.modifyRevision}`);
@@ -101,7 +101,7 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
     const curl = `curl -s --cacert certs/ca.pem -H @- https://localhost:${httpPort}`;
     const pastReads = [
       ...['db', 'report', 'db-rotation'].map((name) => `env-cli history payments/${name} --reveal -o json`),
-      `env-cli export payments/db --revision ${environment.modifyRevision}`,
+      `env-cli export payments/db --reveal --revision ${environment.modifyRevision}`,
       `${curl}/v1/environments/payments/db?revision=${environment.modifyRevision}`,
       `${curl}/v1/secret/data/payments/db?version=${environment.version}`,
       `${curl}/envcli.v1.Environments/History --json '{"name": "payments/db", "options": {"view": "VIEW_FULL"}}'`,

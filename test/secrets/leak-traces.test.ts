@@ -41,7 +41,16 @@ test('`access remove` lists revealed secrets by their values, and counts all as 
     'link grant infra/db app/',
     'create app/api --parents infra/db',
   ]);
-  await output(['export app/old', 'export app/web', 'get app/job READ --reveal', 'get app/masked', 'export app/api'], 'bob');
+  await output(
+    [
+      'export app/old --reveal',
+      'export app/web --reveal',
+      'get app/job READ --reveal',
+      'get app/masked',
+      'export app/api --reveal',
+    ],
+    'bob',
+  );
   const { revision } = await world.admin.environments.set('app/masked', { A: '2' });
   const changes = [
     'mark app/web COMMENTED --comment new',
@@ -81,5 +90,5 @@ test('`redact` checks all names first, names earlier places, and is refused to a
   expect(await output('redact app/second OLD --yes')).toContain("run 'env-cli redact app/first OLD");
   await output('redact app/first OLD --yes');
   expect((await history()) + (await output('history app/first --reveal -o json'))).not.toContain('leaked');
-  expect(await output(`diff app/second --revision ${JSON.parse(before).changes[1].revision}`)).toContain('(redacted)');
+  expect(await output(`diff app/second@${JSON.parse(before).changes[1].revision}`)).toContain('(redacted)');
 });
