@@ -138,6 +138,7 @@ async function responsesWithLinks(client: TestClient): Promise<[DescMessage, Mes
   ];
   await client.call(Environments, 'write', { operations });
   await client.call(Environments, 'write', { operations: [set('base', { A: '2' })] });
+  await client.call(wire.Redactions, 'redact', { name: 'base', variable: 'A' });
   await client.call(Environments, 'write', { operations: [revoke('base')] });
   await client.call(Environments, 'write', { operations: [{ environment: 'gone', action: { case: 'create', value: {} } }] });
   await client.call(Environments, 'write', { operations: [{ environment: 'gone', action: { case: 'delete', value: {} } }] });

@@ -10,6 +10,7 @@ import { goFindings } from './go-checks.ts';
 import { hashicorpOrSkip } from './hashicorp-servers.ts';
 import { kubernetesOrSkip } from './kubernetes-server.ts';
 import { Seaweed } from './object-stores.ts';
+import { postgresMissing } from './postgres-server.ts';
 
 await buildPorcupine();
 emulator('ministack');
@@ -18,6 +19,7 @@ kubernetesOrSkip();
 dockerOrSkip();
 for (const name of ['consul', 'nomad', 'vault'] as const) hashicorpOrSkip(name);
 Seaweed.missing();
+postgresMissing(15);
 pythonTools();
 // This compiles the standard library once for all suites.
 await goFindings('sdk/go');

@@ -108,6 +108,9 @@ const alsoLong = [
   'test/notify/notify',
   'test/readme/package',
   'test/regions/failures',
+  'test/rotation/command',
+  'test/rotation/postgres',
+  'test/rotation/simulation',
   'test/terraform/opentofu',
 ];
 
