@@ -93,18 +93,17 @@ export class Postgres implements Target {
   }
 
   async login(credential: Credential): Promise<string | null> {
-    // The library would use the variables PGUSER and PGPASSWORD in their place.
-    if (credential.user === '' || credential.password === '') return 'the user or the password is empty';
+    // The library would use PGPASSWORD in its place.
+    if (credential.password === '') return 'the password is empty';
     let client: Client | undefined;
     try {
       client = await this.#connect(credential);
       const { rows } = await client.query<{ readonly role: string }>('SELECT current_user AS role');
       const { owner } = this.#options;
-      if (rows[0]!.role === owner || !this.#users.includes(credential.user)) return null;
+      if (rows[0]!.role === owner) return null;
       throw refusedError(`${this.#place}: ${credential.user} does not act as the owner ${owner}. ${setupAdvice}`);
     } catch (error) {
-      // The message can quote the published user, which may be a misplaced secret.
-      if (isDenial(error)) return this.#users.includes(credential.user) ? oneLine(error.message) : 'the login was rejected';
+      if (isDenial(error)) return oneLine(error.message);
       throw this.#failure(error);
     } finally {
       await client?.end();

@@ -40,7 +40,7 @@ export async function runRotation(plan: Plan, asked: Request, ports: Ports, deci
   await ports.target.lock();
   let request = asked;
   for (let count = 0; count < stepsMax; count++) {
-    const { facts, stored } = await observe(request, ports);
+    const { facts, stored } = await observe(plan, request, ports);
     const step = decide(plan, request, facts);
     if (step.kind === 'refuse') return step;
     if (step.kind === 'wait' || step.kind === 'stop') {
@@ -62,14 +62,18 @@ export async function previewRotation(
   ports: Ports,
   isChecked: boolean,
 ): Promise<{ readonly step: Step; readonly facts: Facts }> {
-  const { facts, stored } = await observe(request, ports);
+  const { facts, stored } = await observe(plan, request, ports);
   const step = nextStep(plan, request, facts);
   if (isChecked && step.kind !== 'stop' && step.state !== null)
     await check({ kind: step.kind, state: step.state }, stored, ports);
   return { step, facts };
 }
 
-async function observe({ kind }: Request, ports: Ports): Promise<{ readonly facts: Facts; readonly stored: Stored }> {
+async function observe(
+  { users }: Plan,
+  { kind }: Request,
+  ports: Ports,
+): Promise<{ readonly facts: Facts; readonly stored: Stored }> {
   const stored = await ports.read();
   const { state, published, prepared } = stored;
   const isDraining = state?.phase === 'draining' && state.mode !== 'urgent' && (kind === 'schedule' || kind === 'finish');
@@ -77,7 +81,8 @@ async function observe({ kind }: Request, ports: Ports): Promise<{ readonly fact
   // The connections are read after the evidence, which can take long.
   const target = await ports.target.inspect();
   const loginProblems = {
-    published: published && (await ports.target.login(published)),
+    // The password of a foreign user can belong to another system.
+    published: published !== null && users.includes(published.user) ? await ports.target.login(published) : null,
     prepared: prepared !== null && target.generation === state?.generation ? await ports.target.login(prepared) : null,
   };
   return { stored, facts: { nowMs: ports.nowMs(), state, published, prepared, target, loginProblems, evidence } };

@@ -71,7 +71,7 @@ export function* rotations(facts: Facts): Check {
     const trouble = troubleOf(stateIn(environment), facts.now.getTime());
     if (trouble === null) continue;
     const message = `The rotation in ${environment.name} is ${trouble.kind}: ${trouble.problem}.`;
-    const next = `env-cli rotate -f FILE --status${namespaceFlag(facts, environment.namespace)}`;
+    const next = `env-cli rotate --status -f FILE${namespaceFlag(facts, environment.namespace)}`;
     yield (trouble.kind === 'stuck' ? problem : warning)(`rotation-${trouble.kind}`, message, next);
   }
   return `${formatCount(facts.rotations.items.length, 'rotation')}, none overdue or stuck`;
