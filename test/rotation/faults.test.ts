@@ -117,8 +117,7 @@ for (const version of [15, 18] as const)
 
         const stopped = new AbortController();
         const logins = { count: 0, failures: [] as string[] };
-        const live = client.live('db');
-        await live.ready();
+        const live = await client.live('db').ready;
         const service = (async () => {
           // Like a pool, it always has a connection.
           let session: Session | null = null;
