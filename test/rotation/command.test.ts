@@ -68,8 +68,6 @@ async function revision(): Promise<number> {
   return (await admin.access.whoAmI()).header.revision;
 }
 
-const testInFullRun = isFullRun ? test : test.skip;
-
 test('two users alternate, and the old one is retired after the drain, when the consumer has the new password', async () => {
   const rotation = await create('cycle');
   rotation.set({ drain: undefined });
@@ -230,86 +228,91 @@ test('the read of the rotator does not count as that of a consumer with the same
   expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['consumer']);
 });
 
-testInFullRun('wrong environments and missing rights are refused before any change', async () => {
-  const other = await started('wrong/other');
-  const rotation = await create('wrong');
-  await admin.environments.create('wrong/app', { variables: { A: '1' } });
-  await cli('link grant wrong/other/db wrong/');
-  await admin.environments.create('wrong/child', { parents: ['wrong/other/db'] });
-  const [before, { fields }] = [await revision(), rotation];
-  for (const [wrong, message] of [
-    [{ environment: 'wrong/absent' }, /^3 .*wrong\/absent does not exist/],
-    [{ environment: 'wrong/child' }, /^1 .*inherited or a template/],
-    [{ state: 'wrong/app' }, /^1 .*contains other variables/],
-    [{ state: other.state }, /^1 .*contains the rotation of wrong\/other\/db/],
-    [{ state: 'elsewhere/state' }, /^1 .*right/],
-  ] as const) {
-    rotation.set({ ...fields, ...wrong });
-    expect(await rotation.failure('--repair')).toMatch(message);
-  }
-  rotation.set(fields);
-  rotation.env = await serviceEnv('reader', 'consumer', 'wrong/');
-  expect(await rotation.failure()).toMatch(/^1 .*"write"/);
-  expect([await revision(), rotation.enabled]).toEqual([before, '']);
-});
+if (isFullRun) {
+  test('wrong environments and missing rights are refused before any change', async () => {
+    const other = await started('wrong/other');
+    const rotation = await create('wrong');
+    await admin.environments.create('wrong/app', { variables: { A: '1' } });
+    await cli('link grant wrong/other/db wrong/');
+    await admin.environments.create('wrong/child', { parents: ['wrong/other/db'] });
+    const [before, { fields }] = [await revision(), rotation];
+    for (const [wrong, message] of [
+      [{ environment: 'wrong/absent' }, /^3 .*wrong\/absent does not exist/],
+      [{ environment: 'wrong/child' }, /^1 .*inherited or a template/],
+      [{ state: 'wrong/app' }, /^1 .*contains other variables/],
+      [{ state: other.state }, /^1 .*contains the rotation of wrong\/other\/db/],
+      [{ state: 'elsewhere/state' }, /^1 .*right/],
+    ] as const) {
+      rotation.set({ ...fields, ...wrong });
+      expect(await rotation.failure('--repair')).toMatch(message);
+    }
+    rotation.set(fields);
+    rotation.env = await serviceEnv('reader', 'consumer', 'wrong/');
+    expect(await rotation.failure()).toMatch(/^1 .*"write"/);
+    expect([await revision(), rotation.enabled]).toEqual([before, '']);
+  });
 
-testInFullRun('a schema that would refuse the publication prevents the first step', async () => {
-  const rotation = await started('typed');
-  const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'typed' } };
-  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'typed/db', variables: { DB_USER: { enum: ['a'] } } } }));
-  const before = await revision();
-  rotation.aheadMs = 30 * dayMs;
-  for (const flags of [['--dry-run'], []]) expect(await rotation.failure(...flags)).toMatch(/^1 .*DB_USER/);
-  expect([await revision(), rotation.enabled]).toEqual([before, 'a']);
-});
+  test('a schema that would refuse the publication prevents the first step', async () => {
+    const rotation = await started('typed');
+    const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'typed' } };
+    await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'typed/db', variables: { DB_USER: { enum: ['a'] } } } }));
+    const before = await revision();
+    rotation.aheadMs = 30 * dayMs;
+    for (const flags of [['--dry-run'], []]) expect(await rotation.failure(...flags)).toMatch(/^1 .*DB_USER/);
+    expect([await revision(), rotation.enabled]).toEqual([before, 'a']);
+  });
 
-testInFullRun('--now freezes a dependent whose schema refuses the new user', async () => {
-  const rotation = await started('strict');
-  await cli('link grant strict/db strict/');
-  await admin.environments.create('strict/app', { parents: ['strict/db'] });
-  const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'strict' } };
-  await cli('apply -f -', JSON.stringify({ ...schema, spec: { scope: 'strict/app', variables: { DB_USER: { enum: ['a'] } } } }));
-  expect((await rotation.step('--now')).user).toBe('b');
-  expect((await admin.environments.get('strict/app')).environment.links?.frozen).toBe(true);
-});
+  test('--now freezes a dependent whose schema refuses the new user', async () => {
+    const rotation = await started('strict');
+    await cli('link grant strict/db strict/');
+    await admin.environments.create('strict/app', { parents: ['strict/db'] });
+    const schema = { apiVersion: 'env-cli.io/v1', kind: 'Schema', metadata: { name: 'strict' } };
+    await cli(
+      'apply -f -',
+      JSON.stringify({ ...schema, spec: { scope: 'strict/app', variables: { DB_USER: { enum: ['a'] } } } }),
+    );
+    expect((await rotation.step('--now')).user).toBe('b');
+    expect((await admin.environments.get('strict/app')).environment.links?.frozen).toBe(true);
+  });
 
-testInFullRun('a manifest that declares the variables without values and a new data key do not disturb a rotation', async () => {
-  const rotation = await started('declared');
-  const spec = { variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
-  await cli(
-    'apply -f -',
-    JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'db', namespace: 'declared' }, spec }),
-  );
-  await cli('cluster rotate-data-key');
-  expect((await rotation.due()).user).toBe('b');
-});
+  test('a manifest that declares the variables without values and a new data key do not disturb a rotation', async () => {
+    const rotation = await started('declared');
+    const spec = { variables: [{ name: 'DB_USER' }, { name: 'DB_PASSWORD', secret: true }, { name: 'A', value: '1' }] };
+    await cli(
+      'apply -f -',
+      JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Environment', metadata: { name: 'db', namespace: 'declared' }, spec }),
+    );
+    await cli('cluster rotate-data-key');
+    expect((await rotation.due()).user).toBe('b');
+  });
 
-testInFullRun('an import of drift stops the rotation', async () => {
-  const rotation = await started('drift');
-  await cli(`mirror create drift --file ${world.folder}/drift --prefix drift/db --drift import`);
-  await cli('mirror wait drift');
-  const file = join(world.folder, 'drift/drift/db.env');
-  writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));
-  await world.until(async () => (await rotation.read(admin)).password === 'edited');
-  expect(await rotation.failure()).toMatch(/^1 .*differ from the state/);
-});
+  test('an import of drift stops the rotation', async () => {
+    const rotation = await started('drift');
+    await cli(`mirror create drift --file ${world.folder}/drift --prefix drift/db --drift import`);
+    await cli('mirror wait drift');
+    const file = join(world.folder, 'drift/drift/db.env');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(generatedPassword, 'edited'));
+    await world.until(async () => (await rotation.read(admin)).password === 'edited');
+    expect(await rotation.failure()).toMatch(/^1 .*differ from the state/);
+  });
 
-testInFullRun('a foreign user and a damaged state need --repair, which says that the foreign user can still log in', async () => {
-  const rotation = await create('legacy');
-  await admin.environments.set('legacy/db', { DB_USER: 'old', DB_PASSWORD: 'hush' });
-  expect(await rotation.failure('--now')).toMatch(/^1 .*not one of the two users.*--repair --now/);
-  expect(await rotation.failure('--repair')).toMatch(/^0 [^]*can still log in/);
-  await admin.environments.set(rotation.state, { STATE: '{}' });
-  expect(await rotation.failure()).toMatch(/^1 .*is damaged/);
-  expect(await rotation.step('--repair')).toMatchObject({ generation: 2, user: 'b' });
-});
+  test('a foreign user and a damaged state need --repair, which says that the foreign user can still log in', async () => {
+    const rotation = await create('legacy');
+    await admin.environments.set('legacy/db', { DB_USER: 'old', DB_PASSWORD: 'hush' });
+    expect(await rotation.failure('--now')).toMatch(/^1 .*not one of the two users.*--repair --now/);
+    expect(await rotation.failure('--repair')).toMatch(/^0 [^]*can still log in/);
+    await admin.environments.set(rotation.state, { STATE: '{}' });
+    expect(await rotation.failure()).toMatch(/^1 .*is damaged/);
+    expect(await rotation.step('--repair')).toMatchObject({ generation: 2, user: 'b' });
+  });
 
-testInFullRun('at a full quota, a rotation changes nothing, and continues when there is space', async () => {
-  const rotation = await started('full');
-  for (let at = 0; at < 70; at++) await admin.environments.create(`full/${at}`, { variables: { A: 'x'.repeat(250_000) } });
-  await cli('cluster quota 16MiB');
-  rotation.aheadMs = 30 * dayMs;
-  expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*quota/), 'a']);
-  await cli('cluster quota 1GiB');
-  expect((await rotation.step()).user).toBe('b');
-});
+  test('at a full quota, a rotation changes nothing, and continues when there is space', async () => {
+    const rotation = await started('full');
+    for (let at = 0; at < 70; at++) await admin.environments.create(`full/${at}`, { variables: { A: 'x'.repeat(250_000) } });
+    await cli('cluster quota 16MiB');
+    rotation.aheadMs = 30 * dayMs;
+    expect([await rotation.failure(), rotation.enabled]).toEqual([expect.stringMatching(/^1 .*quota/), 'a']);
+    await cli('cluster quota 1GiB');
+    expect((await rotation.step()).user).toBe('b');
+  });
+}

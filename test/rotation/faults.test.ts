@@ -66,13 +66,13 @@ for (const version of [15, 18] as const)
     async function heldRotator(rotation: Rotation, { text, count, isAfter }: Point) {
       const [reached, released] = [Promise.withResolvers<boolean>(), Promise.withResolvers<void>()];
       let seen = 0;
+      const hold = (send: () => void): void => {
+        reached.resolve(true);
+        void released.promise.then(send);
+      };
       const relay = createServer({ noDelay: true }, (socket) => {
         const upstream = connectSocket({ port: server.port, host: '127.0.0.1', noDelay: true });
         let holdsResponse = false;
-        const hold = (send: () => void): void => {
-          reached.resolve(true);
-          void released.promise.then(send);
-        };
         socket.on('data', (data: Buffer) => {
           const isPoint = data.includes(text) && ++seen === count;
           holdsResponse ||= isPoint && isAfter;
@@ -91,7 +91,7 @@ for (const version of [15, 18] as const)
       const child = spawn(process.execPath, [cliProgram, 'rotate', '-f', own.path], { env, stdio: ['ignore', 'ignore', 'pipe'] });
       let messages = '';
       child.stderr.setEncoding('utf8').on('data', (message: string) => (messages += message));
-      const exited = once(child, 'close').then(() => {
+      const exited = once(child, 'close').finally(() => {
         reached.resolve(false);
         relay.close();
       });

@@ -11,8 +11,6 @@ import { isFullRun } from '../support/full-run.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { dayMs, generatedPassword, Rotation } from './rotation.ts';
 
-const testInFullRun = isFullRun ? test : test.skip;
-
 for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
   describeWhere(`PostgreSQL ${version}`, postgresMissing(version), () => {
     let server: PostgresServer;
@@ -63,7 +61,9 @@ for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
       expect([generatedPassword.test(logs), logs.includes('hush')]).toEqual([false, false]);
     });
 
-    testInFullRun('a wrong connection or a missing right is refused with its cause, and the published login works', async () => {
+    if (!isFullRun) return;
+
+    test('a wrong connection or a missing right is refused with its cause, and the published login works', async () => {
       const rotation = await started('refused');
       const setup = (await rotation.run('--print-setup')).stdout;
       const published = await rotation.read(client);
@@ -103,7 +103,7 @@ for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
       expect((await rotation.step()).user).toBe('refused_b');
     });
 
-    testInFullRun('a login that was enabled by hand, and a published password that fails, each stop the rotation', async () => {
+    test('a login that was enabled by hand, and a published password that fails, each stop the rotation', async () => {
       const rotation = await started('stopped');
       await server.sql('ALTER ROLE stopped_b LOGIN');
       expect(await rotation.failure()).toMatch(/^1 .*not published can log in/);
@@ -112,7 +112,7 @@ for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
       expect(await rotation.step('--repair')).toMatchObject({ user: 'stopped_b', phase: 'idle', trouble: null });
     });
 
-    testInFullRun('a new credential that cannot log in is not published', async () => {
+    test('a new credential that cannot log in is not published', async () => {
       const rotation = await started('limited');
       await server.sql("ALTER ROLE limited_b VALID UNTIL '2000-01-01'");
       expect(await rotation.failure('--now')).toMatch(/^1 [^]*new credential does not work/);

@@ -164,9 +164,9 @@ export class World {
     const rotator: Rotator = { cluster, request, resume: () => undefined, pausedUntil: 0, hasSession: true, isForced: false };
     const correct = this.#portsOf(rotator);
     const { ports = correct, decide = nextStep } = this.#bug(correct);
-    const end = (error?: unknown): void => {
+    const end = (error?: Error): void => {
       this.#end(rotator);
-      if (error === undefined || error instanceof Fault || /did not end within/.test(String(error))) this.#settle!.resolve();
+      if (error === undefined || error instanceof Fault || error.message.includes('did not end within')) this.#settle!.resolve();
       else this.#settle!.reject(error);
     };
     rotator.resume = () =>

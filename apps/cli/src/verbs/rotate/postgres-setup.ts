@@ -30,17 +30,15 @@ export async function readNamedFile(io: Io, { path, source }: NamedFile): Promis
 
 /** One statement, so it succeeds or changes nothing. It keeps roles that exist, and their passwords. */
 export function setupSql({ owner, user: rotator }: PostgresOptions, users: readonly string[], password: string): string {
-  const create = (role: string, options: string): string =>
-    `IF to_regrole('"${role}"') IS NULL THEN CREATE ROLE "${role}" ${options}; END IF;`;
   const both = users.map((user) => `"${user}"`).join(', ');
   return `-- Run this as an administrator of PostgreSQL 14 or newer. The role "${owner}" must exist.
 DO $setup$ BEGIN
   -- Both users act as the owner, so each can use the tables that the other has created.
-  ${users.map((user) => create(user, 'NOLOGIN')).join('\n  ')}
+  ${users.map((user) => createRole(user, 'NOLOGIN')).join('\n  ')}
   GRANT "${owner}" TO ${both};
   ${users.map((user) => `ALTER ROLE "${user}" SET role = '${owner}';`).join('\n  ')}
   -- The rotator, with a verifier of its password. It ends connections only with --now.
-  ${create(rotator, `LOGIN PASSWORD '${scramVerifier(password)}'`)}
+  ${createRole(rotator, `LOGIN PASSWORD '${scramVerifier(password)}'`)}
   ALTER ROLE "${rotator}" CREATEROLE;
   GRANT pg_signal_backend TO "${rotator}";
   IF current_setting('server_version_num')::int >= 160000 THEN
@@ -48,4 +46,8 @@ DO $setup$ BEGIN
   END IF;
 END $setup$;
 `;
+}
+
+function createRole(role: string, options: string): string {
+  return `IF to_regrole('"${role}"') IS NULL THEN CREATE ROLE "${role}" ${options}; END IF;`;
 }

@@ -4,9 +4,12 @@ import { addExamples, addOutputOption } from '../../arguments/command-options.ts
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import type { RotateFlags } from './rotate.ts';
 
+function option(flags: string, text: string, ...conflicts: string[]): Option {
+  return new Option(flags, text).conflicts(conflicts);
+}
+
 export function addRotateVerb(program: Command, state: ProgramState): void {
   const requests = ['now', 'repair', 'retire', 'unretire'];
-  const option = (flag: string, text: string, ...conflicts: string[]): Option => new Option(flag, text).conflicts(conflicts);
   const rotate = program
     .command('rotate')
     .description('Replace the password of a database without a failed login')
