@@ -33,6 +33,8 @@ export async function bundleSlim(folder) {
     entryPoints: [{ out: 'env-cli', in: 'apps/cli/src/main.ts' }],
     outdir: join(folder, 'dist/lib'),
     chunkNames: '[name]-[hash]',
+    // `keepNames` keeps the names of functions in stack traces.
+    minifyIdentifiers: true,
     keepNames: true,
     conditions: ['@env-cli/source'],
     external: packagesOfTools,
