@@ -94,88 +94,12 @@ test('two users alternate, and the old one is retired after the drain, when the 
   expect((await admin.environments.get(rotation.state)).environment.variables.map(({ name }) => name)).toEqual(['STATE']);
 });
 
-describe('each use alone prevents the retirement, and is named', () => {
-  test('a paused mirror', async () => {
-    const rotation = await started('mirrored');
-    await cli(`mirror create files --file ${world.folder}/mirror --prefix mirrored/db`);
-    await cli('mirror pause files');
-    expect(await waitsAfterPublication(rotation)).toEqual(['the mirror files has not delivered mirrored/db']);
-    await cli('mirror resume files');
-    await expectRetirement(rotation);
-  });
-
-  test('a frozen dependent', async () => {
-    const rotation = await started('frozen');
-    await cli('link grant frozen/db frozen/');
-    await admin.environments.create('frozen/app', { parents: ['frozen/db'] });
-    await cli('link revoke frozen/db frozen/');
-    expect(await waitsAfterPublication(rotation)).toEqual(['the dependent frozen/app is frozen']);
-    await cli('link grant frozen/db frozen/');
-    await expectRetirement(rotation);
-  });
-
-  test('a hidden dependent', async () => {
-    const rotation = await started('hidden');
-    await cli('link grant hidden/db elsewhere/');
-    await admin.environments.create('elsewhere/app', { parents: ['hidden/db'] });
-    expect(await waitsAfterPublication(rotation)).toEqual(['the rights of the rotator hide 1 dependent']);
-    await cli('access grant service:default/hidden viewer elsewhere/');
-    await expectRetirement(rotation);
-  });
-
-  test('a program that is behind, and has the password from a template of a dependent', async () => {
-    const rotation = await started('behind');
-    await cli('link grant behind/db behind/');
-    await admin.environments.create('behind/app', { variables: { URL: { template: 'db://${behind/db:DB_PASSWORD}' } } });
-    const { ENV_CLI_TOKEN: token, ENV_CLI_CA: caFile } = await serviceEnv('app', 'consumer', 'behind/app');
-    const app = await connect(world.cluster.addresses, { tls: { caFile: caFile! }, credentials: async () => token! });
-    try {
-      await app.environments.get('behind/app', { view: 'full' });
-      await app.environments.watch({ name: 'behind/app', view: 'full', namesOnly: true, progress: true }).next();
-      expect(await waitsAfterPublication(rotation)).toEqual([
-        'service:default/app at 127.0.0.1 has an earlier revision of behind/app',
-      ]);
-      await app.environments.get('behind/app', { view: 'full' });
-      await expectRetirement(rotation);
-    } finally {
-      await app.close();
-    }
-  });
-});
-
 test('--now replaces the password during a drain, ends the connections of both users, and cannot be undone', async () => {
   const rotation = await started('leak');
   await rotation.due();
   expect(await rotation.step('--now')).toMatchObject({ user: 'a', done: ['prepare', 'install', 'publish', 'retire'] });
   expect([rotation.enabled, readFileSync(join(rotation.folder, 'disconnected'), 'utf8')]).toEqual(['a', 'a\nb\n']);
   expect(await rotation.failure('--unretire')).toMatch(/^1 .*counts as leaked/);
-});
-
-test('a command that fails is quoted without the password, and the next run continues', async () => {
-  const rotation = await started('failing');
-  writeFileSync(join(rotation.folder, 'fail-install'), '');
-  rotation.aheadMs = 30 * dayMs;
-  expect(await rotation.failure()).toMatch(/failed at the step install: its exit code is 7: cannot handle .*\(password\)/);
-  expect([(await rotation.read(admin)).user, rotation.enabled]).toEqual(['a', 'a']);
-  rmSync(join(rotation.folder, 'fail-install'));
-  expect((await rotation.step()).done).toEqual(['install', 'publish']);
-  rotation.set({ command: ['./absent'] });
-  expect(await rotation.failure()).toMatch(/^1 .*could not be run \(ENOENT\)/);
-  rotation.set({ command: ['cat'] });
-  expect(await rotation.failure()).toMatch(/^1 .*inspect: it must print JSON/);
-});
-
-test('a rollback stops the rotation, a viewer sees that in doctor and notify, and --repair starts again', async () => {
-  const rotation = await started('rolled');
-  const before = await revision();
-  await rotation.due();
-  await admin.environments.write({ operations: [{ kind: 'restore', environment: 'rolled/db', revision: before }] });
-  expect(await rotation.failure('--retire')).toMatch(/^1 .*has stopped: the published variables differ from the state.*--repair/);
-  expect(rotation.enabled).toBe('ab');
-  const viewer = await serviceEnv('viewer', 'viewer', 'rolled/');
-  expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck no-right');
-  expect(await rotation.step('--repair')).toMatchObject({ phase: 'draining', generation: 3, user: 'b' });
-  expect((await examine(viewer)).found['rotations']).toBe('no-right');
 });
 
 test('a rotation that is a day late is overdue, and a drain that lasts a day is stuck and lists its uses', async () => {
@@ -203,32 +127,110 @@ test('a rotation that is a day late is overdue, and a drain that lasts a day is 
   }
 });
 
-test('under a protection, a rotator is refused before any change, unless it is exempt and the state is protected too', async () => {
-  const rotation = await create('guarded');
-  await cli(`certs user rotator --directory ${world.folder}`);
-  await cli('access grant rotator developer guarded/');
-  rotation.env = envOf('rotator');
-  await cli('protect guarded/db --approvers lea --exempt rotator');
-  expect(await rotation.failure()).toMatch(/^1 .*guarded\/db-state needs the same protection/);
-  await cli('protect guarded/db guarded/db-state --approvers lea');
-  const before = await revision();
-  expect(await rotation.failure()).toMatch(/^1 .*is protected, and the rotator is not exempt/);
-  expect([await revision(), rotation.enabled]).toEqual([before, '']);
-  await cli('protect guarded/db guarded/db-state --approvers lea --exempt rotator');
-  await rotation.step();
-  await rotation.due();
-  await cli('protect guarded/db guarded/db-state --approvers lea');
-  expect(await rotation.failure('--retire')).toMatch(/^1 .*not exempt/);
-  expect(rotation.enabled).toBe('ab');
-});
-
-test('the read of the rotator does not count as that of a consumer with the same principal', async () => {
-  const rotation = await started('same');
-  rotation.set({ consumers: ['service:default/same'] });
-  expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['consumer']);
-});
-
 if (isFullRun) {
+  describe('each use alone prevents the retirement, and is named', () => {
+    test('a paused mirror', async () => {
+      const rotation = await started('mirrored');
+      await cli(`mirror create files --file ${world.folder}/mirror --prefix mirrored/db`);
+      await cli('mirror pause files');
+      expect(await waitsAfterPublication(rotation)).toEqual(['the mirror files has not delivered mirrored/db']);
+      await cli('mirror resume files');
+      await expectRetirement(rotation);
+    });
+
+    test('a frozen dependent', async () => {
+      const rotation = await started('frozen');
+      await cli('link grant frozen/db frozen/');
+      await admin.environments.create('frozen/app', { parents: ['frozen/db'] });
+      await cli('link revoke frozen/db frozen/');
+      expect(await waitsAfterPublication(rotation)).toEqual(['the dependent frozen/app is frozen']);
+      await cli('link grant frozen/db frozen/');
+      await expectRetirement(rotation);
+    });
+
+    test('a hidden dependent', async () => {
+      const rotation = await started('hidden');
+      await cli('link grant hidden/db elsewhere/');
+      await admin.environments.create('elsewhere/app', { parents: ['hidden/db'] });
+      expect(await waitsAfterPublication(rotation)).toEqual(['the rights of the rotator hide 1 dependent']);
+      await cli('access grant service:default/hidden viewer elsewhere/');
+      await expectRetirement(rotation);
+    });
+
+    test('a program that is behind, and has the password from a template of a dependent', async () => {
+      const rotation = await started('behind');
+      await cli('link grant behind/db behind/');
+      await admin.environments.create('behind/app', { variables: { URL: { template: 'db://${behind/db:DB_PASSWORD}' } } });
+      const { ENV_CLI_TOKEN: token, ENV_CLI_CA: caFile } = await serviceEnv('app', 'consumer', 'behind/app');
+      const app = await connect(world.cluster.addresses, { tls: { caFile: caFile! }, credentials: async () => token! });
+      try {
+        await app.environments.get('behind/app', { view: 'full' });
+        await app.environments.watch({ name: 'behind/app', view: 'full', namesOnly: true, progress: true }).next();
+        expect(await waitsAfterPublication(rotation)).toEqual([
+          'service:default/app at 127.0.0.1 has an earlier revision of behind/app',
+        ]);
+        await app.environments.get('behind/app', { view: 'full' });
+        await expectRetirement(rotation);
+      } finally {
+        await app.close();
+      }
+    });
+  });
+
+  test('a command that fails is quoted without the password, and the next run continues', async () => {
+    const rotation = await started('failing');
+    writeFileSync(join(rotation.folder, 'fail-install'), '');
+    rotation.aheadMs = 30 * dayMs;
+    expect(await rotation.failure()).toMatch(/failed at the step install: its exit code is 7: cannot handle .*\(password\)/);
+    expect([(await rotation.read(admin)).user, rotation.enabled]).toEqual(['a', 'a']);
+    rmSync(join(rotation.folder, 'fail-install'));
+    expect((await rotation.step()).done).toEqual(['install', 'publish']);
+    rotation.set({ command: ['./absent'] });
+    expect(await rotation.failure()).toMatch(/^1 .*could not be run \(ENOENT\)/);
+    rotation.set({ command: ['cat'] });
+    expect(await rotation.failure()).toMatch(/^1 .*inspect: it must print JSON/);
+  });
+
+  test('a rollback stops the rotation, a viewer sees that in doctor and notify, and --repair starts again', async () => {
+    const rotation = await started('rolled');
+    const before = await revision();
+    await rotation.due();
+    await admin.environments.write({ operations: [{ kind: 'restore', environment: 'rolled/db', revision: before }] });
+    expect(await rotation.failure('--retire')).toMatch(
+      /^1 .*has stopped: the published variables differ from the state.*--repair/,
+    );
+    expect(rotation.enabled).toBe('ab');
+    const viewer = await serviceEnv('viewer', 'viewer', 'rolled/');
+    expect((await examine(viewer)).found['rotations']).toBe('rotation-stuck no-right');
+    expect(await rotation.step('--repair')).toMatchObject({ phase: 'draining', generation: 3, user: 'b' });
+    expect((await examine(viewer)).found['rotations']).toBe('no-right');
+  });
+
+  test('under a protection, a rotator is refused before any change, unless it is exempt and the state is protected too', async () => {
+    const rotation = await create('guarded');
+    await cli(`certs user rotator --directory ${world.folder}`);
+    await cli('access grant rotator developer guarded/');
+    rotation.env = envOf('rotator');
+    await cli('protect guarded/db --approvers lea --exempt rotator');
+    expect(await rotation.failure()).toMatch(/^1 .*guarded\/db-state needs the same protection/);
+    await cli('protect guarded/db guarded/db-state --approvers lea');
+    const before = await revision();
+    expect(await rotation.failure()).toMatch(/^1 .*is protected, and the rotator is not exempt/);
+    expect([await revision(), rotation.enabled]).toEqual([before, '']);
+    await cli('protect guarded/db guarded/db-state --approvers lea --exempt rotator');
+    await rotation.step();
+    await rotation.due();
+    await cli('protect guarded/db guarded/db-state --approvers lea');
+    expect(await rotation.failure('--retire')).toMatch(/^1 .*not exempt/);
+    expect(rotation.enabled).toBe('ab');
+  });
+
+  test('the read of the rotator does not count as that of a consumer with the same principal', async () => {
+    const rotation = await started('same');
+    rotation.set({ consumers: ['service:default/same'] });
+    expect((await rotation.due()).waitsFor.map(({ kind }) => kind)).toEqual(['consumer']);
+  });
+
   test('wrong environments and missing rights are refused before any change', async () => {
     const other = await started('wrong/other');
     const rotation = await create('wrong');

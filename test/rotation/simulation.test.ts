@@ -5,7 +5,7 @@ import type { Target } from '../../apps/cli/src/verbs/rotate/target.ts';
 import { isFullRun } from '../support/full-run.ts';
 import { type Bug, World } from './simulated-world.ts';
 
-const seeds = Number(process.env['ROTATION_SEEDS'] ?? (isFullRun ? 10_000 : 200));
+const seeds = Number(process.env['ROTATION_SEEDS'] ?? (isFullRun ? 10_000 : 100));
 const bugSeedsMax = 5_000;
 
 test('no schedule of kills, pauses, further rotators, restores and forced moves breaks a login that is in use', async () => {
