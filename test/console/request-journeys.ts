@@ -91,7 +91,7 @@ export function requestJourneys(stage: Stage): void {
     const visitor = await stage.person(`/requests/${request!.number}`);
     await visitor.sees('Each dependent that cannot be resolved');
     await visitor.push('Show all');
-    await visitor.sees('xthe end');
+    expect(await visitor.page.locator('.value').last().textContent()).toMatch(/xthe end$/);
   });
 
   test('a save that meets a new protection keeps the edit, and a repeated submission stores one request', async () => {

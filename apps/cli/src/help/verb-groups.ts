@@ -9,7 +9,21 @@ export interface VerbGroup {
 /** The order of the help and of docs/cli.md. Each verb of the top level is in one group. */
 const namesByTitle: Readonly<Record<string, readonly string[]>> = {
   Read: ['list', 'get', 'history', 'diff', 'compare', 'explain', 'uses', 'instances', 'check', 'watch'],
-  Change: ['create', 'set', 'unset', 'edit', 'import', 'rollback', 'mark', 'copy', 'promote', 'rename', 'move', 'delete', 'undelete'],
+  Change: [
+    'create',
+    'set',
+    'unset',
+    'edit',
+    'import',
+    'rollback',
+    'mark',
+    'copy',
+    'promote',
+    'rename',
+    'move',
+    'delete',
+    'undelete',
+  ],
   'Replace secrets': ['rotate', 'redact'],
   Review: ['request', 'protect', 'unprotect', 'notify'],
   Run: ['run', 'export', 'setup', 'agent'],

@@ -1,6 +1,7 @@
 import {
   type EnvironmentDraft,
   environmentAt,
+  type EnvironmentReader,
   type Revision,
   type StateTransaction,
   type VariableCursor,
@@ -191,13 +192,8 @@ function restore(
   if (past === null) {
     return { code: 'not-found', field: `operations[${index}].revision`, environment: operation.environment };
   }
-  const stateAt = (_: unknown, at: Revision) => environmentAt(tables, draft.namespace, draft.name, draft.row, at, progress.floor);
-  const redactionOf = new RedactedValues(tables, stateAt).at(draft, operation.revision);
-  for (const cursor = past.variables(); redactionOf !== null && cursor.next();) {
-    // The values of sources are resolved again, so only an own definition can bring a redacted value back.
-    const redaction = isInherited(cursor, draft.name) ? null : redactionOf(cursor, { isDefinition: true });
-    if (redaction !== null) return refusalOfRedacted(draft, cursor.name, redaction);
-  }
+  const redacted = refusalOfRedactedIn(past, operation.revision, draft, transaction);
+  if (redacted !== null) return redacted;
   if (!draft.exists) draft.create();
   draft.clearVariables();
   for (const cursor = past.variables(); cursor.next();) draft.setVariable(cursor.variable());
@@ -205,5 +201,24 @@ function restore(
   for (const label of past.labels()) draft.setLabel(label);
   draft.describe(past.description);
   draft.properties = draft.properties.rolledBackTo(past.properties);
+  return null;
+}
+
+/** The values of sources are resolved again, so only an own definition can bring a redacted value back. */
+function refusalOfRedactedIn(
+  past: EnvironmentReader,
+  revision: Revision,
+  draft: EnvironmentDraft,
+  { tables, progress }: StateTransaction,
+): Refusal | null {
+  const values = new RedactedValues(tables, (_, at) =>
+    environmentAt(tables, draft.namespace, draft.name, draft.row, at, progress.floor),
+  );
+  const redactionOf = values.at(draft, revision);
+  if (redactionOf === null) return null;
+  for (const cursor = past.variables(); cursor.next();) {
+    const redaction = isInherited(cursor, draft.name) ? null : redactionOf(cursor, { isDefinition: true });
+    if (redaction !== null) return refusalOfRedacted(draft, cursor.name, redaction);
+  }
   return null;
 }

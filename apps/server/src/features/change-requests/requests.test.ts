@@ -14,6 +14,7 @@ const pool = [set('app/prod', { POOL: '40' })];
 const rollback = [{ environment: 'app/prod', action: { case: 'restore', value: { revision: 1n } } }] as const;
 let app: ProtectedApi;
 
+const valuesOf = (value: string) => Object.fromEntries(['A', 'B', 'C', 'D'].map((name) => [name, { value, secret: false }]));
 const poolOf = async (name = 'app/prod'): Promise<string | undefined> => (await app.values(name))['POOL'];
 const emergency = (values: Parameters<typeof set>[1]) =>
   app.write([set('app/prod', values)], { emergency: true, reason: 'outage' });
@@ -43,12 +44,11 @@ describe('a request runs once, after its approvals', () => {
 
   test('a review has the new values of all named environments, also if the earlier ones exceed the size of a response', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'].map((name) => `app/big-${name}`);
-    const valuesOf = (value: string) => Object.fromEntries(['A', 'B', 'C', 'D'].map((name) => [name, { value, secret: false }]));
     for (const name of names) await app.write([set(name, valuesOf('x'.repeat(240_000)))]);
     const number = await app.submit('eve', [...names.map((name) => set(name, valuesOf('small'))), ...pool]);
     const { preview, notApprovable } = await app.show('lea', number);
     expect([preview!.truncated, notApprovable]).toEqual([true, '']);
-    expect(preview!.changes.flatMap(({ variables }) => variables.map(({ after }) => after!.value)).toSorted()).toEqual([
+    expect(preview!.changes.flatMap(({ variables }) => variables.map(({ after }) => String(after!.value))).toSorted()).toEqual([
       '40',
       ...Array.from({ length: 20 }, () => 'small'),
     ]);
