@@ -5,6 +5,7 @@ import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
@@ -62,6 +63,32 @@ for (const version of isFullRun ? ([15, 18] as const) : ([15] as const))
     });
 
     if (!isFullRun) return;
+
+    test.each(['RESET role', "PASSWORD 'changed'"])(
+      'the holder of a leaked password cannot prevent --now by %s',
+      async (change) => {
+        const name = change.split(' ')[0]!.toLowerCase();
+        const rotation = await started(name);
+        const holder = await server.connect(await rotation.read(client));
+        await holder.query(`SET ROLE NONE; ALTER ROLE ${name}_a ${change}`);
+        expect((await rotation.step('--now')).done).toEqual(['prepare', 'install', 'publish', 'retire']);
+        expect(await server.sql(`SELECT rolcanlogin FROM pg_roles WHERE rolname = '${name}_a'`)).toEqual([
+          { rolcanlogin: false },
+        ]);
+      },
+    );
+
+    test('`rename` and `move` name the rotation, which continues with the new names, and cannot be repaired with the old ones', async () => {
+      const rotation = await started('named');
+      const cli = async (command: string): Promise<string> => (await run(command.split(' '), { env: rotation.env })).stderr;
+      expect(await cli('rename named DB_PASSWORD PGPASSWORD')).toContain(
+        'The rotation with the state named-state writes to named.',
+      );
+      expect(await rotation.failure('--repair')).toMatch(/^1 .*DB_PASSWORD no longer exists in named. If it was renamed/);
+      expect(await cli('move named moved')).toContain('Set its field environment to moved.');
+      rotation.set({ environment: 'moved', variables: { user: 'DB_USER', password: 'PGPASSWORD' } });
+      expect(await rotation.due()).toMatchObject({ generation: 2, user: 'named_b' });
+    });
 
     test('a wrong connection or a missing right is refused with its cause, and the published login works', async () => {
       const rotation = await started('refused');

@@ -59,10 +59,10 @@ test('`access remove` lists revealed secrets by their values, and counts all as 
   ];
   const lines = async (): Promise<string[]> =>
     (await output('access remove bob --dry-run')).match(/^(replace|earlier) [^;]*/gm) ?? [];
-  await output(changes);
+  await output([...changes, 'move app/job app/jab', 'move app/jab app/job2']);
   expect(await lines()).toEqual([
     'replace app/api: PASSWORD',
-    'replace app/job: READ',
+    'replace app/job2: READ',
     'replace app/old: A, B',
     'replace app/web: COMMENTED, OTHER',
     'earlier app/web: CHANGED, RENAMED',
@@ -91,4 +91,24 @@ test('`redact` checks all names first, names earlier places, and is refused to a
   await output('redact app/first OLD --yes');
   expect((await history()) + (await output('history app/first --reveal -o json'))).not.toContain('leaked');
   expect(await output(`diff app/second@${JSON.parse(before).changes[1].revision}`)).toContain('(redacted)');
+});
+
+test('`undelete` restores an environment without its redacted variables, and names them', async () => {
+  await output([
+    'create app/gone KEEP=1 KEY=leaked --secret --label tier=1',
+    'delete app/gone --yes',
+    'redact app/gone KEY --yes',
+  ]);
+  expect(await output('undelete app/gone')).toContain('These variables are redacted, and do not return: KEY.');
+  expect((await world.admin.environments.get('app/gone', { view: 'full' })).environment).toMatchObject({
+    variables: [{ name: 'KEEP', value: '1', secret: true }],
+    labels: { tier: '1' },
+  });
+});
+
+test('`delete --expired` refuses an empty prefix, takes a word as a folder, and `move` names the time that it keeps', async () => {
+  await output(['create pr/1 --delete-after 2020-01-01', 'create pr/2 --delete-after 2020-01-01']);
+  expect(await output('move pr/2 prod/app')).toContain('prod/app expired at 2020');
+  expect(await attempt('delete --yes --expired ')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('write /') });
+  expect(await output('delete --expired pr --dry-run')).toMatch(/^(?![^]*prod\/app)[^]*pr\/1/);
 });

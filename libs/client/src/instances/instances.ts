@@ -18,6 +18,8 @@ export interface Instance {
   readonly revision: number;
   /** Whether it has an open watch, or has made a conditional read within 10 s. */
   readonly subscribed: boolean;
+  /** Present if it may have only selected variables of `revision`. */
+  readonly partial?: true;
   /** Its last read. Null if no member remembers one. */
   readonly readTime: Date | null;
 }
@@ -64,11 +66,12 @@ export async function listInstances(
     return {
       header: headerOf(response.header, read.options.home),
       revision: numberOf(response.revision),
-      instances: response.instances.map(({ principal, host, revision, subscribed, readTime }) => ({
+      instances: response.instances.map(({ principal, host, revision, subscribed, partial, readTime }) => ({
         principal,
         host,
         revision: numberOf(revision),
         subscribed,
+        ...(partial && { partial }),
         readTime: readTime === undefined ? null : timestampDate(readTime),
       })),
       incomplete: response.incomplete,

@@ -5,6 +5,7 @@ import { formatTime, oneLine } from '../../output/text.ts';
 /** The secrets of one environment that a person has revealed. */
 export interface RevealedEnvironment {
   readonly namespace: string;
+  /** Its present name, if it was moved. */
   readonly environment: string;
   readonly lastTime: Date;
   /** They still have a revealed value, or can have one. */
@@ -33,6 +34,8 @@ interface Reads {
 const environmentsMax = 1_000;
 /** Each revision costs a call. With more of them, all secrets of the environment count as revealed. */
 const revisionsMax = 16;
+const movesMax = 8;
+const unreadable: ReadonlySet<string> = new Set(['COMPACTED', 'REVISION_IN_FUTURE', 'NOT_HOME']);
 
 /** Searches the audit log. It does not reject, because the removal of the person must not depend on the search. */
 export async function secretsRevealedBy(client: Client, principal: string): Promise<RevealedSecrets> {
@@ -72,15 +75,16 @@ function addRevision({ revisions }: Reads, revision: number, variables: readonly
 /** Compares hashes, because a new comment or name changes the revision of a secret but not its value. */
 async function withSecrets({ environments }: Client, reads: Reads): Promise<RevealedEnvironment> {
   const { namespace, environment, lastTime, revisions, through } = reads;
-  const secretsAt = async (revision: number): Promise<readonly Variable[] | null> => {
+  const secretsAt = async (revision: number, name = environment): Promise<readonly Variable[] | null> => {
     try {
-      return secretsOf((await environments.batchGet([environment], { namespace, revision, home: false })).environments[0]);
+      return secretsOf((await environments.batchGet([name], { namespace, revision, home: false })).environments[0]);
     } catch (error) {
-      if (['COMPACTED', 'REVISION_IN_FUTURE', 'NOT_HOME'].includes((error as EnvCliError).reason)) return null;
+      if (unreadable.has((error as EnvCliError).reason)) return null;
       throw error;
     }
   };
-  const present = (await secretsAt(0)) ?? [];
+  const presentName = await presentNameOf(environments, namespace, environment);
+  const present = (await secretsAt(0, presentName)) ?? [];
   const [current, seen] = [new Set<string>(), new Set<string>()];
   for (const [revision, selected] of revisions.size > revisionsMax ? [[0, null] as const] : revisions) {
     const isSelected = ({ name }: Variable): boolean => selected?.has(name) !== false;
@@ -92,7 +96,33 @@ async function withSecrets({ environments }: Client, reads: Reads): Promise<Reve
     }
   }
   const earlier = [...seen].filter((name) => !current.has(name)).toSorted();
-  return { namespace, environment, lastTime, current: [...current].toSorted(), earlier, through: [...through].toSorted() };
+  return {
+    namespace,
+    environment: presentName,
+    lastTime,
+    current: [...current].toSorted(),
+    earlier,
+    through: [...through].toSorted(),
+  };
+}
+
+/** Follows `move`, whose write deletes one environment and creates another one. */
+async function presentNameOf(
+  environments: Client['environments'],
+  namespace: string,
+  name: string,
+  left = movesMax,
+): Promise<string> {
+  try {
+    const [last] = (await environments.history(name, { namespace, pageSize: 1, home: false }).pages().next()).value?.items ?? [];
+    if (left === 0 || last?.kind !== 'deleted' || !last.reason.includes(`moved from ${name}`)) return name;
+    const { revision } = last;
+    for await (const each of environments.list({ namespace, revision, namesOnly: true, pageSize: 1_000, home: false }))
+      if (each.createRevision === revision) return await presentNameOf(environments, namespace, each.name, left - 1);
+  } catch (error) {
+    if (!unreadable.has((error as EnvCliError).reason)) throw error;
+  }
+  return name;
 }
 
 function secretsOf(environment: Environment | undefined): readonly Variable[] {

@@ -28,7 +28,7 @@ export async function instances(invocation: Invocation, environment: string): Pr
       cell(instance.principal),
       cell(instance.host),
       instance.revision === 0 ? 'unknown' : String(instance.revision),
-      revision === 0 ? '' : instance.revision >= revision ? 'current' : 'behind',
+      revision === 0 ? '' : instance.revision < revision ? 'behind' : instance.partial ? 'partial' : 'current',
       instance.subscribed ? 'yes' : 'no',
       instance.readTime === null ? '' : formatAge(instance.readTime, io.now()),
     ]);

@@ -2,7 +2,7 @@ import type { Client, EnvCliError } from '@env-cli/client';
 import { deletionOrder } from '@env-cli/editing';
 
 import { confirm, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
-import { exitCodes, refusedError } from '../../errors/cli-error.ts';
+import { exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { expiryLabel, expiryOf } from '../../formats/expiry-label.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -12,6 +12,7 @@ import { formatCount, formatTime, oneLine } from '../../output/text.ts';
 import { endDryRun } from '../environments/dry-run.ts';
 import { MirrorWait } from '../environments/mirror-wait.ts';
 import type { WriteFlags } from '../environments/write.ts';
+import { folderOfPrefix } from '../import/import-folder.ts';
 import { expiryObstacle } from './expiry.ts';
 
 interface Expired {
@@ -36,7 +37,10 @@ const pageSize = 1_000;
 const hiddenDependent = 'a hidden environment';
 
 /** `env-cli delete --expired PREFIX`. Each environment has its own write, so that one refusal does not keep the others. */
-export async function deleteExpired(invocation: Invocation, prefix: string, flags: WriteFlags & ConfirmFlags): Promise<void> {
+export async function deleteExpired(invocation: Invocation, given: string, flags: WriteFlags & ConfirmFlags): Promise<void> {
+  if (given === '')
+    throw usageError('the prefix is empty, so the command would cover all environments. If you mean that, write /');
+  const prefix = given === '/' ? '' : folderOfPrefix(given);
   const { io } = invocation;
   const outcomes: Outcome[] = [];
   const report = async (environment: string, state: Outcome['state'], problem = ''): Promise<void> => {

@@ -8,6 +8,7 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { isEnvironmentName } from '../../project/choices.ts';
 import type { WriteFlags } from '../environments/write.ts';
 import { hintReader } from '../links/hint-reader.ts';
+import { expiryWarnings } from './expiry.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
 import { listNote, notesOfMove } from './name-notes.ts';
@@ -38,6 +39,7 @@ export async function move(
     await assertNoTemporaryValue(invocation, client, reader.environments);
     const sources = await readSources(client, moved);
     const notes = await notesOfMove(invocation, client, moved, to);
+    notes.push(...expiryWarnings(invocation, to, moved.labels));
     const grantors: Environment[] = [];
     for (const source of sources.filter(({ links }) => links?.grants.some(({ scope }) => scope === from))) {
       if (await mayGrant(client, source.name)) grantors.push(source);

@@ -5,6 +5,7 @@ import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { setLabel } from '../manifests/manifest.ts';
 import { isDeclaredByOperator } from '../manifests/owner-labels.ts';
+import { stateIn, stateLabel } from '../rotate/state.ts';
 
 /** Names in one note. */
 const namesMax = 20;
@@ -50,6 +51,7 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
     ...listNote(`These match ${to}, but not ${from}`, gained),
     ...listNote('Not compared, because you cannot list them here', unchecked),
     ...(await notesOfOldName(client, moved)),
+    ...(await notesOfRotation(client, from, `Set its field environment to ${to}`)),
   ];
 }
 
@@ -71,6 +73,7 @@ export async function notesOfRename(
     ...listNote(`These have a rule for ${to}`, withRule(to)),
     ...listNote(`These replace ${from} by ${to} at their targets`, mirrors),
     ...(await Promise.all(family.map((each) => notesOfOldName(client, each, from)))).flat(),
+    ...(await notesOfRotation(client, family[0]!.name, `If it writes ${from}, name ${to} in its field variables`)),
   ];
 }
 
@@ -90,6 +93,14 @@ async function notesOfOldName({ requests }: Client, environment: Environment, va
     ),
     ...(declarer ? [`${declarer} declares ${name}. Change the name there too, and seal its secrets again.`] : []),
   ];
+}
+
+/** The file of a rotation is outside of the cluster, so only its state shows that it exists. */
+async function notesOfRotation({ environments }: Client, name: string, advice: string): Promise<string[]> {
+  const states = await allOf(environments.list({ selector: stateLabel, home: false })).catch(() => []);
+  return states
+    .filter((each) => stateIn(each)?.environment === name)
+    .map((each) => `The rotation with the state ${each.name} writes to ${name}. ${advice}.`);
 }
 
 /** Lets the cluster evaluate the selector. The environment is the first one with its name as a prefix. */

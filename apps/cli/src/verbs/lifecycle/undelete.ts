@@ -1,32 +1,37 @@
-import type { Change, Client } from '@env-cli/client';
+import type { Change, Client, Operation } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
+import { copyOperations } from '../environments/copy.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
 import { linkGrantCommand } from '../environments/rollback.ts';
 import type { WriteFlags } from '../environments/write.ts';
 import { expiryWarnings } from './expiry.ts';
 import { confirmWithNotes } from './linked-write.ts';
+import { listNote } from './name-notes.ts';
 
 /** `env-cli undelete ENVIRONMENT`. Restores the state just before the deletion. */
 export async function undelete(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment };
   await withClient(invocation, async (client) => {
     const { deletion, home } = await readDeletion(client, environment);
+    const revision = deletion.revision - 1;
+    const { operations, omitted } = await planOf(client, environment, { revision, home }, deletion);
     const response = await client.environments.write(
-      {
-        operations: [{ kind: 'restore', environment, revision: deletion.revision - 1 }],
-        conditions: [{ kind: 'absent', environment }],
-      },
+      { operations, conditions: [{ kind: 'absent', environment }] },
       { reason: flags.reason ?? `undo of the deletion at revision ${deletion.revision}`, ...writeModeOf(flags), home },
     );
     // A deletion ends the link grants like a revocation, so only a maintainer can give them again.
     const grants = (deletion.linksBefore?.grants ?? []).map(
       (grant) => `A link grant does not return. To give it again, run ${linkGrantCommand(invocation, environment, grant)}.`,
     );
-    const notes = [...grants, ...expiryWarnings(invocation, environment, deletion.labelsBefore)];
+    const notes = [
+      ...listNote('These variables are redacted, and do not return', omitted),
+      ...grants,
+      ...expiryWarnings(invocation, environment, deletion.labelsBefore),
+    ];
     await confirmWithNotes(
       invocation,
       response,
@@ -35,6 +40,30 @@ export async function undelete(invocation: Invocation, environment: string, flag
       notes,
     );
   });
+}
+
+/** The cluster restores no state with an own redacted variable, so the other variables are then copied. */
+async function planOf(
+  { environments }: Client,
+  environment: string,
+  past: { readonly revision: number; readonly home: string | false },
+  deletion: Change,
+): Promise<{ readonly operations: readonly Operation[]; readonly omitted: readonly string[] }> {
+  const own = deletion.variables.flatMap(({ before }) => (before === null || before.origin !== undefined ? [] : [before]));
+  // A template can be hidden only because of a part, which a restore resolves again.
+  if (!own.some(({ redacted, template }) => redacted && template === undefined))
+    return { operations: [{ kind: 'restore', environment, revision: past.revision }], omitted: [] };
+  const variables = own.filter(({ redacted }) => !redacted).map(({ name }) => name);
+  const { environment: state } = await environments.get(environment, {
+    ...past,
+    variables,
+    view: variables.length > 0 ? 'full' : 'masked',
+  });
+  const kept = { ...state, variables: state.variables.filter(({ redacted }) => !redacted) };
+  return {
+    operations: copyOperations(environment, kept, null),
+    omitted: own.filter(({ redacted }) => redacted).map(({ name }) => name),
+  };
 }
 
 async function readDeletion(

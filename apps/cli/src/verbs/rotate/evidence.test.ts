@@ -9,7 +9,7 @@ const file = parseRotationFile('r.yaml', '{ environment: db, state: s, every: 1d
 const source: Use = { environment: 'db', variables: ['DB_PASSWORD'], state: 'source', mirrors: [] };
 
 /** For the states that a real cluster has only for a moment. Each use is a page. */
-async function waitsOf(uses: readonly Use[], list = async (): Promise<unknown> => ({ instances: [], incomplete: [] })) {
+function evidenceOf(uses: readonly Use[], list = async (): Promise<unknown> => ({ instances: [], incomplete: [] })) {
   const client = {
     access: { whoAmI: async () => ({ principal: 'rotator' }) },
     links: { uses: () => ({ pages: () => uses.map((use) => ({ items: [use], hidden: 0 })) }) },
@@ -17,8 +17,19 @@ async function waitsOf(uses: readonly Use[], list = async (): Promise<unknown> =
     instances: { list },
   };
   const invocation = { io: { now: () => new Date(0) } } as Invocation;
-  return (await collectEvidence(invocation, client as unknown as Client, file, [])).waits.map(({ message }) => message);
+  return collectEvidence(invocation, client as unknown as Client, file, []);
 }
+
+const waitsOf = async (...given: Parameters<typeof evidenceOf>): Promise<string[]> =>
+  (await evidenceOf(...given)).waits.map(({ message }) => message);
+
+test('a principal that has read only selected variables has not received the password', async () => {
+  const instances = [
+    { principal: 'x', revision: 7, partial: true },
+    { principal: 'y', revision: 7 },
+  ];
+  expect((await evidenceOf([source], async () => ({ instances, incomplete: [] }))).received).toEqual(['y']);
+});
 
 test.each([
   [{ state: 'current' }, []],

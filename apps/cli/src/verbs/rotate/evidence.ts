@@ -99,11 +99,13 @@ class Search {
       const arrival = Math.max(...environment.variables.map(({ modifyRevision }) => modifyRevision));
       const list = await client.instances.list(name);
       if (list.incomplete.length > 0) incomplete(list.incomplete.join('; '));
-      for (const { principal, host, revision, subscribed } of list.instances) {
+      for (const { principal, host, revision, subscribed, partial } of list.instances) {
         // The rotator reads the password too, and is no consumer.
         if (principal === this.#principal && !subscribed) continue;
-        if (revision >= arrival) this.received.add(principal.replace(/ via \S+$/, ''));
-        else if (subscribed) this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
+        // A read of selected variables need not contain the password.
+        if (revision >= arrival && partial !== true) this.received.add(principal.replace(/ via \S+$/, ''));
+        if (revision < arrival && subscribed)
+          this.#wait('instance', `${principal} at ${host} has an earlier revision of ${name}${place}`);
       }
     } catch (error) {
       incomplete(this.#problemOf(error));

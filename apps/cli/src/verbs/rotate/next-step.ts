@@ -57,7 +57,13 @@ export type Step =
 
 /** All rules of a rotation. It has no clock and no I/O. */
 export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
-  const state = facts.state && { ...facts.state, everyMs: plan.everyMs, drainMs: plan.drainMs, stop: null };
+  const state = facts.state && {
+    ...facts.state,
+    environment: plan.environment,
+    everyMs: plan.everyMs,
+    drainMs: plan.drainMs,
+    stop: null,
+  };
   const stop = (cause: StopCause, detail = ''): Step => ({
     kind: 'stop',
     state: state && { ...state, stop: cause },

@@ -71,18 +71,23 @@ export async function previewRotation(
 
 async function observe(
   { users }: Plan,
-  { kind }: Request,
+  request: Request,
   ports: Ports,
 ): Promise<{ readonly facts: Facts; readonly stored: Stored }> {
+  const { kind } = request;
   const stored = await ports.read();
   const { state, published, prepared } = stored;
   const isDraining = state?.phase === 'draining' && state.mode !== 'urgent' && (kind === 'schedule' || kind === 'finish');
   const evidence = isDraining ? await ports.collectEvidence() : null;
   // The connections are read after the evidence, which can take long.
   const target = await ports.target.inspect();
+  // The holder of a leaked password can make its login fail. That must not prevent its replacement.
+  const isGivenUp =
+    (kind === 'start' && (request.isUrgent || request.isRepair)) ||
+    (state?.phase === 'prepared' && (state.mode === 'urgent' || state.isRepair));
   const loginProblems = {
     // The password of a foreign user can belong to another system.
-    published: published !== null && users.includes(published.user) ? await ports.target.login(published) : null,
+    published: published !== null && !isGivenUp && users.includes(published.user) ? await ports.target.login(published) : null,
     prepared: prepared !== null && target.generation === state?.generation ? await ports.target.login(prepared) : null,
   };
   return { stored, facts: { nowMs: ports.nowMs(), state, published, prepared, target, loginProblems, evidence } };

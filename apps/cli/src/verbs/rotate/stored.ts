@@ -16,7 +16,7 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
   const names = [file.variables.user, file.variables.password];
   const environment = await find(client, file.environment, names);
   if (environment === null) {
-    const advice = `Check the name, or run 'env-cli create ${shellWord(file.environment)}'`;
+    const advice = `Check the field environment, also after a move, or run 'env-cli create ${shellWord(file.environment)}'`;
     throw new CliError(exitCodes.notFound, `environment ${file.environment} does not exist. ${advice}.`);
   }
   const linked = environment.variables.find(({ origin, template }) => origin !== undefined || template !== undefined);
@@ -25,7 +25,18 @@ export async function readStored(client: Client, file: RotationFile, isRepair: b
       `${linked.name} in ${file.environment} is inherited or a template. Rotate the environment that defines it.`,
     );
   const [user = '', password = ''] = names.map((name) => valueIn(environment, name));
-  const state = own && stateOf(own, file, isRepair);
+  const state = own && stateOf(own, isRepair);
+  // After a move, the digest in the state must still match the published credential.
+  if (state !== null && state.environment !== file.environment && (await find(client, state.environment, names)) !== null)
+    throw refusedError(
+      `${file.state} contains the rotation of ${oneLine(state.environment)}. Name a new environment in the field state.`,
+    );
+  const missing = names.find((name) => !environment.variables.some((each) => each.name === name));
+  // A repair would later disable a login that is still published under another name.
+  if (isRepair && missing !== undefined && state !== null && state.digest !== '')
+    throw refusedError(
+      `${missing} no longer exists in ${file.environment}. If it was renamed, correct the field variables, and omit --repair. Otherwise, first run 'env-cli set ${shellWord(file.environment)} ${missing}='.`,
+    );
   const conditions: Condition[] = [
     own === null
       ? { kind: 'absent', environment: file.state }
@@ -77,14 +88,12 @@ function valueIn({ variables }: Environment, variable: string): string {
   return variables.find(({ name }) => name === variable)?.value ?? '';
 }
 
-function stateOf(own: Environment, file: RotationFile, isRepair: boolean): State | null {
+function stateOf(own: Environment, isRepair: boolean): State | null {
   const state = stateIn(own);
   const isMarked = stateLabel in own.labels;
   if (!isMarked && own.variables.length === 0) return null;
-  if (state === null ? !isMarked : state.environment !== file.environment) {
-    const content = state === null ? 'other variables' : `the rotation of ${oneLine(state.environment)}`;
-    throw refusedError(`${own.name} contains ${content}. Name a new environment in the field state.`);
-  }
+  if (state === null && !isMarked)
+    throw refusedError(`${own.name} contains other variables. Name a new environment in the field state.`);
   if (state !== null && (state.phase !== 'prepared' || valueIn(own, preparedVariable) !== '')) return state;
   if (isRepair) return null;
   throw refusedError(

@@ -4,8 +4,10 @@ import { percentEncoded, templateToken } from '@env-cli/support';
 /** A shorter secret occurs in most output by chance, and its masks would show it. */
 export const maskedBytesMin = 4;
 
-/** The program base64 divides its output into lines of this length. */
-const base64Lines = /.{1,76}/g;
+/** The programs base64 and openssl divide their output into lines of these lengths. */
+const base64Lines = [/.{1,76}/g, /.{1,64}/g];
+/** After other text, a line can end anywhere in a secret. Then all pieces of this length are masked, except the divided one. */
+const base64Pieces = /.{12}/g;
 
 /** The values of the secrets of an environment, and their parts that a command can print alone. */
 export function secretsOf(variables: readonly Variable[]): string[] {
@@ -68,22 +70,30 @@ export function formsOf(secret: string | Uint8Array): string[] {
     ...lines.map(trimmed),
     ...base64FormsOf(Buffer.from(whole, 'latin1')),
   ];
-  forms.push(...bytes.toString('base64').match(base64Lines)!);
+  for (const line of base64Lines) forms.push(...bytes.toString('base64').match(line)!);
+  // `set -x` of bash quotes a word in this way.
+  forms.push(whole.replaceAll("'", "'\\''"));
   if (typeof secret === 'string') {
     const text = Buffer.from(whole, 'latin1').toString();
     const json = JSON.stringify(text).slice(1, -1);
-    const ascii = json.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    const ascii = json.replace(/[\u0080-\uffff]/g, unicodeEscape);
     const query = new URLSearchParams({ v: text }).toString().slice('v='.length);
-    forms.push(Buffer.from(json).toString('latin1'), ascii, percentEncoded(text), encodeURIComponent(text), query);
+    // Go escapes the characters of HTML, PHP escapes a slash, and Python's `quote` keeps one.
+    const jsonForms = [json, json.replace(/[<>&]/g, unicodeEscape), ascii, ascii.replaceAll('/', '\\/')];
+    forms.push(...jsonForms.map((form) => Buffer.from(form).toString('latin1')));
+    forms.push(percentEncoded(text), percentEncoded(text).replaceAll('%2F', '/'), encodeURIComponent(text), query);
   }
-  return forms.filter(({ length }) => length >= maskedBytesMin);
+  return [...new Set(forms)].filter(({ length }) => length >= maskedBytesMin);
 }
+
+const unicodeEscape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Within a longer text, such as `user:password`, a secret has one of three alignments. The characters at its ends depend on that text. */
 function base64FormsOf(bytes: Buffer): string[] {
   return [0, 1, 2].flatMap((offset) => {
     const shifted = Buffer.concat([Buffer.alloc(offset), bytes]);
     const [start, end] = [Math.ceil((offset * 4) / 3), Math.floor((shifted.length * 4) / 3)];
-    return [shifted.toString('base64').slice(start, end), shifted.toString('base64url').slice(start, end)];
+    const text = shifted.toString('base64').slice(start, end);
+    return [text, shifted.toString('base64url').slice(start, end), ...(text.match(base64Pieces) ?? [])];
   });
 }

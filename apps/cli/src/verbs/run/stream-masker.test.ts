@@ -85,6 +85,16 @@ test.each<[string, string, string, string | RegExp]>([
     base64(user + password),
     /^.{2,6}\*\*\*.{0,3}$/,
   ]),
+  ['a URL of Python', 'wJal/rXU+tnF=EMI', 'wJal/rXU%2BtnF%3DEMI', '***'],
+  ['JSON of PHP and of Go', 'a/b<c>&d', 'a\\/b<c>&d a/b\\u003cc\\u003e\\u0026d', '*** ***'],
+  ['a word of `set -x`', "it's-secret", "'it'\\''s-secret'", "'***'"],
+  ['the lines of openssl', long, base64(long).replace(/.{64}/g, '$&\n'), '***\n***\n***'],
+  [
+    'base64 in lines after other text',
+    long,
+    base64(`user:${long}`).replace(/.{76}/, '$&\n'),
+    /^.{7}\*{3}.{0,11}\n.{0,11}\*{3}.{0,13}$/,
+  ],
   ['nothing of a short secret', 'abc', 'abc YWJj', 'abc YWJj'],
 ])('--mask replaces %s', (_what, secret, output, wanted) => {
   const result = String(masked(new PatternSet(formsOf(secret)), [Buffer.from(output)]));

@@ -6,7 +6,7 @@ export const redactionRows = {
     // Released clients know this reason, and read the newest state after it.
     reason: 'COMPACTED',
     problem: ({ environment, variable }) =>
-      `the value that ${variable} had in ${environment} at that revision is redacted. Select other variables or a later revision`,
+      `the value that ${variable} had in ${environment} at that revision is redacted, and cannot be read or restored. Use other variables or a later revision`,
     namesNextStep: true,
     metadata: ({ environment, variable, oldest }) => ({ environment, variable, oldest }),
   },

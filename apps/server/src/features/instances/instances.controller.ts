@@ -31,7 +31,7 @@ import { type Instance, instancesOf } from './sightings.ts';
 
 const service = 'envcli.v1.Environments';
 const responseField = { revision: 2, instances: 3, incomplete: 4, region: 5 } as const;
-const instanceField = { principal: 1, host: 2, revision: 3, subscribed: 4, readTime: 5 } as const;
+const instanceField = { principal: 1, host: 2, revision: 3, subscribed: 4, readTime: 5, partial: 6 } as const;
 const anyState = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
 
 /** `Environments.Instances`. A client gets the instances of all members, and another member gets the report of this one. */
@@ -104,12 +104,13 @@ export class InstancesController {
   }
 }
 
-function writeInstance(writer: ProtoWriter, { principal, host, revision, subscribed, readMs }: Instance): void {
+function writeInstance(writer: ProtoWriter, { principal, host, revision, subscribed, partial, readMs }: Instance): void {
   const start = writer.begin(responseField.instances);
   writer.string(instanceField.principal, principal);
   writer.string(instanceField.host, host);
   writer.uint(instanceField.revision, revision);
   writer.bool(instanceField.subscribed, subscribed);
+  writer.bool(instanceField.partial, partial);
   if (readMs !== undefined) writeTime(writer, instanceField.readTime, readMs);
   writer.end(start);
 }

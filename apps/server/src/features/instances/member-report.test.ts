@@ -66,3 +66,13 @@ test.each<[string, Partial<Sighting>[], [number, boolean] | null]>([
   );
   expect(instances.map(({ revision, subscribed }) => [revision, subscribed])).toEqual(expected === null ? [] : [expected]);
 });
+
+test.each([
+  [{ partRead: 7, lastRead: 7 }, true],
+  [{ wholeRead: 3, sent: 7, partRead: 7, lastRead: 7 }, true],
+  [{ wholeRead: 3, namesSent: 7, partRead: 7, lastRead: 7 }, true],
+  [{ wholeRead: 7, partRead: 7, lastRead: 7 }, false],
+  [{ sent: 7, valuesSent: 7, partRead: 3, lastRead: 3 }, false],
+])('a caller with %j has only a part of its revision: %s', (facts, partial) => {
+  expect(instancesOf([{ principal: 'app', host: '', ...facts }], 7)).toMatchObject([{ revision: 7, partial }]);
+});

@@ -93,7 +93,7 @@ export class MemberReporter {
       const { caller, kind } = watch.subscription;
       const { principal, host } = caller;
       const { sent, after } = progress.home === subject.home ? progress : { sent: 0, after: 0 };
-      if (kind === 'values') yield { principal, host, sent };
+      if (kind === 'values') yield { principal, host, sent, valuesSent: sent };
       else if (kind === 'names') yield { principal, host, namesSent: sent, namesAfter: after };
       else yield { principal, host, maskedSent: sent };
     }

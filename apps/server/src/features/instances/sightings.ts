@@ -13,6 +13,8 @@ export interface Sighting extends Caller {
   partRead?: number;
   /** The highest revision that it has read with all variables. */
   wholeRead?: number;
+  /** The highest revision of its watches with values. */
+  valuesSent?: number;
   /** The highest revision of any read. */
   lastRead?: number;
   /** The time of its last read, in milliseconds since 1970. */
@@ -20,11 +22,13 @@ export interface Sighting extends Caller {
 }
 
 const lowestFacts = ['sent', 'namesSent', 'namesAfter', 'maskedSent', 'partRead'] as const;
-const highestFacts = ['wholeRead', 'lastRead', 'readMs'] as const;
+const highestFacts = ['wholeRead', 'valuesSent', 'lastRead', 'readMs'] as const;
 
 export interface Instance extends Caller {
   readonly revision: number;
   readonly subscribed: boolean;
+  /** It may have only selected variables of this revision. */
+  readonly partial: boolean;
   readonly readMs: number | undefined;
 }
 
@@ -54,7 +58,9 @@ export function instancesOf(sightings: Iterable<Sighting>, revision: number): In
     // A read of one variable does not bring the others.
     const sent = followed ?? sighting.wholeRead ?? sighting.partRead;
     if (sent === undefined) continue;
-    instances.push({ principal, host, revision: Math.min(sent, revision || Infinity), subscribed: followed !== null, readMs });
+    const has = Math.min(sent, revision || Infinity);
+    const partial = sighting.partRead !== undefined && Math.max(sighting.wholeRead ?? 0, sighting.valuesSent ?? 0) < has;
+    instances.push({ principal, host, revision: has, subscribed: followed !== null, partial, readMs });
   }
   return instances.toSorted(
     (a, b) =>
