@@ -66,6 +66,7 @@ const patterns = {
     'test/backup/object-stores',
     'test/http/oldest-node',
     'test/readme/package',
+    'test/rotation/postgres',
     'test/sdks/*',
     'test/secrets/key-services',
     'test/terraform/*',

@@ -33,12 +33,15 @@ export interface Caller {
 interface CountedCaller extends Caller {
   readonly key: string;
   count: number;
+  /** A shortcut to its reads of whole environments, by name. It saves two lookups that miss the cache of the processor. */
+  readonly recent: Map<string, RememberedRead>;
 }
 
 /** The last read of an environment by a caller. Each selection of variables and each polling connection has its own. */
 export interface RememberedRead {
   readonly caller: CountedCaller;
   readonly kind: 'whole' | 'part' | 'poll';
+  readonly namespace: string;
   revision: number;
   /** The other region that `revision` belongs to. Empty for this one. */
   home: string;
@@ -57,6 +60,7 @@ export const wholeRead: ReadRequest = { variables: [], unlessRevision: 0n };
 export interface Reader {
   readonly caller: CountedCaller;
   readonly connection: string;
+  /** A whole number, which V8 stores in the object itself. */
   readonly nowMs: MonotonicMs;
 }
 
@@ -97,8 +101,8 @@ export class ReadMemory {
     const named = callerOf(context);
     if (named === null) return null;
     const key = `${named.host} ${named.principal}`;
-    const caller = this.#callers.get(key) ?? { principal: named.principal, host: named.host, key, count: 0 };
-    return { caller, connection: context.clientAddress(), nowMs: this.#now() };
+    const caller = this.#callers.get(key) ?? { principal: named.principal, host: named.host, key, count: 0, recent: new Map() };
+    return { caller, connection: context.clientAddress(), nowMs: Math.floor(this.#now()) };
   }
 
   /** Remembers that a reader has got a state of an environment. */
@@ -136,7 +140,7 @@ export class ReadMemory {
       for (const [name, byKey] of byName) {
         for (const [key, read] of byKey) {
           const isSurplus = read.atMs <= evictedUpToMs || read.caller.count > this.#limits.callerReadsMax * crowdedShare;
-          if (hasEnded(read, nowMs) || (isSurplus && nowMs - read.atMs > freshMsMax)) this.#remove(byKey, key, read);
+          if (hasEnded(read, nowMs) || (isSurplus && nowMs - read.atMs > freshMsMax)) this.#remove(byKey, key, name, read);
           else if (isSurplus || read.kind === 'poll') this.#needsSweep = true;
         }
         if (byKey.size === 0) byName.delete(name);
@@ -154,9 +158,8 @@ export class ReadMemory {
     revision: number,
     home: string,
   ): void {
-    let byName = this.#reads.get(namespace);
-    let byKey = byName?.get(name);
-    const known = byKey?.get(key);
+    const recent = kind === 'whole' ? caller.recent.get(name) : undefined;
+    const known = recent?.namespace === namespace ? recent : this.#reads.get(namespace)?.get(name)?.get(key);
     if (known !== undefined) {
       // A look at an earlier revision does not take the later one from the caller.
       if (revision < known.revision && home === known.home) return;
@@ -170,16 +173,22 @@ export class ReadMemory {
       this.#lostUntilMs[slotOf(name)] = nowMs + freshMsMax;
       return;
     }
+    let byName = this.#reads.get(namespace);
+    let byKey = byName?.get(name);
     if (byName === undefined) this.#reads.set(namespace, (byName = new Map()));
     if (byKey === undefined) byName.set(name, (byKey = new Map()));
-    byKey.set(key, { caller, kind, revision, home, atMs: nowMs });
+    const read = { caller, kind, namespace, revision, home, atMs: nowMs };
+    byKey.set(key, read);
+    if (kind === 'whole') caller.recent.set(name, read);
     if (caller.count++ === 0) this.#callers.set(caller.key, caller);
     this.#count++;
     this.#needsSweep ||= kind === 'poll' || this.#count > readsMax * crowdedShare || caller.count > callerReadsMax * crowdedShare;
   }
 
-  #remove(byKey: ByKey, key: string, { caller }: RememberedRead): void {
+  #remove(byKey: ByKey, key: string, name: string, read: RememberedRead): void {
+    const { caller } = read;
     byKey.delete(key);
+    if (caller.recent.get(name) === read) caller.recent.delete(name);
     this.#count--;
     if (--caller.count === 0) this.#callers.delete(caller.key);
   }
