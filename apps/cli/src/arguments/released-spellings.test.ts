@@ -23,7 +23,8 @@ test.each([
 });
 
 test('each hidden option is another spelling of a visible one', () => {
-  for (const verb of verbs) {
+  // These two always change all dependents or nothing. They hide --freeze and --atomic, and explain that to a user who tries them.
+  for (const verb of verbs.filter((each) => !['rename', 'move'].includes(wordsOf(each)))) {
     const visible = verb.options.filter(({ hidden }) => !hidden).map((option) => option.attributeName());
     expect(visible).toEqual(expect.arrayContaining(verb.options.map((option) => option.attributeName())));
   }

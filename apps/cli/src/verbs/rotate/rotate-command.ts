@@ -14,7 +14,7 @@ export function addRotateVerb(program: Command, state: ProgramState): void {
     .command('rotate')
     .description('Replace the password of a database without a failed login')
     .requiredOption('-f, --file <file>', 'the rotation file')
-    .addOption(option('--status', 'show the state and what it waits for, and change nothing', 'dryRun', ...requests))
+    .addOption(option('--status', 'only show the state and what it waits for', 'dryRun', ...requests))
     .addOption(option('--dry-run', 'check the next step, and change nothing'))
     .addOption(option('--print-setup', 'print the SQL that creates the roles', 'status', 'dryRun', ...requests))
     .addOption(option('--now', 'after a leak: rotate at once, disable the old login and end its connections'))
