@@ -18,7 +18,7 @@ export function editingJourneys(stage: Stage): void {
     });
     await firstVisit(await stage.holder('developer', 'shop/'), 'shop/');
     expect(readFileSync(join(directory, 'shop/prod.env'), 'utf8')).toContain('PORT=443');
-    expect(await stage.stored('shop/staging')).toEqual({ PORT: 'secret:80', KEY: 'secret:not-real' });
+    expect(await stage.stored('shop/staging')).toEqual({ PORT: '80', KEY: 'secret:not-real' });
   });
 
   test('a user creates an environment, imports into it without losing a variable or a mark, and deletes it', async () => {
@@ -32,8 +32,6 @@ export function editingJourneys(stage: Stage): void {
     await visitor.sees('line 2');
     await visitor.press('Escape');
     await visitor.paste(`KEY=second-not-real\nSAME=${secret.value}\nPORT=80`);
-    await visitor.reach(visitor.page.getByRole('checkbox'));
-    await visitor.press('Space');
     await visitor.push('Review changes');
     await visitor.sees('2 pending changes');
     await visitor.save();
@@ -58,15 +56,13 @@ export function editingJourneys(stage: Stage): void {
     await visitor.paste('{"lease_duration": 0, "renewable": false, "data": {"KEY": "equal", "DB": {"port": 1}}}');
     await visitor.page.getByLabel('Lists and objects').selectOption('json');
     await visitor.page.getByRole('dialog').getByText('2 variables').waitFor();
-    await visitor.reach(visitor.page.getByRole('checkbox'));
-    await visitor.press('Space');
     await visitor.push('Review changes');
     await visitor.sees('2 pending changes');
     await visitor.save();
     expect(await stage.stored('moved')).toEqual({ KEY: 'secret:equal', DB: 'secret:{"port":1}' });
     await visitor.select('KEY');
     await visitor.paste('services:\n a: {environment: [A=1]}\n b: {environment: [B=1, C=2, D=3]}');
-    await visitor.page.getByLabel('Service (--select)').fill('b');
+    await visitor.page.getByLabel('Part of the file').fill('b');
     await visitor.sees('3 variables');
   });
 
@@ -145,19 +141,19 @@ export function editingJourneys(stage: Stage): void {
     expect(await visitor.page.getByText('Saved slow').count()).toBe(0);
   });
 
-  test('a typed missing value is a secret, and a write elsewhere blocks neither its save nor new labels', async () => {
+  test('a missing value that looks like a secret becomes one, and a write elsewhere blocks neither its save nor new labels', async () => {
     const { environments } = stage.admin;
     await environments.create('pair/dev', { variables: { URL: 'localhost' } });
     await environments.create('pair/prod');
     const visitor = await stage.holder('developer', 'pair/');
     await visitor.edit('URL', 'mine');
     await visitor.press('ArrowRight');
-    await visitor.edit('URL', 'password-not-real');
+    await visitor.edit('URL', 'db://u:not-real@db');
     await environments.set('pair/dev', { URL: 'theirs' });
     await visitor.sees('Resolve 1 conflict');
-    await visitor.push('Save only pair/prod');
+    await visitor.push('Save only this: pair/prod');
     await visitor.sees('Saved pair/prod');
-    expect(await stage.stored('pair/prod')).toEqual({ URL: 'secret:password-not-real' });
+    expect(await stage.stored('pair/prod')).toEqual({ URL: 'secret:db://u:not-real@db' });
     await visitor.visit('/environments/pair/prod');
     await visitor.push('More actions');
     await visitor.press('Enter');

@@ -21,11 +21,13 @@ export {
   startOf,
   withEdits,
 } from './pending-change.ts';
+export { isOneValue } from './pasted-text.ts';
 export { planWrite } from './planned-write.ts';
 export { promotedState, promotionRecord } from './promotion-record.ts';
 export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
+export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, renameObstacle, type RenameObstacle } from './variable-rename.ts';
 export { planVariableRollback } from './variable-rollback.ts';

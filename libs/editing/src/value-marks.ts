@@ -9,6 +9,8 @@ const symbols = new Map([
 ]);
 
 export interface ValuePart {
+  /** The characters of the value. */
+  readonly text: string;
   readonly shown: string;
   /** Whether `shown` is a symbol for characters that a reader could not see. */
   readonly isMark: boolean;
@@ -21,9 +23,9 @@ export function partsOf(value: string): ValuePart[] {
   while (end > start && value[end - 1] === ' ') end--;
   const inner = value.slice(start, end).split(aroundInvisible);
   return [
-    { shown: '·'.repeat(start), isMark: true },
-    ...inner.map((part, at) => (at % 2 === 0 ? { shown: part, isMark: false } : { shown: symbolOf(part), isMark: true })),
-    { shown: '·'.repeat(value.length - end), isMark: true },
+    { text: value.slice(0, start), shown: '·'.repeat(start), isMark: true },
+    ...inner.map((part, at) => ({ text: part, shown: at % 2 === 0 ? part : symbolOf(part), isMark: at % 2 === 1 })),
+    { text: value.slice(end), shown: '·'.repeat(value.length - end), isMark: true },
   ].filter(({ shown }) => shown !== '');
 }
 

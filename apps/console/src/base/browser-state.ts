@@ -26,18 +26,23 @@ export function useNow(intervalMs: number): number {
 export function useWindowEvent<Name extends keyof WindowEventMap>(
   name: Name,
   handle: (event: WindowEventMap[Name]) => void,
+  { capture = false } = {},
 ): void {
   const onEvent = useEffectEvent(handle);
   useEffect(() => {
     const listener = (event: WindowEventMap[Name]): void => onEvent(event);
-    addEventListener(name, listener);
-    return () => removeEventListener(name, listener);
-  }, [name]);
+    addEventListener(name, listener, capture);
+    return () => removeEventListener(name, listener, capture);
+  }, [name, capture]);
 }
 
 /** Whether an event belongs to a field or an overlay, so that no shortcut of the page applies. */
 export function isInField({ target }: Event): boolean {
   return target instanceof Element && target.closest('input, textarea, select, dialog, [role=menu]') !== null;
+}
+
+export function isInTextField({ target }: Event): boolean {
+  return target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
 }
 
 export function hasCommandKey(event: Pick<KeyboardEvent, 'ctrlKey' | 'metaKey'>): boolean {

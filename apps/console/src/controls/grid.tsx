@@ -1,7 +1,7 @@
 import { defaultRangeExtractor, useVirtualizer } from '@tanstack/react-virtual';
-import { type KeyboardEvent, type ReactNode, type RefObject, useRef, useState } from 'react';
+import { type KeyboardEvent, type ReactNode, type RefObject, useEffect, useRef, useState } from 'react';
 
-import { hasCommandKey } from '../base/browser-state.ts';
+import { hasCommandKey, isNarrow } from '../base/browser-state.ts';
 
 export interface GridPosition {
   readonly row: number;
@@ -62,6 +62,20 @@ export function Grid({
     scrollPaddingEnd: headerPxMax,
     rangeExtractor: (range) => [...new Set([...defaultRangeExtractor(range), active.row])].toSorted((a, b) => a - b),
   });
+  useEffect(() => {
+    const grid = ref.current!;
+    // A new page has the focus on its frame, many keys away from the grid.
+    if (document.activeElement?.tagName === 'MAIN' && !isNarrow.get()) grid.focus({ preventScroll: true });
+    // The review takes a part of the width when it opens.
+    let width = grid.offsetWidth;
+    const observer = new ResizeObserver(() => {
+      if (grid.offsetWidth < width)
+        document.getElementById(activeCellId)?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+      width = grid.offsetWidth;
+    });
+    observer.observe(grid);
+    return () => observer.disconnect();
+  }, [ref]);
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.target !== ref.current || event.altKey) return;
     const down =

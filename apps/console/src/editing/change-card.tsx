@@ -3,6 +3,7 @@ import { CircleAlert, Lock, LockOpen, TriangleAlert, Undo2 } from 'lucide-react'
 import { memo, type ReactNode } from 'react';
 
 import { type Shown, useRecentChanges } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
 import { authorOf } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Age, Tag } from '../controls/labels.tsx';
@@ -25,7 +26,7 @@ interface ChangeCardProps {
 export const ChangeCard = memo(function ChangeCard({ change, state, present, result, violation }: ChangeCardProps): ReactNode {
   const { name, base, edit } = change;
   const { message, corrected } = valueWarningOf(edit?.value ?? edit?.template ?? '') ?? {};
-  const secret = isSecretAfter(change);
+  const [secret, missing] = [isSecretAfter(change), useMissingRight()];
   const planned = variableAfter(change);
   const after = planned?.template && result ? { ...planned, value: result.value, secret: result.secret } : (planned ?? result);
   return (
@@ -52,6 +53,18 @@ export const ChangeCard = memo(function ChangeCard({ change, state, present, res
         <div className="change-foot bad">
           <CircleAlert />
           <span className="grow">{violation}</span>
+        </div>
+      )}
+      {edit?.value !== undefined && /\$\{[A-Za-z_]/.test(edit.value) && (
+        <div className="change-foot">
+          <span className="grow">The reference is saved as text.</span>
+          <Button
+            look="small"
+            blocked={missing('reveal', change.environment)}
+            onClick={() => stage([{ ...change, edit: { template: edit.value! } }])}
+          >
+            Make this a template
+          </Button>
         </div>
       )}
       {message && (

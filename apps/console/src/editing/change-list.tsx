@@ -23,7 +23,10 @@ interface ChangeListProps {
   readonly preview: PendingPreview;
 }
 
-/** The pending changes of one environment, with conflicts first. */
+const needsWork = ({ state, violation }: { readonly state: string; readonly violation: string | undefined }): boolean =>
+  state === 'Conflict' || violation !== undefined;
+
+/** The pending changes of one environment, with conflicts and wrong values first. */
 export function ChangeList({ name, changes, present, action, preview }: ChangeListProps): ReactNode {
   const [count, setCount] = useState(cardsPerPage);
   const sent = useStore(saving);
@@ -34,7 +37,7 @@ export function ChangeList({ name, changes, present, action, preview }: ChangeLi
       result: preview.results.get(keyOf(change)),
       violation: preview.violations.get(keyOf(change)),
     }))
-    .toSorted((one, other) => Number(other.state === 'Conflict') - Number(one.state === 'Conflict'));
+    .toSorted((one, other) => Number(needsWork(other)) - Number(needsWork(one)));
   return (
     <div className="stack tight">
       <div className="line">

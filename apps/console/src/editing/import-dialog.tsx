@@ -1,4 +1,4 @@
-import { isDerived } from '@env-cli/editing';
+import { isDerived, isOneValue } from '@env-cli/editing';
 import type { ImportFormat } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
 import { FileText, Upload } from 'lucide-react';
@@ -11,11 +11,13 @@ import { folderOf, isFolder, nameIn, routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
-import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
+import { type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DerivedDialog } from './derived-dialog.tsx';
+import { inDialogWords } from './import-advice.ts';
+import { ImportMarks, proposedMarks } from './import-marks.tsx';
 import { changesOfImport, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
 import { pending, stage } from './pending.ts';
 
@@ -26,6 +28,12 @@ const nestedModes = [
   ['', 'Refuse them'],
   ['flatten', 'flatten: names such as A__B'],
   ['json', 'json: one value each'],
+] as const;
+
+const referenceModes = [
+  ['text', 'Keep them as text'],
+  ['templates', 'Link them: they follow their variables'],
+  ['values', 'Replace them by their present values'],
 ] as const;
 
 export function ImportButton({
@@ -49,27 +57,44 @@ export function ImportButton({
   );
 }
 
-/** Opens the import for files that are dropped or pasted anywhere. It never replaces another dialog, which can contain input. */
+/** It never replaces another dialog, which can contain input. `column` is the environment that the user has selected. */
+export function openImport(files: readonly File[], place: string, column?: string): void {
+  if (files.length > 0 && document.querySelector('dialog:not(:has(.drop))') === null)
+    openDialog(<ImportDialog place={place} files={files} column={column} />);
+}
+
+export function pastedFiles({ clipboardData }: ClipboardEvent): File[] {
+  const lines = clipboardData!.getData('text/plain');
+  return clipboardData!.files.length > 0 || lines === '' ? [...clipboardData!.files] : [new File([lines], 'The clipboard')];
+}
+
+/** Opens the import for files that are dropped or pasted anywhere. */
 export function useDroppedFiles(): void {
   const place = nameIn(useLocation()[0]);
-  const open = (files: readonly File[]): void => {
-    if (document.querySelector('dialog:not(:has(.drop))') === null) openDialog(<ImportDialog place={place} files={files} />);
-  };
   useWindowEvent('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
   useWindowEvent('drop', (event) => {
     if (!event.dataTransfer?.files.length) return;
     event.preventDefault();
-    open([...event.dataTransfer.files]);
+    openImport([...event.dataTransfer.files], place);
   });
   useWindowEvent('paste', (event) => {
-    if (event.target instanceof HTMLInputElement || (isInField(event) && document.querySelector('.drop') === null)) return;
-    const [files, lines] = [[...event.clipboardData!.files], event.clipboardData!.getData('text/plain')];
+    const isForField = event.target instanceof HTMLInputElement || (isInField(event) && document.querySelector('.drop') === null);
+    if (isForField || event.defaultPrevented) return;
     event.preventDefault();
-    if (files.length > 0 || lines !== '') open(files.length > 0 ? files : [new File([lines], 'The clipboard')]);
+    if (event.clipboardData!.files.length === 0 && isOneValue(event.clipboardData!.getData('text/plain')))
+      announce('The clipboard has one value. Select a cell for it, or paste lines such as NAME=value.');
+    else openImport(pastedFiles(event), place);
   });
 }
 
-function ImportDialog({ place, files }: { readonly place: string; readonly files: readonly File[] }): ReactNode {
+interface ImportDialogProps {
+  readonly place: string;
+  readonly files: readonly File[];
+  readonly column?: string | undefined;
+}
+
+function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
+  const [chosenMarks, setMarks] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [options, setOptions] = useState<ReadingOptions>({ format: null });
   const [missing, [, navigate]] = [useMissingRight(), useLocation()];
   const {
@@ -87,14 +112,21 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
   // These fields appear when a refusal names their option.
   const offers = (option: 'nested' | 'select'): boolean => option in options || error?.message.includes(`--${option}`) === true;
 
+  const hasReferences =
+    options.references !== undefined ||
+    parsed.some(({ warnings }) => warnings.some(({ problem }) => problem.includes('--templates')));
+  const fixed = new Set(parsed.flatMap(({ secretNames = [] }) => [...secretNames]));
+  const marks = new Map(
+    [...proposedMarks(parsed)].map(([name, mark]) => [name, fixed.has(name) || (chosenMarks.get(name) ?? mark)]),
+  );
   const submit = async (fields: FormFields): Promise<void> => {
     const names = files.map((_, at) => fields(`environment-${at}`).trim());
-    const lack = names.map((name) => missing('write', name)).find(Boolean);
+    const lack = names
+      .map((name) => missing('write', name) ?? (options.references === 'templates' ? missing('reveal', name) : null))
+      .find(Boolean);
     if (lack) throw new Error(lack);
     if (new Set(names).size < names.length) throw new Error('Choose a different environment for each file.');
-    const changes = (
-      await Promise.all(names.map((name, at) => changesOfImport(name, parsed[at]!, fields('secret') !== '')))
-    ).flat();
+    const changes = (await Promise.all(names.map((name, at) => changesOfImport(name, parsed[at]!, marks)))).flat();
     const edited = [...pending.get().values()].find(({ environment, name }) =>
       Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
     );
@@ -131,11 +163,13 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
             name={`environment-${at}`}
             className="mono"
             required
-            defaultValue={proposedName(files.length > 1 ? folderOf(place) : place, file.name)}
+            defaultValue={
+              (files.length === 1 ? column : undefined) ?? proposedName(files.length > 1 ? folderOf(place) : place, file.name)
+            }
           />
           {parsed[at]?.warnings.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (
             <Callout key={index} tone="warn">
-              Line {line}, {name}: {problem}
+              Line {line}, {name}: {inDialogWords(problem)}
             </Callout>
           ))}
           {parsed[at] && parsed[at].warnings.length > warningsShownMax && (
@@ -143,7 +177,7 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
           )}
         </div>
       ))}
-      <Failure error={error} />
+      <Failure error={error && new Error(inDialogWords(error.message))} />
       {files.length > 0 && (
         <>
           <Select
@@ -154,7 +188,7 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
           />
           {offers('nested') && (
             <Select
-              label="Lists and objects (--nested)"
+              label="Lists and objects"
               choices={nestedModes}
               value={options.nested ?? ''}
               onChange={({ target }) =>
@@ -164,18 +198,29 @@ function ImportDialog({ place, files }: { readonly place: string; readonly files
           )}
           {offers('select') && (
             <Input
-              label="Service (--select)"
+              label="Part of the file"
               className="mono"
               value={options.select ?? ''}
               onChange={({ target }) => setOptions({ ...options, select: target.value || undefined })}
             />
           )}
-          <Checkbox
-            label="New variables are secrets"
-            hint="You can unmark each of them in the review"
-            name="secret"
-            defaultChecked
-          />
+          {hasReferences && (
+            <Select
+              label="References"
+              choices={referenceModes}
+              value={options.references ?? 'text'}
+              onChange={({ target }) => setOptions({ ...options, references: target.value as 'text' | 'templates' | 'values' })}
+            />
+          )}
+          {marks.size > 0 && (
+            <ImportMarks
+              marks={marks}
+              fixed={fixed}
+              onChange={(names, isSecret) =>
+                setMarks(new Map([...chosenMarks, ...names.map((name) => [name, isSecret] as const)]))
+              }
+            />
+          )}
         </>
       )}
     </Dialog>

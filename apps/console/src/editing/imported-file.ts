@@ -1,5 +1,12 @@
 import { type Edit, type PendingChange, startOf } from '@env-cli/editing';
-import { type FileVariables, type ImportFormat, parseVariables, requestBytesMax, type StructureOptions } from '@env-cli/formats';
+import {
+  type FileVariables,
+  type ImportFormat,
+  parseVariables,
+  requestBytesMax,
+  type StructureOptions,
+  withContainers,
+} from '@env-cli/formats';
 import { SecretMatch, VariableType } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -9,6 +16,8 @@ import { formatBytes } from '../base/wording.ts';
 
 export interface ReadingOptions extends StructureOptions {
   readonly format: ImportFormat | null;
+  /** Defaults to text. */
+  readonly references?: 'text' | 'templates' | 'values';
 }
 
 export async function parseFile(file: File, options: ReadingOptions): Promise<FileVariables> {
@@ -16,7 +25,8 @@ export async function parseFile(file: File, options: ReadingOptions): Promise<Fi
     throw new Error(`${file.name} has ${formatBytes(file.size)}. The limit is ${formatBytes(requestBytesMax)}.`);
   const parsed = await parseVariables(file.name, new Uint8Array(await file.arrayBuffer()), {
     ...options,
-    resolveReferences: false,
+    resolveReferences: options.references === 'values',
+    templates: options.references === 'templates',
   });
   if (Object.keys(parsed.values).length === 0) throw new Error(`${file.name} contains no variables.`);
   return parsed;
@@ -35,8 +45,8 @@ export function proposedName(place: string, fileName: string): string {
 /** An import deletes nothing, and unmarks no secret. Secrets that are known to be equal are no changes. */
 export async function changesOfImport(
   name: string,
-  { values, secretNames, jsonNames }: FileVariables,
-  areNewSecret: boolean,
+  { values, templates = {}, secretNames, jsonNames, resolved = [] }: FileVariables,
+  marks: ReadonlyMap<string, boolean>,
 ): Promise<PendingChange[]> {
   const [present] = await readEnvironments([name]);
   const all = Object.entries(values).map(([variable, value]) => ({ start: startOf(present!, variable), value }));
@@ -45,14 +55,19 @@ export async function changesOfImport(
     .map(({ start, value }) => ({ name: start.name, content: { case: 'value', value } as const }));
   const results = candidates.length === 0 ? [] : (await api.environments.compareSecrets({ namespace, name, candidates })).results;
   const equal = new Set(results.filter(({ match }) => match === SecretMatch.EQUAL).map((result) => result.name));
+  const secrets = Object.keys(values).filter((each) => present!.variables.get(each)?.secret ?? marks.get(each) !== false);
+  // A resolved reference is a copy, which the mark of its source does not reach.
+  const containers = withContainers(secrets, resolved);
   return all.flatMap(({ start, value }) => {
     const { base } = start;
-    const getsMark = secretNames?.has(start.name) === true && base?.secret !== true;
+    const getsMark = (secretNames?.has(start.name) === true || containers.has(start.name)) && base?.secret !== true;
     const getsType = jsonNames?.has(start.name) === true && base?.type !== VariableType.JSON;
-    if (!getsMark && !getsType && (equal.has(start.name) || base?.value === value)) return [];
+    const template = Object.hasOwn(templates, start.name) ? templates[start.name] : undefined;
+    const isEqual = template === undefined ? equal.has(start.name) || base?.value === value : base?.template?.text === template;
+    if (!getsMark && !getsType && isEqual) return [];
     const edit: Edit = {
-      value,
-      ...((getsMark || base === undefined) && { secret: getsMark || areNewSecret }),
+      ...(template === undefined ? { value } : { template }),
+      ...((getsMark || base === undefined) && { secret: getsMark || marks.get(start.name) !== false }),
       ...(getsType && { type: VariableType.JSON }),
     };
     return [{ ...start, edit }];

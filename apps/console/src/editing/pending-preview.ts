@@ -4,6 +4,7 @@ import { useMemo } from 'react';
 import type { Shown } from '../api/environments.ts';
 import { type Preview, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
+import type { OperationInit } from '../api/write.ts';
 import { writeOf } from './pending.ts';
 
 export interface PendingPreview extends Preview {
@@ -11,7 +12,7 @@ export interface PendingPreview extends Preview {
   readonly names: readonly string[];
   /** The resolved variables, by the keys of pending changes. */
   readonly results: ReadonlyMap<string, SeenVariable | undefined>;
-  /** The violations of schemas, by the same keys. */
+  /** The wrong values and the violations of schemas, by the same keys. */
   readonly violations: ReadonlyMap<string, string>;
 }
 
@@ -27,11 +28,22 @@ export function usePendingPreview(changes: PendingChanges, present: readonly Sho
   const results = preview.result?.changes.flatMap(({ environment, variables }) =>
     variables.map(({ name, after }) => [keyOf({ environment, name }), after] as const),
   );
-  return { ...preview, names: seen.map(({ name }) => name), results: new Map(results), violations: violationsIn(preview.error) };
+  return {
+    ...preview,
+    names: seen.map(({ name }) => name),
+    results: new Map(results),
+    violations: violationsIn(preview.error, () => writeOf(all, seen).operations),
+  };
 }
 
-function violationsIn(error: Error | null): Map<string, string> {
-  const { environment = '', violations } = error === null ? {} : problemOf(error).metadata;
+function violationsIn(error: Error | null, operations: () => readonly OperationInit[]): Map<string, string> {
+  if (error === null) return new Map();
+  const { metadata, field = '', message } = problemOf(error);
+  const [, operation, variable] = /^operations\[(\d+)\]\.(?:set\.)?variables\[(\d+)\]/.exec(field) ?? [];
+  const wrong = operation === undefined ? undefined : operations()[Number(operation)];
+  const name = wrong?.action?.case === 'set' ? wrong.action.value.variables?.[Number(variable)]?.name : undefined;
+  if (name !== undefined) return new Map([[keyOf({ environment: wrong!.environment!, name }), message]]);
+  const { environment = '', violations } = metadata;
   const byKey = Map.groupBy(violations?.split('\n') ?? [], (line) => keyOf({ environment, name: line.split(' ')[0]! }));
   return new Map([...byKey].map(([key, lines]) => [key, lines.join('; ')]));
 }

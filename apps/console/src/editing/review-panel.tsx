@@ -107,7 +107,7 @@ export function ReviewPanel(): ReactNode {
     names.length > 1 && (
       <Button
         look="small"
-        aria-label={`${needsRequest([name]) ? 'Request' : 'Save'} only ${name}`}
+        aria-label={`${needsRequest([name]) ? 'Request' : 'Save'} only this: ${name}`}
         blocked={obstacleFor([name])}
         onClick={() => write.mutate([present.get(name)!])}
       >

@@ -90,7 +90,9 @@ export function VariableDialog({
     (needsContent && lacksContent ? `Enter a ${isTemplate ? 'template' : 'value'}.` : null);
   return (
     <Dialog
-      title={name === undefined ? 'Add a variable' : `${name} in ${first.name}`}
+      title={
+        name === undefined ? `Add a variable${environments.length > 1 ? '' : ` to ${first.name}`}` : `${name} in ${first.name}`
+      }
       action={name === undefined ? 'Add' : origin === undefined ? 'Apply' : 'Override'}
       blocked={blocked}
       onSubmit={submit}

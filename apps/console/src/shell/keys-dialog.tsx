@@ -19,6 +19,7 @@ const groups = {
     'Line break in a value': 'Shift Enter',
     Reveal: 'R',
     Copy: 'C',
+    'Paste a value': 'Ctrl V',
     Details: 'D',
     History: 'H',
     Explain: 'E',

@@ -26,6 +26,7 @@ import { MirrorsPage } from '../mirrors/mirrors-page.tsx';
 import { RegionsPage } from '../regions/regions-page.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 import { RequestsPage } from '../requests/requests-page.tsx';
+import { useTrueCopies } from '../values/copied-value.ts';
 import { KeysDialog } from './keys-dialog.tsx';
 import { Navigation } from './navigation.tsx';
 import { Palette } from './palette.tsx';
@@ -70,6 +71,7 @@ export function Shell(): ReactNode {
   const main = useRef<HTMLElement>(null);
   useWatchStream();
   useDroppedFiles();
+  useTrueCopies();
   useMirrors(slowPollMs);
   useEffect(() => {
     setOpen(false);

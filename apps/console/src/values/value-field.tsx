@@ -1,5 +1,6 @@
 import type { ClipboardEvent, ComponentProps, ReactNode } from 'react';
 
+import { Button } from '../controls/button.tsx';
 import { privateInput } from '../controls/fields.tsx';
 
 interface ValueFieldProps extends Omit<ComponentProps<'textarea'>, 'onChange'> {
@@ -26,7 +27,18 @@ export function ValueField({ value, onChange, ...area }: ValueFieldProps): React
         onPaste={onPaste}
         onChange={({ target }) => onChange(target.value)}
       />
-      {isLocked && <small>Typing would remove the carriage returns of this value. Replace it from a file, in its details.</small>}
+      {isLocked && (
+        <small>
+          Typing would remove the carriage returns of this value. {/* The editor of a cell closes when it loses the focus. */}
+          <Button
+            look="small"
+            onMouseDown={(event) => event.preventDefault()}
+            onClick={() => onChange(value.replaceAll(/\r\n?/g, '\n'))}
+          >
+            Remove carriage returns
+          </Button>
+        </small>
+      )}
     </>
   );
 }

@@ -4,6 +4,7 @@ import { Fragment, type ReactNode, useState } from 'react';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Tag } from '../controls/labels.tsx';
+import { shownValues } from './copied-value.ts';
 
 const lineCharactersMax = 300;
 const blockCharactersMax = 10_000;
@@ -23,7 +24,11 @@ export function Value({ value, isBlock = false }: { readonly value: string; read
   if (value === '') return <Tag>empty</Tag>;
   const shown = isWhole ? value : value.slice(0, isBlock ? blockCharactersMax : lineCharactersMax);
   return (
-    <code className={isBlock ? 'value block' : 'value'} translate="no">
+    <code
+      className={isBlock ? 'value block' : 'value'}
+      translate="no"
+      ref={(element) => void (element && shownValues.set(element, { value, shown }))}
+    >
       {partsOf(shown).map((part, at) => (
         <Fragment key={at}>
           {part.isMark ? <mark>{part.shown}</mark> : part.shown}

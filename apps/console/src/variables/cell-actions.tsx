@@ -6,6 +6,8 @@ import {
   EyeOff,
   History,
   ListTree,
+  Lock,
+  LockOpen,
   Network,
   Pencil,
   Plus,
@@ -63,6 +65,11 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       run: () => stage([{ ...start, edit: taken }]),
     };
   };
+  const defined = row.filter(
+    (each) => each.variable !== undefined && each.variable.origin === undefined && each.change?.edit !== null,
+  );
+  const secret = defined.some((each) => !each.variable!.secret);
+  const marked = defined.filter((each) => each.variable!.secret !== secret);
   const actions: (Action | false | undefined)[] = [
     {
       title: variable === undefined ? 'Add' : variable.origin === undefined ? 'Edit' : 'Override',
@@ -101,6 +108,17 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       key: 'W',
       blocked: missing('read', source),
       run: () => openDialog(<UsesDialog name={source} home={environment.home} variable={name} isSecret={stored.secret} />),
+    },
+    marked.length > 0 && {
+      title: `${secret ? 'Mark' : 'Unmark'} ${row.length > 1 ? 'the row ' : ''}as a secret`,
+      icon: secret ? Lock : LockOpen,
+      blocked:
+        busy ??
+        marked
+          .map((each) => missing('write', each.environment.name) ?? (secret ? null : missing('reveal', each.environment.name)))
+          .find(Boolean) ??
+        null,
+      run: () => stage(marked.map((each) => ({ ...startOf(each.environment, name), edit: { secret } }))),
     },
     ...row.map(takeFrom),
     change && { title: 'Undo', icon: Undo2, key: 'U', blocked: busy, run: () => discard([change]) },

@@ -1,30 +1,30 @@
-import { type SeenVariable, startOf } from '@env-cli/editing';
 import { type KeyboardEvent, type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react';
 
 import { hasCommandKey } from '../base/browser-state.ts';
-import { stage } from '../editing/pending.ts';
 import { ValueField } from '../values/value-field.tsx';
-import type { Cell } from './cell.ts';
+import { type Cell, stageValue } from './cell.ts';
 
 const linesShownMax = 10;
 
 interface CellEditorProps {
   /** The cell at the start of the edit. A live change must not replace it, or the save would overwrite that change. */
   readonly cell: Cell;
-  /** The variable in the other environments. A missing one gets their type. */
-  readonly others: readonly SeenVariable[];
+  readonly row: readonly Cell[];
+  /** The secret, if it is revealed. */
+  readonly revealed: string | undefined;
   readonly onEnd: (returnsFocus: boolean) => void;
 }
 
-export function CellEditor({ cell: { environment, name, variable }, others, onEnd }: CellEditorProps): ReactNode {
-  const initial = variable?.value ?? '';
+export function CellEditor({ cell, row, revealed, onEnd }: CellEditorProps): ReactNode {
+  const { environment, name, variable, change } = cell;
+  const [initial] = useState(variable?.value ?? change?.edit?.value ?? revealed ?? '');
   const [value, setValue] = useState(initial);
   const hasEnded = useRef(false);
   const end = (keepsInput: boolean, returnsFocus: boolean): void => {
     if (hasEnded.current) return;
     hasEnded.current = true;
-    const edit = variable ? { value } : { value, type: others[0]?.type ?? 0 };
-    if (keepsInput && value !== initial) stage([{ ...startOf(environment, name), edit }]);
+    const keepsSecret = variable?.secret === true && value === '';
+    if (keepsInput && value !== initial && !keepsSecret) stageValue(cell, row, value);
     onEnd(returnsFocus);
   };
   // The screen can close without a blur, for example by the back button.

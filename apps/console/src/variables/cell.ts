@@ -1,9 +1,10 @@
-import { keyOf, type PendingChange, type PendingChanges, type SeenVariable } from '@env-cli/editing';
+import { keyOf, looksLikeSecret, type PendingChange, type PendingChanges, type SeenVariable, startOf } from '@env-cli/editing';
 import type { Finding, TemporaryValue } from '@env-cli/wire/messages';
 
 import type { Shown } from '../api/environments.ts';
 import { folderOf, lastSegmentOf } from '../base/place.ts';
 import { type ChangeState, stateOf, variableAfter } from '../editing/change-state.ts';
+import { stage } from '../editing/pending.ts';
 
 /** A variable in one environment. */
 export interface Cell {
@@ -69,4 +70,12 @@ export function variableNames(environments: readonly Shown[], changes: PendingCh
 /** The title of a column. It has its folder if the columns are from several folders. */
 export function columnTitle({ name }: Shown, row: readonly Cell[]): string {
   return row.every(({ environment }) => folderOf(environment.name) === folderOf(name)) ? lastSegmentOf(name) : name;
+}
+
+/** A missing variable gets the type of its row. It is plain if the whole row is, unless its value looks like a secret. */
+export function stageValue({ environment, name, variable }: Cell, row: readonly Cell[], value: string): void {
+  const others = row.flatMap((each) => each.variable ?? []);
+  const isPlain = others.length > 0 && others.every(({ secret }) => !secret) && !looksLikeSecret(name, value);
+  const edit = variable ? { value } : { value, type: others[0]?.type ?? 0, secret: !isPlain };
+  stage([{ ...startOf(environment, name), edit }]);
 }

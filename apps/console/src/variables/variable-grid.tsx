@@ -11,6 +11,7 @@ import { CellContent } from './cell-content.tsx';
 import { CellEditor } from './cell-editor.tsx';
 import { ComparisonTag, PropertyTags } from './cell-tags.tsx';
 import type { Cell } from './cell.ts';
+import { useGridClipboard } from './grid-clipboard.ts';
 import { useReveal } from './reveal.ts';
 
 const nameEndLength = 6;
@@ -55,6 +56,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
   };
   const cellAt = (position: GridPosition): Cell => rows[position.row]!.cells[position.column]!;
   const actions = actionsOf(cellAt(active), rows[active.row]!.cells, context);
+  useGridClipboard(ref, { cell: cellAt(active), row: rows[active.row]!.cells, actions });
   const openMenu = (): void => setMenu({ anchor: document.getElementById(activeCellId)!, actions });
 
   const onKey = (event: KeyboardEvent): void => {
@@ -77,7 +79,7 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
       const tags = lastChangeOf ? <PropertyTags cell={cell} /> : <ComparisonTag cell={cell} relation={relation} row={cells} />;
       const content =
         edited?.key === cell.key ? (
-          <CellEditor key={cell.key} cell={edited} others={cells.flatMap(({ variable }) => variable ?? [])} onEnd={endEdit} />
+          <CellEditor key={cell.key} cell={edited} row={cells} revealed={reveal.of(cell)?.value} onEnd={endEdit} />
         ) : (
           <CellContent
             key={cell.key}

@@ -1,11 +1,11 @@
 import type { Client, Environment, Updates } from '@env-cli/client';
+import { looksLikeSecret } from '@env-cli/editing';
 import { type ResolvedVariable, withContainers } from '@env-cli/formats';
 
 import { proposedCommand } from '../../errors/link-advice.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { oneLine } from '../../output/text.ts';
-import { looksLikeSecret } from './secret-likeness.ts';
 
 /** Number of environments to search, in one page. */
 const environmentsMax = 100;

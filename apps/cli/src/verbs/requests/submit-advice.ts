@@ -1,10 +1,10 @@
 import type { Client, Variable } from '@env-cli/client';
+import { looksLikeSecret } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { type CliError, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { oneLine } from '../../output/text.ts';
-import { looksLikeSecret } from '../environments/secret-likeness.ts';
 
 /** The command line of a refused write. */
 export interface RefusedCommand {

@@ -1,4 +1,5 @@
 import type { Schema, VariableRule, VariableType } from '@env-cli/client';
+import { looksLikeSecret } from '@env-cli/editing';
 import { type ImportFormat, parseVariables, type StructureOptions } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
@@ -7,7 +8,6 @@ import { inputLimits, inputName, readInput } from '../../formats/bounded-input.t
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { looksLikeSecret } from '../environments/secret-likeness.ts';
 import { schemaObjectOf } from '../manifests/schema-object.ts';
 
 export interface InitFlags extends StructureOptions {

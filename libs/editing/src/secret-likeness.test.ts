@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 
-import { looksLikeSecret } from './secret-likeness.ts';
+import { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 
 const random = 'q7Zk'.repeat(6);
 
@@ -41,4 +41,34 @@ test.each([
   ['PWD', '/home'],
 ])('%s=%s does not look like a secret', (name, value) => {
   expect(looksLikeSecret(name, value)).toBe(false);
+});
+
+test.each([
+  'PORT=3000',
+  'TZ=Europe/Berlin',
+  'LOG_LEVEL=info',
+  'EMPTY=',
+  'CACHE_TTL=25d',
+  'AWS_REGION=eu-west-1',
+  'API_URL=https://api.example.com/v2',
+  'REDIS_HOST=10.0.0.12',
+  'AUTH_ENABLED=true',
+  'URL=postgres://${DB_HOST}/shop',
+])('an import proposes no secret mark for %s', (line) => {
+  expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(false);
+});
+
+test.each([
+  'DB_PASSWORD=123',
+  'API_KEY=',
+  'SENTRY_DSN=https://sentry.example.com/1',
+  'PIN=1234',
+  'DB=postgres://shop:hunter@db/shop',
+  'MAILGUN=3ax6xnjp29jd6fds4gc373sgvjxteol0',
+  'HOOK=https://example.com/hooks/T0B8a9Xq2LmN',
+  'ID=1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed',
+  'ACCOUNT=123456789012',
+  'OTHER=Tr0ub4dor&3',
+])('an import proposes a secret mark for %s', (line) => {
+  expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(true);
 });

@@ -25,6 +25,8 @@ const secretForms = [
   /^(?:Bearer )?eyJ[\w-]+\.eyJ[\w-]+\.[\w-]/,
 ];
 
+const ordinaryCharactersMax = 120;
+
 /** Only this start of a value is searched, in characters. */
 const searchedCharactersMax = 4096;
 
@@ -32,9 +34,40 @@ const searchedCharactersMax = 4096;
 export function looksLikeSecret(name: string, value: string): boolean {
   const start = value.slice(0, searchedCharactersMax);
   if (secretForms.some((form) => form.test(start))) return true;
-  const words = `_${name
+  return isNameOfSecret(wordsOf(name)) && !harmlessValue.test(start);
+}
+
+/** Words that make a secret likely, but are too common for a warning. */
+const doubtfulWord = /_(?:AUTH|DSN|PRIVATE|SIGNING|SIGNATURE|PIN|PW|SEED|MNEMONIC|WEBHOOK|LICENSE|OTP|CVV|HMAC|BEARER)_/;
+
+/** Values that are too simple for a generated secret. */
+const ordinaryValues = [
+  /^(?:|-?\d{1,5}(?:\.\d{1,4}){0,3}(?:ms|[smhd%]|[kmg]i?b?)?)$/i,
+  // A few short words: `info`, `Europe/Berlin`, `eu-west-1`, `db.internal:5432`, `/var/log`.
+  /^[./]{0,2}(?:(?:[A-Z]?[a-z]{1,15}|[A-Z]{1,8}|v?\d{1,5})(?:[-_./:,@ ]+|$)){1,12}$/,
+];
+
+/**
+ * The mark that an import proposes. Unlike {@link looksLikeSecret}, it errs on the side of a secret: a value is plain only if both its
+ * name and its form are ordinary.
+ */
+export function proposesSecret(name: string, value: string): boolean {
+  const words = wordsOf(name);
+  if (looksLikeSecret(name, value) || value.length > ordinaryCharactersMax) return true;
+  const isSwitch = /^(?:true|false|yes|no|on|off)$/i.test(value);
+  if (!isSwitch && (isNameOfSecret(words) || (doubtfulWord.test(words) && !descriptionWord.test(words)))) return true;
+  // A reference is resolved later, and passes its own mark on.
+  const text = value.replaceAll(/\$\{[\w.:/|-]*\}/g, 'name');
+  return !ordinaryValues.some((form) => form.test(text));
+}
+
+function isNameOfSecret(words: string): boolean {
+  return secretWord.test(words) && !harmlessWord.test(words) && !descriptionWord.test(words);
+}
+
+function wordsOf(name: string): string {
+  return `_${name
     .replace(/([a-z])([A-Z])/g, '$1_$2')
     .replace(/[.\d-]/g, '_')
     .toUpperCase()}_`;
-  return secretWord.test(words) && !harmlessWord.test(words) && !descriptionWord.test(words) && !harmlessValue.test(start);
 }

@@ -1,0 +1,17 @@
+/** The readers of files give advice for the command line. These are the same steps with the fields of the dialog. */
+const translations: readonly (readonly [RegExp, string])[] = [
+  [
+    /To replace them with their values, add --resolve-references\. To keep them as links, add --templates\./,
+    'Choose under “References” what they mean.',
+  ],
+  [/\badd --format /g, 'choose the format '],
+  [/\badd --nested (\w+)/g, 'choose $1 under “Lists and objects”'],
+  [/\bAdd --select with /, 'Under “Part of the file”, enter '],
+  [/\bRemove --select/, 'Clear “Part of the file”'],
+  [/(?<!ENVIRONMENT )--select\b/g, '“Part of the file”'],
+  [/--(?:templates|resolve-references)\b/g, 'this choice of “References”'],
+];
+
+export function inDialogWords(message: string): string {
+  return translations.reduce((text, [advice, words]) => text.replace(advice, words), message);
+}

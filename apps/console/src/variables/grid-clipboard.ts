@@ -1,0 +1,41 @@
+import { isOneValue } from '@env-cli/editing';
+import type { RefObject } from 'react';
+import { useLocation } from 'wouter';
+
+import { hasCommandKey, useWindowEvent } from '../base/browser-state.ts';
+import { nameIn } from '../base/place.ts';
+import { type Action, perform } from '../controls/menu.tsx';
+import { announce } from '../controls/notice.tsx';
+import { openImport, pastedFiles } from '../editing/import-dialog.tsx';
+import { type Cell, stageValue } from './cell.ts';
+
+interface ActiveCell {
+  readonly cell: Cell;
+  readonly row: readonly Cell[];
+  readonly actions: readonly Action[];
+}
+
+/** `Ctrl C` copies the value of the active cell. `Ctrl V` replaces it, or imports lines into its environment. */
+export function useGridClipboard(grid: RefObject<HTMLElement | null>, { cell, row, actions }: ActiveCell): void {
+  const place = nameIn(useLocation()[0]);
+  // Browsers differ in the element that gets these events, and send no event for a copy without a selection.
+  const hasFocus = (): boolean => document.activeElement === grid.current;
+  useWindowEvent('keydown', (event) => {
+    const copy = actions.find(({ key }) => key === 'C');
+    if (event.key !== 'c' || !hasCommandKey(event) || !hasFocus() || copy === undefined || !getSelection()!.isCollapsed) return;
+    event.preventDefault();
+    perform(copy);
+  });
+  const onPaste = (event: ClipboardEvent): void => {
+    if (!hasFocus()) return;
+    event.preventDefault();
+    const text = event.clipboardData!.files.length > 0 ? '' : event.clipboardData!.getData('text/plain');
+    const { blocked } = actions[0]!;
+    if (!isOneValue(text)) openImport(pastedFiles(event), place, cell.environment.name);
+    else if (cell.variable?.template) announce(`${cell.name} is a template. Press Enter to edit it.`);
+    else if (blocked) announce(blocked);
+    else stageValue(cell, row, text);
+  };
+  // This precedes the import of lines that are pasted anywhere.
+  useWindowEvent('paste', onPaste, { capture: true });
+}
