@@ -7,7 +7,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 export const secretMark = 'not-real';
 const tabsMax = 120;
 const waitMsMax = Number(process.env['CONSOLE_WAIT_MS'] ?? 60_000);
-const desktop = { width: 1440, height: 880 };
+const desktop = { width: 1366, height: 768 };
 const phone = { width: 390, height: 780 };
 /** With a folder in this variable, each inspected screen is checked and saved in both themes and at the width of a phone. */
 const pictureFolder = process.env['SCREENSHOTS'];
