@@ -1,11 +1,12 @@
 import { useMutation } from '@tanstack/react-query';
 import { X } from 'lucide-react';
-import { Fragment, type ReactNode, useLayoutEffect, useRef } from 'react';
+import { Fragment, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 
+import { namesOfPath, problemOf } from '../api/problem.ts';
 import { hasCommandKey } from '../base/browser-state.ts';
 import { Store, useStore } from '../base/store.ts';
 import { Button } from './button.tsx';
-import { type FormFields, fieldsOf } from './fields.tsx';
+import { type FormFields, fieldsOf, PlacedRefusal } from './fields.tsx';
 import { Failure } from './states.tsx';
 
 const shown = new Store<{ readonly id: number; readonly dialog: ReactNode }>({ id: 0, dialog: null });
@@ -70,9 +71,17 @@ interface DialogProps {
   readonly action?: string;
   readonly isDangerous?: boolean;
   readonly blocked?: string | null;
-  /** The dialog closes after a success, and shows a failure. */
+  /** The dialog closes after a success. It shows a failure at the field that the refusal names, or else beside the buttons. */
   readonly onSubmit?: (fields: FormFields) => unknown;
   readonly children: ReactNode;
+}
+
+/** The control of the innermost name in the path that the form has a field for. */
+function controlFor(form: HTMLFormElement, path: string): HTMLElement | undefined {
+  const labels = [...form.querySelectorAll<HTMLLabelElement>('label[data-field]')];
+  return namesOfPath(path).flatMap((name) =>
+    labels.flatMap(({ dataset, control }) => (control && dataset['field']!.split(' ').includes(name) ? [control] : [])),
+  )[0];
 }
 
 export function Dialog({
@@ -85,7 +94,17 @@ export function Dialog({
   onClose = closeDialog,
   children,
 }: DialogProps): ReactNode {
+  const form = useRef<HTMLFormElement>(null);
+  const [placed, setPlaced] = useState<{ readonly id: string; readonly text: string } | null>(null);
   const submit = useMutation({
+    onMutate: () => setPlaced(null),
+    onError: (error) => {
+      const { field = '', atField = '' } = problemOf(error);
+      const control = form.current && controlFor(form.current, field);
+      if (!control) return;
+      setPlaced({ id: control.id, text: atField });
+      control.focus();
+    },
     mutationFn: async (fields: FormFields) => {
       const own = shown.get();
       try {
@@ -101,6 +120,12 @@ export function Dialog({
   return (
     <Modal label={title} onClose={onClose} look={isWide ? 'dialog wide' : 'dialog'}>
       <form
+        ref={form}
+        onChange={() => {
+          if (placed === null) return;
+          setPlaced(null);
+          submit.reset();
+        }}
         onSubmit={(event) => {
           event.preventDefault();
           if (!obstacle) submit.mutate(fieldsOf(event.currentTarget));
@@ -116,10 +141,12 @@ export function Dialog({
           <h2>{title}</h2>
           <Button look="quiet" icon={X} label="Close" onClick={onClose} />
         </div>
-        <div className="stack">{children}</div>
+        <div className="stack">
+          <PlacedRefusal value={placed}>{children}</PlacedRefusal>
+        </div>
         {action && (
           <div className="dialog-foot">
-            <Failure error={submit.error} />
+            <Failure error={placed ? null : submit.error} />
             <span className="note grow">{blocked}</span>
             <Button onClick={closeDialog}>Cancel</Button>
             <Button type="submit" look={isDangerous ? 'danger' : 'filled'} blocked={obstacle}>

@@ -1,5 +1,5 @@
 import { Search } from 'lucide-react';
-import { type ComponentProps, type ReactNode, useId, useRef } from 'react';
+import { type AriaAttributes, type ComponentProps, createContext, type ReactNode, use, useId, useRef } from 'react';
 
 import { isInField, useWindowEvent } from '../base/browser-state.ts';
 
@@ -27,21 +27,68 @@ interface Labelled {
   readonly hint?: string;
 }
 
-export function Field({ label, hint, children }: Labelled & { readonly children: (id: string) => ReactNode }): ReactNode {
-  const id = useId();
+interface FieldProps extends Labelled {
+  /** The fields of the request whose refusals stand here, such as `environments scope`. Defaults to the name of the input. */
+  readonly field?: string | undefined;
+  /** A warning about the present input. */
+  readonly advice?: ReactNode;
+}
+
+/** The refusal that a dialog has placed at one of its fields, by the id of the control. */
+export const PlacedRefusal = createContext<{ readonly id: string; readonly text: string } | null>(null);
+
+export function Field({
+  label,
+  hint,
+  field,
+  advice,
+  children,
+}: FieldProps & { readonly children: (id: string, state: AriaAttributes) => ReactNode }): ReactNode {
+  const [id, refusal] = [useId(), use(PlacedRefusal)];
+  const isRefused = refusal?.id === id;
   return (
     <div className="field">
-      <label htmlFor={id}>{label}</label>
-      {children(id)}
+      <label htmlFor={id} data-field={field}>
+        {label}
+      </label>
+      {children(id, isRefused ? { 'aria-invalid': true, 'aria-describedby': `${id}refusal` } : {})}
+      {isRefused && (
+        <small id={`${id}refusal`} className="bad" role="alert">
+          {refusal.text}
+        </small>
+      )}
+      {advice && (
+        <small className="warn" role="status">
+          {advice}
+        </small>
+      )}
       {hint && <small>{hint}</small>}
     </div>
   );
 }
 
-export function Input({ label, hint = '', ...input }: Labelled & ComponentProps<'input'>): ReactNode {
+export function Input({
+  label,
+  hint = '',
+  field,
+  advice,
+  proposals,
+  ...input
+}: FieldProps & ComponentProps<'input'> & { readonly proposals?: readonly string[] }): ReactNode {
   return (
-    <Field label={label} hint={hint}>
-      {(id) => <input id={id} {...privateInput} {...input} />}
+    <Field label={label} hint={hint} field={field ?? input.name} advice={advice}>
+      {(id, state) => (
+        <>
+          <input id={id} list={proposals && `${id}list`} {...privateInput} {...state} {...input} />
+          {proposals && (
+            <datalist id={`${id}list`}>
+              {proposals.map((value) => (
+                <option key={value} value={value} />
+              ))}
+            </datalist>
+          )}
+        </>
+      )}
     </Field>
   );
 }
@@ -51,14 +98,16 @@ type Choice = string | readonly [value: string | number, title: string];
 export function Select({
   label,
   hint = '',
+  field,
+  advice,
   choices,
   ...select
-}: Labelled & ComponentProps<'select'> & { readonly choices: readonly Choice[] }): ReactNode {
+}: FieldProps & ComponentProps<'select'> & { readonly choices: readonly Choice[] }): ReactNode {
   const options = choices.map((choice) => (typeof choice === 'string' ? [choice, choice] : choice));
   return (
-    <Field label={label} hint={hint}>
-      {(id) => (
-        <select id={id} {...select}>
+    <Field label={label} hint={hint} field={field ?? select.name} advice={advice}>
+      {(id, state) => (
+        <select id={id} {...state} {...select}>
           {options.map(([value, title]) => (
             <option key={value} value={value}>
               {title}
