@@ -1,14 +1,17 @@
-import { connect } from '@env-cli/client';
+import { type Client, connect } from '@env-cli/client';
 import type { Browser, BrowserContext } from 'playwright-core';
 
 import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { launchChromium } from '../console/browser.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { environmentName, variablesOf } from './scale-environments.ts';
 
 const loadCount = 11;
 const writeCount = 200;
 const editCount = 10;
+const searchCount = 11;
+const createdAtOnce = 1000;
 
 /** Code for the page. It resolves after the first frame that shows the string. */
 const painted = (shown: string): string => `new Promise(function look(resolve) {
@@ -63,6 +66,40 @@ async function measureKeys(browser: Browser, url: string): Promise<string[]> {
   return Object.entries(times).map(([kind, timesMs]) => lineOf(`4,096 variables, ${kind}`, timesMs));
 }
 
+/** The time from a text in the palette to the frame with its first match. */
+async function measureSearches(client: Client, browser: Browser, url: string): Promise<string[]> {
+  const page = await browser.newPage();
+  const lines: string[] = [];
+  let created = 0;
+  for (const count of [10_000, 100_000]) {
+    while (created < count) {
+      const indexes = Array.from({ length: createdAtOnce }, () => created++);
+      await Promise.all(indexes.map((at) => client.environments.create(environmentName(at), { variables: variablesOf(at) })));
+    }
+    await page.goto(url);
+    await page.getByRole('grid').waitFor();
+    for (const [what, text, shown] of [
+      ['a part of many names', '0000', environmentName(0)],
+      ['a part of many variables', 'database', `${variablesOf(0)['DATABASE_URL']}`],
+      ['a part of only the last name', environmentName(count - 1).slice(-9), environmentName(count - 1)],
+    ] as const) {
+      const timesMs: number[] = [];
+      for (let round = 0; round < searchCount; round++) {
+        await page.keyboard.press('Control+k');
+        await page.evaluate(`addEventListener('input', ({ timeStamp }) => {
+          window.foundMs = ${painted(shown)}.then(() => performance.now() - timeStamp);
+        }, { once: true, capture: true })`);
+        await page.getByRole('combobox').fill(text);
+        timesMs.push(await page.evaluate<number>('foundMs'));
+        await page.getByText('Searching').waitFor({ state: 'detached' });
+        await page.keyboard.press('Escape');
+      }
+      lines.push(lineOf(`search among ${count.toLocaleString('en')} environments, ${what}`, timesMs));
+    }
+  }
+  return lines;
+}
+
 /** Measures the console of three members in Chromium. */
 export async function measureConsole(directory: string): Promise<string> {
   const ports = await freePorts(3);
@@ -94,7 +131,9 @@ export async function measureConsole(directory: string): Promise<string> {
       ]);
       timesMs.push(performance.now() - beganMs);
     }
-    return [...lines, lineOf('a write until it is visible', timesMs)].join('\n');
+    await page.close();
+    const searches = await measureSearches(client, browser, `${base}/payments/`);
+    return [...lines, lineOf('a write until it is visible', timesMs), ...searches].join('\n');
   } finally {
     await Promise.all([browser.close(), client.close()]);
     await cluster.close();

@@ -21,7 +21,7 @@ const patterns = {
     'test/client/{guide,history-retention,live,package,real-cluster}',
     'test/cluster/doctor-members',
     'test/compat/{failover,instances}',
-    'test/console/warnings',
+    'test/console/{firefox,jobs/*,warnings}',
     'test/http/second-site',
     'test/notify/clusters',
     'test/regions/{admin/{cluster-init,lifecycle},instances,mirrors,restore,router,trial}',

@@ -63,7 +63,7 @@ export {
   writeBufferLevel,
 } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
-export { endOfFolder, list, type ListResult, type ListRequest } from './reads/list-environments.ts';
+export { endOfFolder, list, type ListResult, type ListRequest, variablesWith } from './reads/list-environments.ts';
 export {
   validateEnvironmentName,
   validateMirrorName,

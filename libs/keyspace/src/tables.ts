@@ -36,6 +36,8 @@ export interface RowRange {
   readonly reverse?: boolean;
   /** Maximum number of rows. Required, because an unlimited cursor would pin pages of the store. */
   readonly limit: number;
+  /** Allows empty values in the result, so that a store need not copy them. Defaults to false. */
+  readonly keysOnly?: boolean;
 }
 
 /** A consistent view of all tables: all reads see the same transaction. */

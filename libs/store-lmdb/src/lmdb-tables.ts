@@ -125,6 +125,10 @@ function rowsOf(handle: TableHandle, range: RowRange, transaction: Transaction |
   }
   const rows: Row[] = [];
   // Count here instead of using the option `limit`, which reads and copies one extra row.
+  if (range.keysOnly === true) {
+    for (const key of handle.getKeys(options)) if (rows.push({ key: plain(key), value: noValue }) === limit) break;
+    return rows;
+  }
   for (const { key, value } of handle.getRange(options)) {
     rows.push({ key: plain(key), value: plain(value) });
     if (rows.length === limit) break;
@@ -133,3 +137,4 @@ function rowsOf(handle: TableHandle, range: RowRange, transaction: Transaction |
 }
 
 const lowestKey = Uint8Array.of(0);
+const noValue = new Uint8Array();

@@ -94,13 +94,15 @@ export function useRecentChanges({ name, home, modifyRevision }: Shown, pageSize
   return data?.changes ?? [];
 }
 
-type Listing = Partial<Pick<ListRequest, 'prefix' | 'selector' | 'variable' | 'delimiter' | 'pageSize'>>;
+type Listing = Partial<
+  Pick<ListRequest, 'prefix' | 'selector' | 'variable' | 'delimiter' | 'pageSize' | 'namePart' | 'variablePart' | 'namesOnly'>
+>;
 
 /** One page of names. Its token also names the home, because all pages must come from the same regions. */
 export async function listNames(listing: Listing, token = ''): Promise<ListResponse> {
   const [pageToken = '', home = ''] = token.split(' ');
   const load = (from: string) =>
-    read((options, call) => api.environments.list({ namespace, ...listing, namesOnly: true, pageToken, options }, call), from);
+    read((options, call) => api.environments.list({ namespace, namesOnly: true, ...listing, pageToken, options }, call), from);
   const local = await load(home);
   // If another region is away, the local page names the prefixes that it omits.
   const page = local.canSpan && token === '' ? await load(anyHome).catch(() => local) : local;

@@ -5,26 +5,19 @@ import { useQuery } from '@tanstack/react-query';
 import { ScrollText, Search } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 
-import { api } from '../api/clients.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { namespace } from '../base/place.ts';
 import { authorOf, capitalized, counted, enumName, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { fieldsOf, Input, Select } from '../controls/fields.tsx';
 import { Light, Tag } from '../controls/labels.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Table } from '../controls/page.tsx';
 import { Allowed, Callout, Empty, Loaded } from '../controls/states.tsx';
+import { hourMs, missingMembersNote, ranges, searchAudit } from './audit-search.ts';
 
 const recordsMax = 1000;
 const namesShownMax = 3;
-const searchTimeoutMs = 120_000;
-const hourMs = 3_600_000;
-const ranges = [
-  [1, '1 hour'],
-  [24, '24 hours'],
-  [168, '7 days'],
-  [720, '30 days'],
-] as const;
 const times = new Intl.DateTimeFormat('en', {
   month: 'short',
   day: 'numeric',
@@ -51,15 +44,12 @@ async function search({ hours, until, ...filters }: Filters, signal: AbortSignal
     since: timestampFromMs((end?.getTime() ?? Date.now()) - Number(hours) * hourMs),
     until: end && timestampFromDate(end),
   };
-  let found: Found = { records: [], totalCount: 0, missingMembers: [] };
-  for await (const { records, missingMemberIds } of api.access.audit(request, { signal, timeoutMs: searchTimeoutMs })) {
-    found = {
-      records: [...records.toReversed(), ...found.records].slice(0, recordsMax),
-      totalCount: found.totalCount + records.length,
-      missingMembers: missingMemberIds,
-    };
-  }
-  return found;
+  let [newest, totalCount]: [readonly AuditRecord[], number] = [[], 0];
+  const missingMembers = await searchAudit(request, signal, (records) => {
+    newest = [...records.toReversed(), ...newest].slice(0, recordsMax);
+    totalCount += records.length;
+  });
+  return { records: newest, totalCount, missingMembers };
 }
 
 const listed = (names: readonly string[]): string =>
@@ -93,7 +83,7 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
       >
         <Input label="Caller" name="principal" placeholder="All" />
         <Select label="Right" name="verb" choices={[['', 'All'], ...verbs]} />
-        <Input label="Environment or folder" name="environment" placeholder="All" defaultValue={scope} />
+        <NameInput kind="scope" label="Environment or folder" name="environment" placeholder="All" defaultValue={scope} />
         <Select label="Range" name="hours" choices={ranges} defaultValue={filters.hours} />
         <Input label="Until (empty for now)" name="until" type="datetime-local" />
         <Button type="submit" icon={Search}>
@@ -104,11 +94,7 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
         {({ records, totalCount, missingMembers }) => (
           <>
             <div className="section">
-              {missingMembers.length > 0 && (
-                <Callout tone="warn">
-                  The records of these members are missing, because they did not respond: {missingMembers.join(', ')}.
-                </Callout>
-              )}
+              {missingMembers.length > 0 && <Callout tone="warn">{missingMembersNote(missingMembers)}</Callout>}
               {totalCount > records.length && (
                 <Callout tone="neutral">
                   These are the newest {formatNumber(recordsMax)} of {counted(totalCount, 'record')}. Narrow the search, or use{' '}

@@ -13,11 +13,13 @@ import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DerivedDialog } from './derived-dialog.tsx';
 import { inDialogWords } from './import-advice.ts';
 import { ImportMarks, proposedMarks } from './import-marks.tsx';
+import { importedNames } from './import-run.tsx';
 import { changesOfImport, parseFile, proposedName, type ReadingOptions } from './imported-file.ts';
 import { pending, stage } from './pending.ts';
 
@@ -133,6 +135,7 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
     if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or discard it first.`);
     const derived = changes.filter(({ base }) => isDerived(base));
     stage(changes.filter(({ base }) => !isDerived(base)));
+    importedNames.set(names);
     if (derived.length > 0) openDialog(<DerivedDialog changes={derived} />);
     if (changes.length === 0) announce('All values are already equal.');
     const isSideBySide = names.length > 1 || (place !== '' && isFolder(place));
@@ -158,10 +161,10 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
             <strong className="grow">{file.name}</strong>
             {parsed[at] && <small>{counted(Object.keys(parsed[at].values).length, 'variable')}</small>}
           </p>
-          <Input
+          <NameInput
+            kind="environment"
             label="Into the environment"
             name={`environment-${at}`}
-            className="mono"
             required
             defaultValue={
               (files.length === 1 ? column : undefined) ?? proposedName(files.length > 1 ? folderOf(place) : place, file.name)

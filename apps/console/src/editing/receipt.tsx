@@ -11,6 +11,7 @@ import { Button } from '../controls/button.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
 import { DependentDeliveries } from '../mirrors/dependent-mirrors.tsx';
 import { RequestLink } from '../requests/request-labels.tsx';
+import { RunAfterImport } from './import-run.tsx';
 import { closeReceipt, savedDependents, savedNames } from './pending.ts';
 
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
@@ -32,6 +33,7 @@ export function Receipt(): ReactNode {
         </strong>
         <Button look="quiet" icon={X} label="Close" onClick={closeReceipt} />
       </div>
+      <RunAfterImport key={names.join()} saved={names} />
       {dependents && (
         <small>
           {counted(dependents.changed, 'dependent')} changed{dependents.frozen > 0 && `, ${dependents.frozen} frozen`}.

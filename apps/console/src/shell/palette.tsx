@@ -1,6 +1,5 @@
-import { variablePattern } from '@env-cli/formats';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { Folder, Layers, type LucideIcon, Search } from 'lucide-react';
+import { Folder, Layers, type LucideIcon, Search, Tags, Variable } from 'lucide-react';
 import { type KeyboardEvent, type ReactNode, useEffect, useState } from 'react';
 import { useLocation } from 'wouter';
 
@@ -10,17 +9,30 @@ import { folderOf, nameIn, routeOf } from '../base/place.ts';
 import { closeDialog, Modal } from '../controls/dialog.tsx';
 import { privateInput } from '../controls/fields.tsx';
 import { Failure } from '../controls/states.tsx';
+import { FoundValue } from '../search/found-value.tsx';
+import { routeOfMatch, searchRoute } from '../search/search-page.tsx';
+import { useSearch } from '../search/use-search.ts';
 import { screens } from './screens.ts';
 
 const namesMax = 8;
+/** Each key starts a search, so it does less work than the page of the search. */
+const searchLimits = { environments: { matchesMax: 5, callsMax: 6 }, variables: { matchesMax: 5, callsMax: 2 } } as const;
+const searchedLengthMin = 2;
 
 interface Destination {
   readonly title: string;
   readonly route: string;
   readonly icon: LucideIcon;
+  readonly detail?: ReactNode;
 }
 
-/** Completes names segment by segment, and leads to screens and searches. */
+const destinationOf = (name: string): Destination => ({
+  title: name,
+  route: routeOf(name),
+  icon: name.endsWith('/') ? Folder : Layers,
+});
+
+/** Completes names segment by segment, finds parts of names, and leads to screens. */
 export function Palette(): ReactNode {
   const [typed, setTyped] = useState('');
   const [index, setIndex] = useState(0);
@@ -39,16 +51,38 @@ export function Palette(): ReactNode {
     ...(data?.folders ?? []),
     ...(data?.environments.map(({ name }) => name) ?? []),
   ];
+  const wanted = word.length < searchedLengthMin || word.endsWith('/') ? null : { text: word, prefix: '', selector: '' };
+  const environments = useSearch('environments', wanted, searchLimits.environments);
+  const variables = useSearch('variables', wanted, searchLimits.variables);
+  const completed = [...new Set(names)].filter((name) => name.startsWith(prefix));
+  const found = environments.matches.map(({ environment }) => environment.name).slice(0, searchLimits.environments.matchesMax);
   const options: Destination[] = [
-    ...[...new Set(names)]
-      .filter((name) => name.startsWith(prefix))
-      .map((name) => ({ title: name, route: routeOf(name), icon: name.endsWith('/') ? Folder : Layers })),
+    ...completed.map(destinationOf),
     ...screens.filter(({ title }) => title.toLowerCase().startsWith(prefix)),
   ];
-  if (variablePattern.test(word))
-    options.push({ title: `Environments with the variable ${word}`, route: routeOf('', { variable: word }), icon: Search });
+  const hasDirectMatch = options.length > 0;
+  options.push(...found.filter((name) => !completed.includes(name)).map(destinationOf));
   if (word.includes('='))
-    options.push({ title: `Environments with the labels ${word}`, route: routeOf('', { selector: word }), icon: Search });
+    options.push({ title: `Environments with the labels ${word}`, route: searchRoute({ selector: word }), icon: Tags });
+  else if (word !== '') options.push({ title: `All matches for ${word}`, route: searchRoute({ text: word }), icon: Search });
+  for (const match of variables.matches.slice(0, searchLimits.variables.matchesMax))
+    options.push({
+      title: match.variable!.name,
+      route: routeOfMatch(match),
+      icon: Variable,
+      detail: (
+        <>
+          <span className="muted clipped">{match.environment.name}</span>
+          <span className="clipped grow">
+            <FoundValue variable={match.variable!} />
+          </span>
+        </>
+      ),
+    });
+  const isFirstKnown = !isFetching && (hasDirectMatch || found.length > 0 || environments.state !== 'running');
+  const states = [environments.state, variables.state];
+  const isCut =
+    Boolean(data?.nextPageToken) || states.includes('paused') || variables.matches.length > searchLimits.variables.matchesMax;
   const active = options[Math.min(index, options.length - 1)];
   const go = ({ route }: Destination): void => {
     closeDialog();
@@ -56,7 +90,7 @@ export function Palette(): ReactNode {
   };
   // Enter after quick typing waits for the names of the last character.
   useEffect(() => {
-    if (isConfirmed && !isFetching && active) go(active);
+    if (isConfirmed && isFirstKnown && active) go(active);
   });
   const type = (value: string): void => {
     setTyped(value);
@@ -67,7 +101,7 @@ export function Palette(): ReactNode {
     const step = { ArrowDown: 1, ArrowUp: options.length - 1 }[event.key];
     if (step !== undefined) setIndex((index + step) % Math.max(1, options.length));
     else if (event.key === 'Enter') confirm(true);
-    else if (event.key === 'Tab' && active && nameIn(active.route) !== '') type(active.title);
+    else if (event.key === 'Tab' && active && nameIn(active.route) === active.title) type(active.title);
     else return;
     event.preventDefault();
   };
@@ -82,7 +116,7 @@ export function Palette(): ReactNode {
           aria-expanded
           aria-controls="destinations"
           aria-activedescendant={active && `to-${options.indexOf(active)}`}
-          placeholder="An environment, a screen, a VARIABLE or label=value"
+          placeholder="A part of a name, a screen or label=value"
           value={typed}
           onChange={({ target }) => type(target.value)}
           onKeyDown={onKeyDown}
@@ -101,14 +135,13 @@ export function Palette(): ReactNode {
           >
             <option.icon />
             <span className="clipped">{option.title}</span>
+            {option.detail}
           </div>
         ))}
       </div>
-      <Failure error={error} />
+      <Failure error={error ?? environments.error ?? variables.error} />
       <div className="page-foot">
-        <span className="grow">
-          {data?.nextPageToken ? 'Type more to see further names' : options.length === 0 && !isFetching && 'No matches'}
-        </span>
+        <output className="grow">{states.includes('running') ? 'Searching…' : isCut && 'Further names can match'}</output>
         <span>
           <kbd>Tab</kbd> Complete
         </span>

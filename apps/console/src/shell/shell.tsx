@@ -26,6 +26,7 @@ import { MirrorsPage } from '../mirrors/mirrors-page.tsx';
 import { RegionsPage } from '../regions/regions-page.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 import { RequestsPage } from '../requests/requests-page.tsx';
+import { SearchPage } from '../search/search-page.tsx';
 import { useTrueCopies } from '../values/copied-value.ts';
 import { KeysDialog } from './keys-dialog.tsx';
 import { Navigation } from './navigation.tsx';
@@ -34,6 +35,7 @@ import { StatusBars } from './status-bars.tsx';
 
 const pages: Readonly<Record<string, ReactNode>> = {
   '/': <FolderPage prefix="" />,
+  '/search': <SearchPage />,
   '/requests': <RequestsPage />,
   '/mirrors': <MirrorsPage />,
   '/cluster': <ClusterPage />,

@@ -77,6 +77,11 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
     Environments.method.list,
     ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true, variable: 'A' }),
   ],
+  [
+    'names by a part of a variable',
+    Environments.method.list,
+    ({ namespace, name }) => ({ namespace, prefix: name, namesOnly: true, variablePart: 'a' }),
+  ],
   ['', Environments.method.namespaces, nothing],
   ['masked', Environments.method.list, ({ namespace, name }) => ({ namespace, prefix: name })],
   [

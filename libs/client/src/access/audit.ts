@@ -25,6 +25,8 @@ export interface AuditFilter {
   readonly namespace?: string;
   /** The name of an environment, or a prefix of names that ends in `/`. */
   readonly environment?: string;
+  /** Only the reveals of `environment`. Needs the right `grant` for it in place of `audit`, and version 0.5.0. Defaults to false. */
+  readonly readers?: boolean;
 }
 
 /** One event, or several equal events of a minute. A string is empty if the record has no such field. */

@@ -57,6 +57,7 @@ const auditFilterShape: Shape = {
     'verb?': 'string',
     'namespace?': 'string',
     'environment?': 'string',
+    'readers?': 'boolean',
   },
 };
 const requestListOptionsShape: Shape = {
@@ -496,6 +497,8 @@ const listOptionsShape: Shape = {
     'prefix?': 'string',
     'selector?': 'string',
     'variable?': 'string',
+    'namePart?': 'string',
+    'variablePart?': 'string',
     'delimiter?': { values: ['/'] },
     'pageSize?': 'count',
     'namesOnly?': 'boolean',
@@ -1480,6 +1483,8 @@ export const methodSignatures = {
             'prefix?': 'string',
             'selector?': 'string',
             'variable?': 'string',
+            'namePart?': 'string',
+            'variablePart?': 'string',
             'delimiter?': { values: ['/'] },
             'pageSize?': 'count',
             'namesOnly?': 'boolean',

@@ -33,6 +33,10 @@ export interface ListOptions extends ReadOptions {
   readonly selector?: string;
   /** Only environments that have a variable with this name. */
   readonly variable?: string;
+  /** Only environments whose name contains this text, in either case. Needs version 0.5.0. */
+  readonly namePart?: string;
+  /** Only the variables whose name contains this text, in either case, and only environments with one. Needs version 0.5.0. */
+  readonly variablePart?: string;
   /** Names with a `/` after the prefix appear as the `folders` of the pages, and not as items. */
   readonly delimiter?: '/';
   /** Maximum number of environments in a page, up to 1,000. Defaults to the default of the cluster, 100. */
@@ -41,7 +45,7 @@ export interface ListOptions extends ReadOptions {
   readonly namesOnly?: boolean;
   /**
    * Lists the deleted environments that a restore can bring back, in place of the existing ones. Needs the right `read` and version 0.5.0.
-   * It allows no `selector`, `variable`, `delimiter` or `revision`. Defaults to false.
+   * It allows no `selector`, `variable`, `namePart`, `variablePart`, `delimiter` or `revision`. Defaults to false.
    */
   readonly deleted?: boolean;
 }

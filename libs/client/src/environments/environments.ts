@@ -163,6 +163,8 @@ export class Environments {
             variable,
             delimiter,
             deleted: options.deleted ?? false,
+            namePart: options.namePart ?? '',
+            variablePart: options.variablePart ?? '',
             pageToken,
             options: wireReadOptions(read.options),
           });

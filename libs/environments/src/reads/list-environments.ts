@@ -29,6 +29,10 @@ export interface ListRequest {
   readonly labels: LabelSelector;
   /** Selects environments that have this variable. Defaults to all. */
   readonly variable?: string | undefined;
+  /** Selects the names that contain this text. Defaults to all. */
+  readonly namePart?: string | undefined;
+  /** Selects environments for which {@link variablesWith} finds a variable. Defaults to all. */
+  readonly variablePart?: string | undefined;
   /** Lists the rows of deleted environments, in place of the existing ones. Defaults to false. */
   readonly deleted?: boolean;
   /** A name with a `/` at or after this index is listed as its folder, which ends with that `/`. Defaults to no folders. */
@@ -40,7 +44,7 @@ export interface ListRequest {
   readonly rowsMax: number;
   /** The page ends after this many bytes of records. It contains at least one. */
   readonly bytesMax: number;
-  /** The page ends after this much work: 1 for each row, 20 for a folder or an environment that is rebuilt from its changes. */
+  /** The page ends after this much work: 1 for each row, 1/4 for a name without `namePart`, 20 for a folder or an environment that is rebuilt from its changes. */
   readonly scanMax: number;
 }
 
@@ -63,6 +67,8 @@ export type ListResult =
 const rebuildCost = 20;
 /** A seek must also search each run of the write buffer. */
 const folderCost = 20;
+/** Only the key of such a row is read. */
+const skippedNameCost = 0.25;
 const firstRowsAtOnce = 8;
 const rowsAtOnceMax = 256;
 /** Bytes of a record that count as the work of one row, if they are searched for a variable or only read. */
@@ -84,22 +90,27 @@ export function list(tables: ReadTables, request: ListRequest): ListResult {
   for (const row of rowsOf(tables, request, page)) {
     const name = nameOfKey(row.key);
     if (page.isFull) return { kind: 'page', revision, environments, deleted, folders, next: page.last };
+    if (request.namePart !== undefined && !name.includes(request.namePart)) {
+      page.visit(name, null, skippedNameCost);
+      continue;
+    }
     if (request.accepts?.(name) === false) {
       page.visit(name, null, 1);
       continue;
     }
+    const value = request.namePart === undefined ? row.value : tables.get('environments', row.key)!;
     if (request.deleted === true) {
-      const read = new EnvironmentRow(request.namespace, name, row.value);
+      const read = new EnvironmentRow(request.namespace, name, value);
       const deleteRevision = read.tombstone?.deleteRevision ?? 0;
       if (deleteRevision > position.floor && deleteRevision <= revision) deleted.push(read);
-      page.visit(name, null, 1 + Math.floor(row.value.length / bytesPerWork.read));
+      page.visit(name, null, 1 + Math.floor(value.length / bytesPerWork.read));
       continue;
     }
     if (revision === position.revision) {
-      page.visit(name, readLive(request.namespace, name, row.value), 1);
+      page.visit(name, readLive(request.namespace, name, value), 1);
       continue;
     }
-    const read = new EnvironmentRow(request.namespace, name, row.value);
+    const read = new EnvironmentRow(request.namespace, name, value);
     const isNewest = read.live !== null && read.live.modifyRevision <= revision;
     const environment = isNewest ? read.live : environmentAt(tables, request.namespace, name, read, revision, position.floor);
     page.visit(name, environment, isNewest ? 1 : rebuildCost);
@@ -136,7 +147,7 @@ function* rowsWithPrefix(tables: ReadTables, request: ListRequest, prefix: strin
   let bytes = 0;
   let count = 0;
   for (;;) {
-    const rows = tables.range('environments', { from, to, limit });
+    const rows = tables.range('environments', { from, to, limit, keysOnly: request.namePart !== undefined });
     const folderCount = page.folders.length;
     for (const row of rows) {
       yield row;
@@ -206,11 +217,11 @@ class Page {
     this.#work += work;
     if (environment === null) return;
     if (this.#request.labels.length > 0 && !matchesLabels(this.#request.labels, environment.labels())) return;
-    const { variable, foldersFrom } = this.#request;
-    if (variable !== undefined) {
+    const { variable, variablePart, foldersFrom } = this.#request;
+    if (variable !== undefined || variablePart !== undefined)
       this.#work += Math.floor(environment.lengthBytes / bytesPerWork.searched);
-      if (!hasVariable(environment, variable)) return;
-    }
+    if (variable !== undefined && !hasVariable(environment, variable)) return;
+    if (variablePart !== undefined && variablesWith(environment, variablePart).length === 0) return;
     const folder = foldersFrom === undefined ? '' : name.slice(0, name.indexOf('/', foldersFrom) + 1);
     if (folder !== '') {
       this.#work += folderCost + Math.floor(environment.lengthBytes / bytesPerWork.read);
@@ -227,4 +238,15 @@ function hasVariable(environment: EnvironmentReader, name: string): boolean {
   const cursor = environment.variables();
   while (cursor.next()) if (cursor.name >= name) return cursor.name === name;
   return false;
+}
+
+/** The names of the variables that contain a text in either case. The text is in lower case. */
+export function variablesWith(environment: EnvironmentReader, part: string): string[] {
+  const names: string[] = [];
+  const cursor = environment.variables();
+  while (cursor.next()) {
+    const { name } = cursor;
+    if (name.toLowerCase().includes(part)) names.push(name);
+  }
+  return names;
 }

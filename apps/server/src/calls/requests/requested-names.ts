@@ -51,6 +51,14 @@ export function variableName(name: string, field: string): string {
   return requireValid(name, validateVariableName(name, defaultLimits), field);
 }
 
+const partLengthMax = 256;
+
+/** Validates a text to search for, and returns it in lower case. Undefined if it is empty. */
+export function partOfName(part: string, field: string): string | undefined {
+  if (part.length > partLengthMax) throw invalid(field, `can have at most ${partLengthMax} characters, not ${part.length}`);
+  return part === '' ? undefined : part.toLowerCase();
+}
+
 /**
  * Rejects an invalid name with the same description as a write. For a name that is too long, the reason here is INVALID_FIELD,
  * but TOO_LARGE in a write. Clients depend on both reasons.

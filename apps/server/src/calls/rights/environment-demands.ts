@@ -26,12 +26,13 @@ export function verbOf(options: ReadOptions | undefined): Verb {
 export function listVerbOf({
   namesOnly,
   variable,
+  variablePart,
   deleted,
   options,
-}: Pick<ListRequest, 'namesOnly' | 'variable' | 'deleted' | 'options'>): Verb {
+}: Pick<ListRequest, 'namesOnly' | 'variable' | 'variablePart' | 'deleted' | 'options'>): Verb {
   if (deleted) return 'read';
   if (!namesOnly) return verbOf(options);
-  return variable === '' ? 'list' : 'read';
+  return variable === '' && variablePart === '' ? 'list' : 'read';
 }
 
 /** The rights of a request that reads one environment. */

@@ -68,6 +68,8 @@ const environments = {
       delimiter: 'harmless',
       variable: 'checked',
       deleted: 'checked',
+      namePart: 'harmless',
+      variablePart: 'checked',
     },
   },
   namespaces: { requires: 'identity', fields: { pageToken: 'harmless', options: 'harmless' } },
@@ -313,14 +315,18 @@ const access = {
   },
   denials: { requires: () => forCluster('audit'), fields: {} },
   audit: {
-    requires: () => forCluster('audit'),
+    requires: (request) =>
+      request.readers
+        ? [forOne('grant', namespaceOf(request), environmentName(request.environment, 'environment'))]
+        : forCluster('audit'),
     fields: {
       since: 'harmless',
       until: 'harmless',
       principal: 'harmless',
       verb: 'harmless',
-      namespace: 'harmless',
-      environment: 'harmless',
+      namespace: 'checked',
+      environment: 'checked',
+      readers: 'checked',
       onlyMember: 'harmless',
     },
   },

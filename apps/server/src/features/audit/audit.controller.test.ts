@@ -89,6 +89,7 @@ describe('only matching records are returned', () => {
     ['of a verb', { verb: 'write' }, ['0 write a', '0 write b/1', '0 write b/2']],
     ['of an environment', { environment: 'a', verb: 'reveal' }, ['1 reveal a', '2 reveal a']],
     ['of environments with a prefix', { environment: 'b/', verb: 'reveal' }, ['2 reveal b/1', '1 reveal b/2']],
+    ['of the readers of an environment', { environment: 'a', readers: true }, ['1 reveal a', '2 reveal a']],
     ['of a principal', { principal: 'alice' }, []],
     ['of a namespace', { namespace: 'other' }, []],
     ['of one member', { onlyMember: true }, ['1 reveal a', '1 reveal b/2']],

@@ -19,11 +19,14 @@ import { invalid } from '../../calls/errors/refusal.ts';
 import { forwardedRead, LeaderCalls } from '../../calls/leader-calls.ts';
 import { Reads } from '../../calls/reads/reads.ts';
 import { natural } from '../../calls/requests/integers.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { messageOf, responseOf } from '../../calls/responses/response.ts';
+import type { CallerRights } from '../../calls/rights/caller-rights.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { mergedRecords } from './merged-records.ts';
 import { readHistory } from './read-history.ts';
+import { readsAmong } from './readers.ts';
 import { messageOfRecord, recordOfMessage } from './record-message.ts';
 
 const memberIdMax = 0xffff_ffff;
@@ -41,8 +44,9 @@ export class AuditController {
   @GrpcMethod('envcli.v1.Access', 'Audit')
   async audit(request: AccessAuditRequest, context: CallContext): Promise<AsyncIterable<Encoded>> {
     const local = { freshness: { kind: 'any' }, appliedIndex: 0 } as const;
-    const header = await this.reads.readLocal(context, local, (snapshot) => snapshot.header);
-    return this.#messages(request, context, responseOf(AccessAuditResponseSchema, header, {}));
+    if (request.readers && request.verb !== '') throw invalid('verb', 'must be empty in a search for readers');
+    const { header, rights } = await this.reads.readLocal(context, local, (snapshot) => snapshot);
+    return this.#messages(request, context, responseOf(AccessAuditResponseSchema, header, {}), rights);
   }
 
   @GrpcMethod('envcli.v1.Access', 'AuditAnchors')
@@ -62,14 +66,19 @@ export class AuditController {
     });
   }
 
-  async *#messages(request: AccessAuditRequest, context: CallContext, first: Encoded): AsyncGenerator<Encoded> {
+  async *#messages(
+    request: AccessAuditRequest,
+    context: CallContext,
+    first: Encoded,
+    rights: CallerRights,
+  ): AsyncGenerator<Encoded> {
     yield first;
     const { member, auditLog: audit } = this;
-    const filter = new RecordFilter(request);
+    const filter = new RecordFilter(request.readers ? { ...request, namespace: namespaceOf(request), verb: 'reveal' } : request);
     const sources: AsyncIterable<readonly AuditRecord[]>[] = [audit.records(filter)];
     const missing: bigint[] = [];
     if (!request.onlyMember) {
-      sources.push(readHistory(member, filter));
+      if (!request.readers) sources.push(readHistory(member, filter));
       const { members, memberId } = member.view();
       for (const other of members) {
         if (other.memberId === memberId) continue;
@@ -77,8 +86,10 @@ export class AuditController {
         else sources.push(this.#recordsOf(other.memberId, other.apiAddress, request, context, missing));
       }
     }
-    for await (const records of mergedRecords(sources))
-      yield messageOf(AccessAuditResponseSchema, { records: records.map(messageOfRecord) });
+    for await (const records of mergedRecords(sources)) {
+      const shown = request.readers ? readsAmong(records, request.environment, rights) : records;
+      if (shown.length > 0) yield messageOf(AccessAuditResponseSchema, { records: shown.map(messageOfRecord) });
+    }
     if (missing.length > 0) yield messageOf(AccessAuditResponseSchema, { missingMemberIds: missing });
   }
 

@@ -177,3 +177,39 @@ test('a list of deleted environments has pages, needs the right read, and allows
   ])
     await expect(deleted('root', request)).rejects.toBeDefined();
 });
+
+test.each<[string, Request, string[]]>([
+  ['root', { namePart: 'HIDDEN' }, ['a-hidden/x', 'a/b/hidden', 'a/hidden/x']],
+  ['root', { namePart: 'hidden', delimiter: '/' }, ['a-hidden/', 'a/']],
+  ['root', { namePart: 'b/pro', variablePart: 'the' }, ['a/b/prod']],
+  ['root', { namePart: 'gone' }, []],
+  ['root', { namePart: 'gone', options: { revision: 1n } }, ['gone/x']],
+  ['root', { variablePart: 'ke' }, ['a/b/prod', 'many/159']],
+  ['eve', { namePart: 'd' }, ['a/b/prod']],
+  ['eve', { variablePart: 'Ey' }, ['a/b/prod']],
+])('the search of %s with %o finds %j at any page size', async (caller, request, expected) => {
+  for (const pageSize of [1, 100]) {
+    const read = (pageToken: string) => listAs(caller, { delimiter: '', ...request, pageSize, pageToken });
+    expect(await entriesOf(read, pageSize)).toEqual(expected);
+  }
+});
+
+test('a search for variables returns only those that match, and no secret value', async () => {
+  const { environments } = await listAs('root', { delimiter: '', variablePart: 'key' });
+  expect(environments.map(({ variables }) => variables.map(({ name, value = '' }) => `${name}=${value}`))).toEqual([
+    ['KEY='],
+    ['KEY=k'],
+  ]);
+});
+
+test('a search refuses a long text, deleted environments and the page token of another text', async () => {
+  const { nextPageToken: pageToken } = await listAs('root', { delimiter: '', namePart: 'a', pageSize: 1 });
+  const requests = [
+    { namePart: 'x'.repeat(257) },
+    { variablePart: 'x'.repeat(257) },
+    { namePart: 'a', deleted: true },
+    { pageToken, namePart: 'b' },
+  ];
+  const outcomes = await Promise.all(requests.map((request) => outcomeOf(listAs('root', { delimiter: '', ...request }))));
+  expect(outcomes).toEqual(['invalid', 'invalid', 'invalid', 'token-mismatch']);
+});

@@ -9,6 +9,7 @@ import {
   list,
   type Preview,
   protectedAmong,
+  variablesWith,
   type WriteBody,
 } from '@env-cli/environments';
 import { type ChangeReader, type Revision, toRevision, type VariableCursor } from '@env-cli/keyspace';
@@ -31,7 +32,7 @@ import type { ReadRequirements } from '../../calls/reads/read-requirements.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural, pageSize } from '../../calls/requests/integers.ts';
 import { batchNamesMax } from '../../calls/requests/list-limits.ts';
-import { environmentName, namePrefix, namespaceOf, variableName } from '../../calls/requests/requested-names.ts';
+import { environmentName, namePrefix, namespaceOf, partOfName, variableName } from '../../calls/requests/requested-names.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
@@ -201,8 +202,9 @@ export function listPageSize(request: ListRequest): number {
 }
 
 /** The part of a page token for folders, variables and deletions. It is empty without them, as in the tokens of earlier versions. */
-export function browsingScopeOf({ delimiter, variable, deleted }: ListRequest): readonly string[] {
+export function browsingScopeOf({ delimiter, variable, deleted, namePart, variablePart }: ListRequest): readonly string[] {
   if (deleted) return ['deleted'];
+  if (namePart + variablePart !== '') return [delimiter, variable, namePart, variablePart];
   return delimiter === '' && variable === '' ? [] : [delimiter, variable];
 }
 
@@ -218,8 +220,11 @@ export function respondToList(
   const prefix = namePrefix(request.prefix, 'prefix');
   const labels = selectorOf(request.selector, 'selector');
   if (request.delimiter !== '' && request.delimiter !== '/') throw invalid('delimiter', 'must be "/" or empty');
-  if (request.deleted && (request.selector + request.delimiter + request.variable !== '' || requirements.revision !== 0))
-    throw invalid('deleted', 'cannot be used with a selector, a delimiter, a variable or a revision');
+  const filters = [request.selector, request.delimiter, request.variable, request.namePart, request.variablePart];
+  if (request.deleted && (filters.some((filter) => filter !== '') || requirements.revision !== 0))
+    throw invalid('deleted', 'cannot be used with a selector, a delimiter, a variable, a part of a name or a revision');
+  const namePart = partOfName(request.namePart, 'name_part');
+  const variablePart = partOfName(request.variablePart, 'variable_part');
   const rowsMax = listPageSize(request);
   const scope: PageScope = {
     method: 'Environments.List',
@@ -243,6 +248,8 @@ export function respondToList(
     labels,
     deleted: request.deleted,
     variable: request.variable === '' ? undefined : variableName(request.variable, 'variable'),
+    namePart,
+    variablePart,
     foldersFrom: request.delimiter === '' ? undefined : (part?.prefixLength ?? prefix.length),
     after: (part ?? from)?.after ?? null,
     revision,
@@ -263,7 +270,7 @@ export function respondToList(
         reveals: snapshot.reveals,
         isLaterSecret: snapshot.laterSecretsOf(environment, request.namesOnly ? 0 : result.revision),
         redactionOf: snapshot.redactionsOf(environment, request.namesOnly ? 0 : result.revision),
-        variables: request.namesOnly ? [] : null,
+        variables: request.namesOnly ? [] : variablePart === undefined ? null : variablesWith(environment, variablePart),
       });
       writer.end(start);
     });

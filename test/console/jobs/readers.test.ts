@@ -1,0 +1,94 @@
+import { type Client, connect } from '@env-cli/client';
+import { beforeAll, expect, test } from '@jest/globals';
+
+import { describeWhere } from '../../support/capability.ts';
+import { chromiumMissing } from '../browser.ts';
+import { Stage } from '../stage.ts';
+import type { Visitor } from '../visitor.ts';
+
+async function showReaders(visitor: Visitor): Promise<void> {
+  await visitor.visit('/environments/shop/db');
+  await visitor.row('PASSWORD').getByRole('gridcell').first().click({ button: 'right' });
+  await visitor.page.getByRole('menuitem', { name: /^Who read this/ }).click();
+}
+
+describeWhere('the readers of a secret in the console', chromiumMissing, () => {
+  const stage = new Stage(3);
+  const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
+
+  async function asService<Result>(
+    service: string,
+    role: 'consumer' | 'maintainer',
+    environments: string,
+    use: (client: Client) => Promise<Result>,
+  ): Promise<Result> {
+    await stage.admin.access.change([
+      { give: { subject: `service:default/${service}`, role, namespace: 'default', environments } },
+    ]);
+    const { token } = await stage.admin.identities.createToken(service);
+    const client = await connect(stage.site.cluster.addresses.slice(-1), {
+      tls: { caFile: stage.site.adminEnv['ENV_CLI_CA']! },
+      credentials: async () => token,
+    });
+    return await use(client).finally(() => client.close());
+  }
+
+  beforeAll(async () => {
+    const { environments } = stage.admin;
+    await environments.create('shop/db', { variables: { PASSWORD: secret('old'), OTHER: secret('other') } });
+    await environments.write({ operations: [{ kind: 'link-grants', environment: 'shop/db', give: [{ scope: 'hidden/' }] }] });
+    await environments.create('hidden/app', { parents: ['shop/db'] });
+    await asService('shop/early', 'consumer', 'shop/', (client) => client.environments.get('shop/db', { view: 'full' }));
+    await environments.set('shop/db', { PASSWORD: secret('new') });
+    for (const name of ['PASSWORD', 'OTHER'])
+      await asService(`shop/${name.toLowerCase()}`, 'consumer', 'shop/', (client) =>
+        client.environments.get('shop/db', { view: 'full', variables: [name] }),
+      );
+    await asService('elsewhere', 'consumer', 'hidden/', (client) => client.environments.get('hidden/app', { view: 'full' }));
+  });
+
+  test('a maintainer sees who has read it and how, but not the name of a dependent outside of its scope', async () => {
+    const visitor = await stage.holder('maintainer', 'shop/');
+    await showReaders(visitor);
+    const rows = visitor.page.getByRole('group', { name: 'Readers' }).locator('tbody tr');
+    await rows.first().waitFor();
+    expect((await rows.allTextContents()).map((text) => text.replace(/1just now.*|1\d minute.*/, '')).toSorted()).toEqual([
+      'service:default/elsewherethrough a dependent',
+      'service:default/shop/earlywith the whole environmentbefore its last change',
+      'service:default/shop/passwordby its name',
+    ]);
+    await visitor.inspect('readers');
+  });
+
+  test('an administrator sees the dependent, and a developer learns the role to ask for', async () => {
+    const [administrator, developer] = [await stage.person('/'), await stage.holder('developer', 'shop/')];
+    for (const visitor of [administrator, developer]) await showReaders(visitor);
+    await administrator.sees('through hidden/app');
+    await developer.sees('You need the role maintainer for shop/db, or the role auditor.');
+  });
+
+  test('a maintainer gets no other records, and none of another environment or a folder', async () => {
+    const filters = [
+      { environment: 'shop/db' },
+      { environment: 'hidden/app', readers: true },
+      { environment: 'shop/db', namespace: 'other', readers: true },
+      { environment: 'shop/', readers: true },
+      { readers: true },
+      { environment: 'shop/db', verb: 'grant', readers: true },
+    ];
+    const reasons = await asService('shop/lead', 'maintainer', 'shop/', ({ access }) =>
+      Promise.all(
+        filters.map((filter) =>
+          access
+            .audit(filter)
+            .next()
+            .then(String, ({ reason }: { reason: string }) => reason),
+        ),
+      ),
+    );
+    expect(reasons).toEqual([
+      ...Array.from({ length: 3 }, () => 'ACCESS_DENIED'),
+      ...Array.from({ length: 3 }, () => 'INVALID_FIELD'),
+    ]);
+  });
+});
