@@ -167,7 +167,7 @@ export function editingJourneys(stage: Stage): void {
     await stage.admin.environments.set('undo', { A: 'second', KEY: 'second-not-real' });
     const visitor = await stage.holder('developer', 'undo');
     await visitor.visit('/environments/undo?tab=history');
-    await visitor.push(`Roll back to revision ${revision}`);
+    await visitor.push(`Restore all to here: revision ${revision}`);
     await visitor.inspect('rollback');
     await stage.admin.environments.set('undo', { LATE: '1' });
     await visitor.push('Roll back');

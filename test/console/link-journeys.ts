@@ -118,7 +118,7 @@ export function linkJourneys(stage: Stage): void {
     await visitor.sees(/Caused by revision \d+ of keep\/base/);
     await visitor.sees('Parents');
     await visitor.inspect('history-links');
-    await visitor.push(`Roll back to revision ${revision}`);
+    await visitor.push(`Restore all to here: revision ${revision}`);
     await visitor.page.getByRole('dialog').getByText('two', { exact: true }).waitFor();
     await visitor.inspect('rollback-links');
     await visitor.push('Roll back');

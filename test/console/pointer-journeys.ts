@@ -61,7 +61,7 @@ export function pointerJourneys(stage: Stage): void {
     await page.getByLabel('Name of the environment').fill('touch');
     await visitor.button('Delete').tap();
     await page.getByText('Show the history').tap();
-    await visitor.button(/^Roll back to/).tap();
+    await visitor.button(/^Restore all to here/).tap();
     await visitor.button('Roll back').tap();
     await visitor.sees('Rolled back touch.');
     expect(await stage.stored('touch')).toEqual({ A: '1', B: '2' });

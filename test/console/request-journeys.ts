@@ -37,7 +37,7 @@ export function requestJourneys(stage: Stage): void {
     await visitor.fill('Name', 'shop/test');
     await submit(visitor);
     await visitor.visit('/environments/shop/prod?tab=history');
-    await visitor.push(`Roll back to revision ${revision}`);
+    await visitor.push(`Restore all to here: revision ${revision}`);
     await submit(visitor);
     await choose(visitor, 'Labels and description');
     await visitor.push('Request approval');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { Client, Role } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 
@@ -76,6 +77,28 @@ export class Stage {
           `${(template ?? each).secret ? 'secret:' : ''}${template ? `template:${template.text}` : each.value}`,
         ]),
     );
+  }
+
+  /** The named secrets of each audited reveal by a holder of a token. Waits for `count` records. */
+  async reveals(environment: string, count: number): Promise<string[]> {
+    let found: string[] = [];
+    await until(async () => {
+      found = [];
+      for await (const { records } of this.admin.access.audit({ verb: 'reveal', environment }))
+        found.push(
+          ...records.filter(({ principal }) => principal.startsWith('service:')).map(({ variables = [] }) => variables.join()),
+        );
+      return found.length >= count;
+    }, 30_000);
+    return found;
+  }
+
+  /** Approves the only open request of a scope, as the administrator. */
+  async approve(scope: string): Promise<void> {
+    const [request] = (await this.admin.requests.list({ scope }).pages().next()).value!.items;
+    const approver = await this.person(`/requests/${request!.number}`);
+    await approver.push('Approve');
+    await approver.sees('Its write is revision');
   }
 
   async #endVisits(): Promise<void> {

@@ -118,9 +118,24 @@ export class Visitor {
     await this.press('Enter');
   }
 
+  /** Runs an action from the menu of the active cell. */
+  async choose(title: string): Promise<void> {
+    await this.press('m');
+    await this.page.getByRole('menuitem', { name: title }).press('Enter');
+  }
+
   async paste(value: string): Promise<void> {
     await this.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(value)})`);
     await this.press('Control+v');
+  }
+
+  /** Drops files, by their names, on the page. */
+  async drop(files: Readonly<Record<string, string>>): Promise<void> {
+    await this.page.evaluate(`{
+      const dataTransfer = new DataTransfer();
+      for (const [name, content] of Object.entries(${JSON.stringify(files)})) dataTransfer.items.add(new File([content], name));
+      document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
+    }`);
   }
 
   async submit(reason = ''): Promise<void> {

@@ -35,13 +35,13 @@ export function compareRow(variables: readonly (ComparedVariable | undefined)[])
 function relationOf(variable: ComparedVariable | undefined, left: readonly (ComparedVariable | undefined)[]): CellRelation {
   if (variable === undefined) return { kind: 'missing' };
   const results = left.map((other) => other !== undefined && isEqual(variable, other));
-  if (!variable.secret || isEmpty(variable)) return { kind: results.at(-1) === true ? 'equal-to-left' : 'own' };
+  if (!variable.secret || isEmptyValue(variable)) return { kind: results.at(-1) === true ? 'equal-to-left' : 'own' };
   if (results.includes(true)) return { kind: 'reused-secret', column: results.lastIndexOf(true) };
   return { kind: results.includes(null) ? 'not-compared' : 'own' };
 }
 
-/** An empty secret is a placeholder, so it cannot be reused. */
-function isEmpty({ value, valueHash, valueBytes }: ComparedVariable): boolean {
+/** An empty secret is a placeholder, so it cannot be reused. Only a caller who can reveal it learns that it is empty. */
+export function isEmptyValue({ value, valueHash, valueBytes }: ComparedVariable): boolean {
   return typeof value === 'string' ? value === '' : valueHash !== '' && Number(valueBytes) === 0;
 }
 

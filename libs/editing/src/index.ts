@@ -1,6 +1,6 @@
-export { type CellRelation, type ComparedRow, compareStages } from './comparison.ts';
+export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from './comparison.ts';
 export { canRebase, isConflict, rebased } from './conflict.ts';
-export { coversName } from './definition.ts';
+export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
 export { planMove } from './environment-move.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
@@ -29,5 +29,5 @@ export { planPromotion, planSelection, type PromotionStep } from './promotion.ts
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
-export { familyOf, planRename, renameObstacle, type RenameObstacle } from './variable-rename.ts';
+export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';
 export { planVariableRollback } from './variable-rollback.ts';

@@ -7,6 +7,7 @@ export { envFileProblem } from './env-file.ts';
 export { EvictingMap } from './evicting-map.ts';
 export { losesDigits } from './exact-number.ts';
 export { expiryForms, parseExpiryMs } from './expiry.ts';
+export { randomSecret, secretBytes, type SecretFormat, secretFormats } from './random-secret.ts';
 export { repeatedFlagWarning, repeatedFlagWarnings } from './repeated-flags.ts';
 export { hmacSha256, sha256 } from './sha256.ts';
 export { shellWord } from './shell-word.ts';

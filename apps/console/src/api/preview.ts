@@ -7,7 +7,7 @@ import { api } from './clients.ts';
 import { isTemporary, problemOf } from './problem.ts';
 import { requestOf, type Write } from './write.ts';
 
-export type PreviewedWrite = Pick<Write, 'operations' | 'home'>;
+export type PreviewedWrite = Pick<Write, 'operations' | 'home' | 'atomic'>;
 
 export interface Preview {
   readonly result: PreviewResponse | undefined;

@@ -32,6 +32,8 @@ export interface Write {
   readonly home: string;
   /** Whether dependents that cannot be resolved are frozen, in place of a refusal. */
   readonly freezes?: boolean;
+  /** Whether the write is refused unless all dependents change in its revision. */
+  readonly atomic?: true;
   /** Whether the write is submitted for approval. It must agree with the title of the button that the user has chosen. */
   readonly isRequest: boolean;
 }

@@ -1,7 +1,7 @@
 import { defaultRangeExtractor, useVirtualizer } from '@tanstack/react-virtual';
-import { type KeyboardEvent, type ReactNode, type RefObject, useEffect, useRef, useState } from 'react';
+import { type KeyboardEvent, type MouseEvent, type ReactNode, type RefObject, useEffect, useRef, useState } from 'react';
 
-import { hasCommandKey, isNarrow } from '../base/browser-state.ts';
+import { isNarrow } from '../base/browser-state.ts';
 
 export interface GridPosition {
   readonly row: number;
@@ -26,7 +26,9 @@ interface GridProps {
   /** `isNear`: the row is active or below the pointer. */
   readonly cellsOf: (row: number, isNear: boolean) => readonly GridCell[];
   readonly active: GridPosition;
-  readonly onMove: (position: GridPosition) => void;
+  readonly selected: ReadonlySet<string>;
+  /** `isRange`: the user holds Shift. */
+  readonly onMove: (position: GridPosition, isRange: boolean) => void;
   readonly onKey: (event: KeyboardEvent) => void;
   readonly onOpen: () => void;
 }
@@ -38,6 +40,15 @@ export const activeCellId = 'active-cell';
 
 const within = (value: number, count: number): number => Math.max(0, Math.min(value, count - 1));
 
+/** For a `mousedown` inside the grid. */
+export function keepFocusOnGrid(event: MouseEvent): void {
+  event.preventDefault();
+  event.currentTarget.closest<HTMLElement>('[role=grid]')!.focus();
+}
+
+/** The `ref` of an element that is higher than its cell, and can reach beyond the visible rows. */
+export const scrollToOverlay = (overlay: Element | null): void => overlay?.scrollIntoView({ block: 'nearest' });
+
 /** A grid that renders only the visible rows and the active one. The focus stays on the grid, which names its active cell. */
 export function Grid({
   ref,
@@ -48,6 +59,7 @@ export function Grid({
   rowKeys,
   cellsOf,
   active,
+  selected,
   onMove,
   onKey,
   onOpen,
@@ -66,12 +78,12 @@ export function Grid({
     const grid = ref.current!;
     // A new page has the focus on its frame, many keys away from the grid.
     if (document.activeElement?.tagName === 'MAIN' && !isNarrow.get()) grid.focus({ preventScroll: true });
-    // The review takes a part of the width when it opens.
-    let width = grid.offsetWidth;
+    // The review and the bar of a selection take a part of the space when they open.
+    let [width, height] = [grid.offsetWidth, grid.offsetHeight];
     const observer = new ResizeObserver(() => {
-      if (grid.offsetWidth < width)
+      if (grid.offsetWidth < width || (grid.offsetHeight < height && grid.contains(document.activeElement)))
         document.getElementById(activeCellId)?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-      width = grid.offsetWidth;
+      [width, height] = [grid.offsetWidth, grid.offsetHeight];
     });
     observer.observe(grid);
     return () => observer.disconnect();
@@ -82,12 +94,12 @@ export function Grid({
       { ArrowDown: 1, ArrowUp: -1, PageDown: pageRows, PageUp: -pageRows, Home: -Infinity, End: Infinity }[event.key] ?? 0;
     const right = { ArrowRight: 1, ArrowLeft: -1 }[event.key] ?? 0;
     if (down === 0 && right === 0) {
-      if (!hasCommandKey(event)) onKey(event);
+      onKey(event);
       return;
     }
     event.preventDefault();
     const next = { row: within(active.row + down, rowKeys.length), column: within(active.column + right, columnCount) };
-    onMove(next);
+    onMove(next, event.shiftKey && right === 0);
     if (right === 0) rows.scrollToIndex(next.row);
     else head.current!.children[next.column + 1]!.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   };
@@ -102,6 +114,7 @@ export function Grid({
       role="grid"
       tabIndex={0}
       aria-label={label}
+      aria-multiselectable
       aria-rowcount={rowKeys.length + 1}
       aria-activedescendant={activeCellId}
       onKeyDown={onKeyDown}
@@ -115,7 +128,14 @@ export function Grid({
       </div>
       <div role="rowgroup" style={{ height: rows.getTotalSize() }}>
         {rows.getVirtualItems().map(({ index: row, start }) => (
-          <div key={rowKeys[row]} role="row" aria-rowindex={row + 2} style={{ top: start }} onPointerEnter={() => point(row)}>
+          <div
+            key={rowKeys[row]}
+            role="row"
+            aria-rowindex={row + 2}
+            aria-selected={selected.has(rowKeys[row]!)}
+            style={{ top: start }}
+            onPointerEnter={() => point(row)}
+          >
             {cellsOf(row, row === active.row || row === pointed).map(({ content, className }, at) => (
               <div
                 key={at}
@@ -124,7 +144,12 @@ export function Grid({
                 aria-label={at === 0 ? rowKeys[row] : undefined}
                 className={className}
                 // The first click of two can end an edit, whose review then moves another cell below the pointer.
-                onMouseDown={({ detail }) => detail < 2 && onMove({ row, column: within(at - 1, columnCount) })}
+                onMouseDown={(event) => {
+                  // Shift would also select text, which is wanted only inside an overlay.
+                  const isRange = event.shiftKey && (event.target as Element).closest('.cell-overlay') === null;
+                  if (isRange) keepFocusOnGrid(event);
+                  if (event.detail < 2) onMove({ row, column: within(at - 1, columnCount) }, isRange);
+                }}
                 onDoubleClick={({ target }) => (target as Element).closest('button, .cell-overlay') === null && onOpen()}
               >
                 {content}

@@ -1,8 +1,11 @@
 import { type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
 import type { ReactNode } from 'react';
+import { useLocation } from 'wouter';
 
 import { useNow } from '../base/browser-state.ts';
+import { folderOf, nameIn } from '../base/place.ts';
 import { formatRelative } from '../base/wording.ts';
+import { promotedFrom } from '../promotion/promoted-from.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'neutral';
 
@@ -24,7 +27,15 @@ export function Light({ tone = 'neutral', children }: LabelProps): ReactNode {
 }
 
 export function Labels({ labels }: { readonly labels: Readonly<Record<string, string>> }): ReactNode {
-  return Object.entries(labels).map(([key, value]) => <Tag key={key}>{value === '' ? key : `${key}=${value}`}</Tag>);
+  const promoted = promotedFrom(labels, folderOf(nameIn(useLocation()[0])));
+  return (
+    <>
+      {promoted && <Tag title={`Its revision ${promoted.revision}`}>Promoted from {promoted.source}</Tag>}
+      {Object.entries(promoted?.labels ?? labels).map(([key, value]) => (
+        <Tag key={key}>{value === '' ? key : `${key}=${value}`}</Tag>
+      ))}
+    </>
+  );
 }
 
 const ageIntervalMs = 30_000;

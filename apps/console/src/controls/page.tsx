@@ -28,7 +28,7 @@ export function Page({ title, heading = title, tags, description, actions, tabs 
       <header className="page-head">
         <div className="line">
           <h1>{heading}</h1>
-          {tags}
+          <span className="page-tags">{tags}</span>
         </div>
         {description && <p className="muted clipped">{description}</p>}
         <div className="line page-actions">{actions}</div>

@@ -4,10 +4,13 @@ import { memo, type ReactNode } from 'react';
 
 import { type Shown, useRecentChanges } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
+import { readRevealed } from '../api/revealed.ts';
 import { authorOf } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Age, Tag } from '../controls/labels.tsx';
-import { Difference, MaskedValue, PropertyChanges } from '../values/difference.tsx';
+import { Difference, MaskedValue, PropertyChanges, ShowsSecrets } from '../values/difference.tsx';
+import { RevealButton } from '../values/reveal-button.tsx';
+import { useRevealed } from '../variables/reveal.ts';
 import { type ChangeState, toneOfState, variableAfter } from './change-state.ts';
 import { discard, keepOwn, stage } from './pending.ts';
 
@@ -45,7 +48,7 @@ export const ChangeCard = memo(function ChangeCard({ change, state, present, res
         <Tag tone={toneOfState[state]}>{state}</Tag>
       </div>
       {state === 'Conflict' ? (
-        <Conflict change={change} present={present!} />
+        <Conflict key={present!.variables.get(name)?.modifyRevision} change={change} present={present!} />
       ) : (
         <Difference before={base} after={after} keepsValue={edit !== null && !hasContent(edit)} />
       )}
@@ -92,9 +95,15 @@ function Conflict({ change, present }: { readonly change: PendingChange; readonl
     ({ revision, variables }) =>
       revision === (theirs?.modifyRevision ?? revision) && variables.some((each) => each.name === name),
   );
+  const [revealed, setRevealed] = useRevealed<{ readonly change: PendingChange; readonly theirs: SeenVariable | undefined }>();
+  const [isRevealed, hidesTheirs] = [revealed?.change === change, theirs !== undefined && theirs.value === undefined];
+  const noReveal = useMissingRight()('reveal', present.name);
+  const reveal = async (): Promise<void> =>
+    setRevealed({ change, theirs: hidesTheirs ? await readRevealed(present.name, name) : theirs });
+  const ownRevealed = own && { ...own, value: edit?.value, template: own.template && { ...own.template, text: edit?.template } };
   const deed = present.modifyRevision === 0n ? 'deleted the environment' : theirs === undefined ? 'deleted it' : 'changed it';
   return (
-    <>
+    <ShowsSecrets value={isRevealed}>
       <p className="side note">
         <span>
           {cause ? authorOf(cause.principal) : 'Another write'} {deed} <Age time={cause?.time} />
@@ -111,12 +120,12 @@ function Conflict({ change, present }: { readonly change: PendingChange; readonl
       </div>
       <div className="side warn">
         <small>Theirs</small>
-        <MaskedValue variable={theirs} />
+        <MaskedValue variable={isRevealed ? revealed!.theirs : theirs} />
       </div>
       <PropertyChanges before={base} after={theirs} />
       <div className="side warn">
         <small>Yours</small>
-        {edit !== null && !hasContent(edit) ? 'keeps the value' : <MaskedValue variable={own} />}
+        {edit !== null && !hasContent(edit) ? 'keeps the value' : <MaskedValue variable={isRevealed ? ownRevealed : own} />}
       </div>
       <PropertyChanges before={base} after={own} />
       <div className="change-foot">
@@ -130,7 +139,16 @@ function Conflict({ change, present }: { readonly change: PendingChange; readonl
         >
           Use mine
         </Button>
+        {(hidesTheirs || (own?.secret && hasContent(edit))) && (
+          <RevealButton
+            name={name}
+            isRevealed={isRevealed}
+            blocked={hidesTheirs ? noReveal : null}
+            onReveal={reveal}
+            onHide={() => setRevealed(null)}
+          />
+        )}
       </div>
-    </>
+    </ShowsSecrets>
   );
 }

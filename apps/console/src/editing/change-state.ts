@@ -24,7 +24,7 @@ export function stateOf(
   return change.base === undefined ? 'Added' : 'Changed';
 }
 
-/** The variable as a masked read would show it after the change. */
+/** The variable as a masked read would show it after the change. An empty secret that the user has entered stays visible. */
 export function variableAfter(change: PendingChange): SeenVariable | undefined {
   const { base, edit } = change;
   if (edit === null) return undefined;
@@ -42,5 +42,5 @@ export function variableAfter(change: PendingChange): SeenVariable | undefined {
     return { ...own, template, secret: secret || hasSecretPart, type: 0, value: result, valueHash: '' };
   }
   const replaced = value === undefined ? {} : { valueBytes: BigInt(encodeUtf8(value).length), valueHash: '' };
-  return { ...own, ...replaced, template: undefined, secret, value: secret ? undefined : (value ?? base?.value) };
+  return { ...own, ...replaced, template: undefined, secret, value: secret && value !== '' ? undefined : (value ?? base?.value) };
 }

@@ -1,6 +1,6 @@
 import { compareStages, isConflict, keyOf } from '@env-cli/editing';
 import { useMutation } from '@tanstack/react-query';
-import { CloudUpload, X } from 'lucide-react';
+import { CloudUpload, PanelRightClose, PanelRightOpen, X } from 'lucide-react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 
@@ -11,7 +11,7 @@ import { problemOf } from '../api/problem.ts';
 import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { hasCommandKey, isNarrow, useWindowEvent } from '../base/browser-state.ts';
 import { useStore } from '../base/store.ts';
-import { counted } from '../base/wording.ts';
+import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, Modal, openDialog } from '../controls/dialog.tsx';
 import { Input } from '../controls/fields.tsx';
@@ -35,6 +35,7 @@ export function ReviewPanel(): ReactNode {
   const present = new Map(reads.flatMap(({ data = [] }) => data).map((each) => [each.name, each]));
   const [reason, setReason] = useState('');
   const [isOpen, setOpen] = useState(false);
+  const [isCollapsed, setCollapsed] = useState(false);
   const reasonField = useRef<HTMLInputElement>(null);
   const isReady = changes.every(
     (change) => present.has(change.environment) && !isConflict(change, present.get(change.environment)!),
@@ -57,15 +58,16 @@ export function ReviewPanel(): ReactNode {
     if (!isEmpty) return;
     setReason('');
     setOpen(false);
+    setCollapsed(false);
   }, [isEmpty]);
   // A failure belongs to the changes that were sent.
   useEffect(() => (isError ? pending.subscribe(reset) : undefined), [isError, reset]);
 
-  // The button that resolves, discards or saves a change disappears with it.
+  // The button that resolves, discards or saves a change disappears with it, and so does the one that collapses the review.
   useEffect(() => {
     if (document.activeElement !== document.body) return;
     (document.querySelector<HTMLElement>('.panel') ?? document.querySelector<HTMLElement>('[role=grid]'))?.focus();
-  }, [byKey]);
+  }, [byKey, isCollapsed]);
 
   const obstacleFor = (saved: readonly string[]): string | undefined => {
     const conflicts = changes.filter(
@@ -91,7 +93,10 @@ export function ReviewPanel(): ReactNode {
     if (event.key === 'Enter' && !isEmpty && !event.defaultPrevented && !event.repeat) saveAll();
     else if (event.key !== 's') return;
     event.preventDefault();
-    flushSync(() => setOpen(isOverlay && pending.get().size > 0));
+    flushSync(() => {
+      setOpen(isOverlay && pending.get().size > 0);
+      setCollapsed(false);
+    });
     reasonField.current?.focus();
   });
 
@@ -129,7 +134,11 @@ export function ReviewPanel(): ReactNode {
         <Button look="small" blocked={write.isPending ? blocked : null} onClick={confirmDiscard}>
           Discard all
         </Button>
-        {isOverlay && <Button look="quiet" icon={X} label="Close" onClick={() => setOpen(false)} />}
+        {isOverlay ? (
+          <Button look="quiet" icon={X} label="Close" onClick={() => setOpen(false)} />
+        ) : (
+          <Button look="quiet" icon={PanelRightClose} label="Collapse the review" onClick={() => setCollapsed(true)} />
+        )}
       </div>
       <div className="stack" inert={write.isPending}>
         {names.map((name) => (
@@ -167,7 +176,16 @@ export function ReviewPanel(): ReactNode {
       </div>
     </aside>
   );
-  if (!isOverlay) return panel;
+  if (!isOverlay && !isCollapsed) return panel;
+  if (!isOverlay) {
+    return (
+      <aside className="review-rail" aria-label="Review">
+        <Button look="filled" icon={PanelRightOpen} label={`Review ${title}`} onClick={() => setCollapsed(false)}>
+          {formatNumber(changes.length)}
+        </Button>
+      </aside>
+    );
+  }
   return (
     <>
       <aside className="review-bar" aria-label="Review">

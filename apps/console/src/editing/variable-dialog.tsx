@@ -7,6 +7,7 @@ import { type ReactNode, useState } from 'react';
 
 import type { Shown } from '../api/environments.ts';
 import { useMissingRight } from '../api/identity.ts';
+import { FieldError } from '../api/problem.ts';
 import { readRevealed } from '../api/revealed.ts';
 import { formatBytes, formatDay } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
@@ -14,14 +15,17 @@ import { Dialog } from '../controls/dialog.tsx';
 import { EnvironmentLink } from '../controls/environment-link.tsx';
 import { Checkbox, Field, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { typeName } from '../values/difference.tsx';
 import { ValueField } from '../values/value-field.tsx';
 import { variableAfter } from './change-state.ts';
+import { generatedValue, GeneratorFields } from './generator-fields.tsx';
 import { pending, stage } from './pending.ts';
 
 const valueBytesMax = 256 * 1024;
 const tooLarge = `A value has at most ${formatBytes(valueBytesMax)}.`;
+export const nameRule = 'A name starts with a letter or _, and contains letters, digits and _ . -';
 const templateHint = '${NAME} or ${ENVIRONMENT:NAME} inserts a value, and ${NAME|url} percent-encodes it. $${ is a literal ${.';
 const types = Object.values(VariableType).map((type) => [type, typeName(type)] as const);
 
@@ -37,16 +41,20 @@ async function readValue(file: File): Promise<string> {
 export function VariableDialog({
   environments,
   name,
+  startsGenerated = false,
 }: {
   readonly environments: readonly Shown[];
   readonly name?: string;
+  readonly startsGenerated?: boolean;
 }): ReactNode {
   const first = environments[0]!;
   const change = name === undefined ? undefined : pending.get().get(keyOf(startOf(first, name)));
   const stored = first.variables.get(name ?? '');
   const before = (change && variableAfter(change)) ?? stored;
   const [wasTemplate, origin] = [before?.template !== undefined, before?.origin];
-  const [isTemplate, setTemplate] = useState(wasTemplate);
+  const [isGenerated, setGenerated] = useState(startsGenerated);
+  const [wantsTemplate, setTemplate] = useState(wasTemplate);
+  const isTemplate = wantsTemplate && !isGenerated;
   const [revealed, setRevealed] = useState<string>();
   const reveal = useMutation({
     mutationFn: async () => {
@@ -63,9 +71,10 @@ export function VariableDialog({
   const missing = useMissingRight();
   const { value = initial ?? '', ...properties } = edit;
   const needsContent = origin !== undefined || isTemplate !== wasTemplate;
-  const lacksContent = isHidden && value === '';
+  const lacksContent = isHidden && value === '' && !isGenerated;
   const keepsValue = !needsContent && (edit.value === undefined || lacksContent);
-  const result: Edit = keepsValue ? properties : { ...properties, ...(isTemplate ? { template: value } : { value }) };
+  const content = isGenerated ? { value: '', secret: true } : keepsValue ? {} : isTemplate ? { template: value } : { value };
+  const result: Edit = { ...properties, ...content };
   const total = { base: stored, edit: merged(change?.edit, result) };
   const needsReveal = hasContent(total.edit) ? isTemplate : (edit.secret === false && stored?.secret) || edit.type !== undefined;
   const expireSeconds = variableAfter({ ...startOf(first, name ?? ''), ...total })!.expireTime?.seconds;
@@ -78,13 +87,15 @@ export function VariableDialog({
     const targets = environments.filter((each) => environments.length === 1 || fields(`in ${each.name}`) !== '');
     const starts = targets.map((each) => startOf(each, variable));
     const taken = starts.find((start) => name === undefined && (start.base !== undefined || pending.get().has(keyOf(start))));
-    if (!variablePattern.test(variable))
-      throw new Error('A name starts with a letter or _, and contains letters, digits and _ . -');
-    if (encodeUtf8(value).length > valueBytesMax) throw new Error(tooLarge);
+    if (!variablePattern.test(variable)) throw new FieldError('Name', nameRule);
+    if (encodeUtf8(value).length > valueBytesMax) throw new FieldError('value', tooLarge);
     if (targets.length === 0) throw new Error('Choose at least one environment.');
-    if (taken) throw new Error(`${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);
-    stage(starts.map((start) => ({ ...start, edit: result })));
+    if (taken)
+      throw new FieldError('Name', `${taken.environment} already has ${variable}. Edit that variable, or choose another name.`);
+    // Each environment gets a secret of its own.
+    stage(starts.map((start) => ({ ...start, edit: isGenerated ? { ...result, value: generatedValue(fields) } : result })));
   };
+  const lacked = environments.flatMap(({ variables }) => [...variables.keys()]).filter((each) => !first.variables.has(each));
   const blocked =
     (environments.length > 1 ? null : lackIn(first)) ??
     (needsContent && lacksContent ? `Enter a ${isTemplate ? 'template' : 'value'}.` : null);
@@ -97,41 +108,58 @@ export function VariableDialog({
       blocked={blocked}
       onSubmit={submit}
     >
-      {name === undefined && <Input label="Name" name="Name" className="mono" placeholder="DB_URL" required maxLength={256} />}
+      {name === undefined && (
+        <NameInput kind="variable" names={lacked} label="Name" name="Name" placeholder="DB_URL" required maxLength={256} />
+      )}
       {origin !== undefined && (
         <Callout tone="neutral">
           Inherited from <EnvironmentLink name={origin} />. An override no longer follows it.
         </Callout>
       )}
-      <Field label={isTemplate ? 'Template' : 'Value'} hint={isTemplate ? templateHint : ''}>
-        {(id) => (
-          <ValueField
-            id={id}
-            rows={4}
-            value={value}
-            placeholder={isHidden && !needsContent ? `Leave this empty to keep the ${isTemplate ? 'template' : 'secret'}` : ''}
-            onChange={(typed) => touch({ value: typed })}
-          />
-        )}
-      </Field>
+      {isGenerated ? (
+        <GeneratorFields />
+      ) : (
+        <Field label={isTemplate ? 'Template' : 'Value'} field="value" hint={isTemplate ? templateHint : ''}>
+          {(id, state) => (
+            <ValueField
+              id={id}
+              {...state}
+              rows={4}
+              value={value}
+              placeholder={isHidden && !needsContent ? `Leave this empty to keep the ${isTemplate ? 'template' : 'secret'}` : ''}
+              onChange={(typed) => touch({ value: typed })}
+            />
+          )}
+        </Field>
+      )}
       <div className="line">
         <div className="grow">
           <Checkbox
-            label="Secret"
-            hint={isTemplate ? 'A result with a secret part is always secret' : 'Masked, and each reveal is audited'}
-            checked={isSecretAfter(total)}
-            onChange={({ target }) => touch({ secret: target.checked })}
+            label="Generate"
+            hint={environments.length > 1 ? 'Another random value for each environment' : 'A random value that is not shown'}
+            checked={isGenerated}
+            onChange={({ target }) => setGenerated(target.checked)}
           />
         </div>
-        <FileButton look="small" onFiles={([chosen]) => file.mutate(chosen!)}>
-          Value from a file
-        </FileButton>
+        {!isGenerated && (
+          <FileButton look="small" onFiles={([chosen]) => file.mutate(chosen!)}>
+            Value from a file
+          </FileButton>
+        )}
       </div>
+      <Checkbox
+        label="Secret"
+        hint={isTemplate ? 'A result with a secret part is always secret' : 'Masked, and each reveal is audited'}
+        disabled={isGenerated}
+        checked={isSecretAfter(total)}
+        onChange={({ target }) => touch({ secret: target.checked })}
+      />
       <div className="line">
         <div className="grow">
           <Checkbox
             label="Template"
             hint="Follows the variables that it refers to"
+            disabled={isGenerated}
             checked={isTemplate}
             onChange={({ target }) => setTemplate(target.checked)}
           />

@@ -19,13 +19,7 @@ import { announce } from '../controls/notice.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { DifferenceList, type Differences } from '../values/difference-list.tsx';
-
-interface Revisions {
-  readonly name: string;
-  readonly home: string;
-  readonly from: bigint;
-  readonly to: bigint;
-}
+import { PastDifference, type Revisions } from './past-difference.tsx';
 
 function compare({ name, home, from, to }: Revisions): Promise<DiffResponse> {
   return read(
@@ -34,11 +28,21 @@ function compare({ name, home, from, to }: Revisions): Promise<DiffResponse> {
   );
 }
 
-function Comparison({ differences }: { readonly differences: Differences }): ReactNode {
+interface ComparisonProps {
+  readonly differences: Differences;
+  readonly revisions: Revisions;
+  readonly isRollback?: boolean;
+}
+
+function Comparison({ differences, ...rest }: ComparisonProps): ReactNode {
   return (
     <div className="change">
       {differences.variables.length === 0 && <p className="change-head muted">The variables are equal.</p>}
-      <DifferenceList differences={differences} isComparison />
+      <DifferenceList
+        differences={differences}
+        isComparison
+        differenceOf={(variable) => <PastDifference {...rest} variable={variable} />}
+      />
     </div>
   );
 }
@@ -49,7 +53,7 @@ export function ComparisonDialog(revisions: Revisions): ReactNode {
   return (
     <Dialog title={title} isWide>
       <Loaded query={query} rows={3}>
-        {(differences) => <Comparison differences={differences} />}
+        {(differences) => <Comparison differences={differences} revisions={revisions} />}
       </Loaded>
     </Dialog>
   );
@@ -106,10 +110,17 @@ export function RollbackDialog({
         label="Reason"
         name="reason"
         defaultValue={`Roll back to revision ${revision}`}
-        hint="The rollback is a new revision. It also restores labels and description."
+        hint="The rollback is a new revision. It restores all variables, the labels and the description."
       />
       <Loaded query={query} rows={3}>
-        {({ differences }) => <Comparison differences={previewed ?? differences} />}
+        {({ seen, differences }) => (
+          <Comparison
+            key={seen.modifyRevision}
+            differences={previewed ?? differences}
+            revisions={{ name, home, from: seen.modifyRevision, to: revision }}
+            isRollback
+          />
+        )}
       </Loaded>
       {hasLinks && (
         <Callout tone="neutral">

@@ -18,6 +18,8 @@ import { Tag } from '../controls/labels.tsx';
 import { Section } from '../controls/page.tsx';
 import { Empty, Loaded, More } from '../controls/states.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
+import { PastDifference } from './past-difference.tsx';
+import { RestoreButtons } from './restore-buttons.tsx';
 import { ComparisonDialog, RollbackDialog } from './revision-dialogs.tsx';
 
 const pageSize = 25;
@@ -61,11 +63,11 @@ export function Timeline({ present }: { readonly present: Shown }): ReactNode {
             <Button
               look="small"
               icon={RotateCcw}
-              aria-label={`Roll back to revision ${revision}`}
+              aria-label={`Restore all to here: revision ${revision}`}
               blocked={noWrite}
               onClick={() => openDialog(<RollbackDialog name={name} home={home} revision={revision} links={change.linksAfter} />)}
             >
-              Roll back
+              Restore all to here
             </Button>
           )}
           <Checkbox
@@ -83,7 +85,14 @@ export function Timeline({ present }: { readonly present: Shown }): ReactNode {
             </span>
           </p>
         ))}
-        <DifferenceList differences={change} />
+        <DifferenceList
+          differences={change}
+          differenceOf={(variable) => (
+            <PastDifference revisions={{ name, home, from: revision - 1n, to: revision }} variable={variable}>
+              <RestoreButtons present={present} revision={revision} change={variable} />
+            </PastDifference>
+          )}
+        />
       </li>
     );
   };

@@ -2,33 +2,28 @@ import type { PromotionStep } from '@env-cli/editing';
 import type { Variable } from '@env-cli/wire/messages';
 import type { ReactNode } from 'react';
 
-import type { Shown } from '../api/environments.ts';
 import type { Preview } from '../api/preview.ts';
 import { Checkbox } from '../controls/fields.tsx';
 import { Facts } from '../controls/labels.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
 import { type Promotion, stepsOf } from './promotion.ts';
+import { differencesBeside, reasonsToStay } from './staying.ts';
 
 type Step = PromotionStep<Variable>;
 
-const reasonsToStay: Readonly<Record<Exclude<Step['kind'], 'set' | 'delete'>, string>> = {
-  own: 'Own changes',
-  secret: 'Secrets',
-  local: 'Local by a schema',
-  reference: 'References',
-  inherited: 'Inherited',
-};
-
 /** The differences that a promotion applies, and those that stay. */
 export function Plan({
-  target,
+  promotion,
   steps,
+  isSelection,
   preview,
 }: {
-  readonly target: Shown;
+  readonly promotion: Promotion;
   readonly steps: readonly Step[];
+  readonly isSelection: boolean;
   readonly preview: Preview;
 }): ReactNode {
+  const { to: target } = promotion;
   const previewed = preview.result?.changes.find(({ environment }) => environment === target.name);
   const results = new Map(previewed?.variables.map(({ name, after }) => [name, after]));
   const afterOf = (step: Step): Variable | undefined => {
@@ -39,20 +34,28 @@ export function Plan({
   const variables = steps
     .filter(({ kind }) => kind === 'set' || kind === 'delete')
     .map((step) => ({ name: step.name, before: target.variables.get(step.name), after: afterOf(step) }));
+  const reasons = [
+    ...steps.flatMap(({ name, kind }) => (kind === 'set' || kind === 'delete' ? [] : { name, kind })),
+    ...(isSelection ? [] : differencesBeside(steps, promotion)),
+  ];
   const staying = Object.entries(reasonsToStay).map(([reason, title]) => {
-    const names = steps.filter(({ kind }) => kind === reason).map(({ name }) => name);
-    return [title, names.length > 0 && <code key={reason}>{names.join(', ')}</code>] as const;
+    const names = reasons.filter(({ kind }) => kind === reason).map(({ name }) => name);
+    return [title, names.length > 0 && <code key={reason}>{names.toSorted().join(', ')}</code>] as const;
   });
   return (
     <>
       <div className="change">
         {variables.length === 0 ? (
-          <p className="change-head muted">No variable changes.</p>
+          <p className="change-head muted">
+            {reasons.length > 0 && !isSelection
+              ? 'No difference is promoted by itself. To move one, use “Chosen variables”.'
+              : 'No variable changes.'}
+          </p>
         ) : (
           <DifferenceList differences={{ variables }} />
         )}
       </div>
-      {variables.length < steps.length && (
+      {reasons.length > 0 && (
         <div className="stack tight">
           <h3>Differences that stay in {target.name}</h3>
           <Facts facts={Object.fromEntries(staying)} />

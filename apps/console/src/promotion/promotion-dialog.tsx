@@ -103,7 +103,7 @@ export function PromotionDialog({ names }: { readonly names: readonly string[] }
         {(loaded) => (
           <>
             {chosen && <Choice promotion={loaded} chosen={chosen} onChange={choose} />}
-            <Plan target={loaded.to} steps={steps} preview={preview} />
+            <Plan promotion={loaded} isSelection={chosen !== null} steps={steps} preview={preview} />
             {loaded.temporary.names.length > 0 && (
               <Callout tone="neutral">
                 {loaded.temporary.home === ''

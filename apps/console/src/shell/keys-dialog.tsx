@@ -13,17 +13,26 @@ const groups = {
     'Cancel or close': 'Esc',
     'This list': '?',
   },
+  'Several rows': {
+    'Select a row': 'Space',
+    'Select a range': 'Shift Arrows',
+    'Select all': 'Ctrl A',
+    'Delete the selected': 'Delete',
+  },
   'In a cell': {
     Move: 'Arrows',
     'Edit, and confirm': 'Enter',
     'Line break in a value': 'Shift Enter',
     Reveal: 'R',
+    'Reveal the column': 'Shift R',
     Copy: 'C',
     'Paste a value': 'Ctrl V',
     Details: 'D',
+    'Generate a secret': 'G',
+    Rename: 'F2',
     History: 'H',
     Explain: 'E',
-    Uses: 'W',
+    'Where is this used': 'W',
     Undo: 'U',
     Delete: 'Delete',
     Menu: 'M',
@@ -32,7 +41,7 @@ const groups = {
 
 export function KeysDialog(): ReactNode {
   return (
-    <Dialog title="Keys">
+    <Dialog title="Keys" isWide>
       <div className="pair keys">
         {Object.entries(groups).map(([title, keys]) => (
           <div key={title} className="stack tight">

@@ -64,14 +64,16 @@ function Property({
 }
 
 /** `isComparison`: without the right `reveal`, a comparison also lists equal secrets. */
-export function DifferenceList({
+export function DifferenceList<Given extends Differences>({
   differences,
   isComparison = false,
   nameOf,
+  differenceOf = ({ before, after }) => <Difference before={before} after={after} />,
 }: {
-  readonly differences: Differences;
+  readonly differences: Given;
   readonly isComparison?: boolean;
   readonly nameOf?: (name: string) => ReactNode;
+  readonly differenceOf?: (variable: Given['variables'][number]) => ReactNode;
 }): ReactNode {
   const [count, setCount] = useState(variablesPerPage);
   const { variables, description, labelsBefore, labelsAfter, linksBefore, linksAfter } = differences;
@@ -79,13 +81,13 @@ export function DifferenceList({
     <div className="differences">
       <Property title="Parents" before={[parentList(linksBefore)]} after={[parentList(linksAfter)]} />
       <Property title="Link grants" before={grantLines(linksBefore)} after={grantLines(linksAfter)} />
-      {variables.slice(0, count).map(({ name, before, after }) => (
+      {variables.slice(0, count).map(({ name, before, after }, at) => (
         <div key={name}>
           <div>
             {nameOf?.(name) ?? <code className="name">{name}</code>}{' '}
             {isComparison && before?.secret && after?.secret && after.valueHash === '' && <Tag>not compared</Tag>}
           </div>
-          <Difference before={before} after={after} />
+          {differenceOf(variables[at]!)}
         </div>
       ))}
       <Property title="Labels" before={[labelList(labelsBefore)]} after={[labelList(labelsAfter)]} />

@@ -1,4 +1,4 @@
-import type { SeenVariable } from '@env-cli/editing';
+import { isEmptyValue, type SeenVariable } from '@env-cli/editing';
 import { VariableType } from '@env-cli/wire/messages';
 import { diffLines } from 'diff';
 import { createContext, memo, type ReactNode, use } from 'react';
@@ -36,9 +36,12 @@ export function MaskedValue({ variable }: { readonly variable: SeenVariable | un
     );
   }
   if (!isMasked && variable.value !== undefined) return <Value value={variable.value} isBlock />;
+  if (isEmptyValue(variable)) return <Value value="" />;
+  // Without the right to reveal a secret, its length is 0.
   return (
     <span>
-      {variable.secret && <Mask />} <code className="muted">{formatBytes(variable.valueBytes)}</code>
+      {variable.secret && <Mask />}{' '}
+      {variable.valueBytes > 0n && <code className="muted">{formatBytes(variable.valueBytes)}</code>}
     </span>
   );
 }

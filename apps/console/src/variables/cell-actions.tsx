@@ -2,21 +2,24 @@ import { contentOf, type Edit, hasContent, startOf } from '@env-cli/editing';
 import {
   ArrowRightToLine,
   Copy,
+  Dices,
   Eye,
   EyeOff,
   History,
   ListTree,
-  Lock,
-  LockOpen,
   Network,
   Pencil,
   Plus,
+  ScrollText,
   SlidersHorizontal,
+  TextCursorInput,
   Trash2,
   Undo2,
 } from 'lucide-react';
 
+import type { Shown } from '../api/environments.ts';
 import type { RightCheck } from '../api/identity.ts';
+import { ReadersDialog } from '../audit/readers-dialog.tsx';
 import { routeOf } from '../base/place.ts';
 import { copyToClipboard } from '../controls/command.tsx';
 import { openDialog, showFailure } from '../controls/dialog.tsx';
@@ -26,7 +29,9 @@ import { discard, saving, stage } from '../editing/pending.ts';
 import { VariableDialog } from '../editing/variable-dialog.tsx';
 import { ExplainDialog } from '../links/explain-dialog.tsx';
 import { UsesDialog } from '../links/uses.tsx';
+import { isDefined, markAction } from './bulk-actions.ts';
 import { type Cell, columnTitle } from './cell.ts';
+import { RenameDialog } from './rename-dialog.tsx';
 import { type Reveal, valueOf } from './reveal.ts';
 
 export interface CellContext {
@@ -34,6 +39,14 @@ export interface CellContext {
   readonly reveal: Reveal;
   readonly edit: (cell: Cell) => void;
   readonly navigate: (route: string) => void;
+}
+
+export function columnAction(environment: Shown, { missing, reveal }: Pick<CellContext, 'missing' | 'reveal'>): Action {
+  const key = 'Shift R';
+  if (reveal.column?.environment === environment.name)
+    return { title: 'Hide the column', icon: EyeOff, key, run: reveal.hideColumn };
+  const blocked = missing('reveal', environment.name);
+  return { title: 'Reveal the column', icon: Eye, key, blocked, run: () => void reveal.showColumn(environment) };
 }
 
 /** All that a user can do with a cell. Its menu, its buttons and the keys use this one list. */
@@ -65,11 +78,9 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       run: () => stage([{ ...start, edit: taken }]),
     };
   };
-  const defined = row.filter(
-    (each) => each.variable !== undefined && each.variable.origin === undefined && each.change?.edit !== null,
-  );
+  const defined = row.filter(isDefined);
   const secret = defined.some((each) => !each.variable!.secret);
-  const marked = defined.filter((each) => each.variable!.secret !== secret);
+  const definers = row.filter((each) => each.stored !== undefined && each.stored.origin === undefined);
   const actions: (Action | false | undefined)[] = [
     {
       title: variable === undefined ? 'Add' : variable.origin === undefined ? 'Edit' : 'Override',
@@ -82,6 +93,7 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       (reveal.of(cell)
         ? { title: 'Hide', icon: EyeOff, key: 'R', run: reveal.hide }
         : { title: 'Reveal', icon: Eye, key: 'R', blocked: noReveal, run: () => void reveal.show(cell) }),
+    isHidden && columnAction(environment, { missing, reveal }),
     variable && { title: 'Copy', icon: Copy, key: 'C', blocked: noReveal, run: copy },
     {
       title: 'Details',
@@ -89,6 +101,22 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       key: 'D',
       blocked: busy,
       run: details,
+    },
+    {
+      title: 'Generate a secret',
+      icon: Dices,
+      key: 'G',
+      blocked: noWrite,
+      run: () => openDialog(<VariableDialog environments={[environment]} name={name} startsGenerated />),
+    },
+    stored && {
+      title: 'Rename',
+      icon: TextCursorInput,
+      key: 'F2',
+      blocked: definers.some((each) => each.environment.name === source)
+        ? missing('write', source)
+        : `${name} is inherited. Rename it in ${source}.`,
+      run: () => openDialog(<RenameDialog environments={definers.map((each) => each.environment)} from={name} />),
     },
     {
       title: 'History',
@@ -103,22 +131,20 @@ export function actionsOf(cell: Cell, row: readonly Cell[], { missing, reveal, e
       run: () => openDialog(<ExplainDialog seen={environment} variable={name} />),
     },
     stored && {
-      title: 'Uses',
+      title: 'Where is this used',
       icon: Network,
       key: 'W',
       blocked: missing('read', source),
       run: () => openDialog(<UsesDialog name={source} home={environment.home} variable={name} isSecret={stored.secret} />),
     },
-    marked.length > 0 && {
+    stored?.secret && {
+      title: 'Who read this',
+      icon: ScrollText,
+      run: () => openDialog(<ReadersDialog environment={environment.name} variable={name} />),
+    },
+    defined.length > 0 && {
+      ...markAction(defined, secret, missing),
       title: `${secret ? 'Mark' : 'Unmark'} ${row.length > 1 ? 'the row ' : ''}as a secret`,
-      icon: secret ? Lock : LockOpen,
-      blocked:
-        busy ??
-        marked
-          .map((each) => missing('write', each.environment.name) ?? (secret ? null : missing('reveal', each.environment.name)))
-          .find(Boolean) ??
-        null,
-      run: () => stage(marked.map((each) => ({ ...startOf(each.environment, name), edit: { secret } }))),
     },
     ...row.map(takeFrom),
     change && { title: 'Undo', icon: Undo2, key: 'U', blocked: busy, run: () => discard([change]) },

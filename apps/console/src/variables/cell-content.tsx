@@ -1,9 +1,10 @@
-import { type CellRelation, hasContent } from '@env-cli/editing';
+import { type CellRelation, hasContent, isEmptyValue } from '@env-cli/editing';
 import { Braces, CornerDownRight, Ellipsis, Equal, Lock, Plus, Timer, TriangleAlert } from 'lucide-react';
 import { type ReactNode, useRef, useState } from 'react';
 
 import { useNow } from '../base/browser-state.ts';
 import { Button } from '../controls/button.tsx';
+import { keepFocusOnGrid, scrollToOverlay } from '../controls/grid.tsx';
 import { type Action, perform } from '../controls/menu.tsx';
 import { Mask, Value } from '../values/value.tsx';
 import type { Cell } from './cell.ts';
@@ -14,6 +15,8 @@ interface CellContentProps {
   readonly relation: CellRelation;
   readonly tags: ReactNode;
   readonly revealed: Revealed | null;
+  /** The secret, if its column is revealed. */
+  readonly secret: string | undefined;
   readonly actions: readonly Action[];
   /** Hidden buttons in all rows would be most of the work for a screen. */
   readonly hasButtons: boolean;
@@ -25,13 +28,14 @@ export function CellContent({
   relation,
   tags,
   revealed,
+  secret,
   actions,
   hasButtons,
   onMenu,
 }: CellContentProps): ReactNode {
   const [firstRevision] = useState(stored?.modifyRevision);
   const isPressed = useRef(false);
-  const shown = variable?.value ?? variable?.template?.text;
+  const shown = variable?.value ?? secret ?? variable?.template?.text ?? (variable && isEmptyValue(variable) ? '' : undefined);
   const buttons = hasButtons && (
     // The focus stays on the grid, whose keys do the same.
     <span
@@ -42,23 +46,24 @@ export function CellContent({
         if (event.detail > 0 && !isPressed.current) event.stopPropagation();
         isPressed.current = false;
       }}
-      onMouseDown={(event) => {
-        event.preventDefault();
-        event.currentTarget.closest<HTMLElement>('[role=grid]')!.focus();
-      }}
+      onMouseDown={keepFocusOnGrid}
     >
+      {/* The style reverses the order, so that a narrow cell loses the first buttons and keeps the menu. */}
+      <Button look="quiet" tabIndex={-1} icon={Ellipsis} label="More" onClick={onMenu} />
       {actions
         .filter(({ title }) => ['Edit', 'Override', 'Reveal', 'Hide', 'Copy', 'Undo'].includes(title))
+        .toReversed()
         .map(({ title, icon, blocked, run }) => (
           <Button key={title} look="quiet" tabIndex={-1} icon={icon} label={title} blocked={blocked} onClick={run} />
         ))}
-      <Button look="quiet" tabIndex={-1} icon={Ellipsis} label="More" onClick={onMenu} />
     </span>
   );
   if (revealed !== null) {
     return (
-      <div className="cell-overlay revealed">
-        <Value value={revealed.value} isBlock />
+      <div ref={scrollToOverlay} className="cell-overlay revealed">
+        <div tabIndex={0}>
+          <Value value={revealed.value} isBlock />
+        </div>
         <small>
           {hasContent(change?.edit) ? 'Not saved' : 'Audited'} · hides in <Seconds untilMs={revealed.untilMs} /> s
         </small>
@@ -108,6 +113,6 @@ export function CellContent({
   );
 }
 
-function Seconds({ untilMs }: { readonly untilMs: number }): ReactNode {
+export function Seconds({ untilMs }: { readonly untilMs: number }): ReactNode {
   return Math.max(0, Math.round((untilMs - useNow(1000)) / 1000));
 }

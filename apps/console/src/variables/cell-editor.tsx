@@ -1,6 +1,7 @@
 import { type KeyboardEvent, type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react';
 
 import { hasCommandKey } from '../base/browser-state.ts';
+import { scrollToOverlay } from '../controls/grid.tsx';
 import { ValueField } from '../values/value-field.tsx';
 import { type Cell, stageValue } from './cell.ts';
 
@@ -37,7 +38,7 @@ export function CellEditor({ cell, row, revealed, onEnd }: CellEditorProps): Rea
     end(confirms, true);
   };
   return (
-    <div className="cell-overlay editor">
+    <div ref={scrollToOverlay} className="cell-overlay editor">
       <ValueField
         autoFocus
         aria-label={`Value of ${name} in ${environment.name}`}

@@ -3,16 +3,21 @@ import { type KeyboardEvent, type ReactNode, type RefObject, useState } from 're
 import { useLocation } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
-import { activeCellId, Grid, type GridCell, type GridPosition } from '../controls/grid.tsx';
+import { hasCommandKey } from '../base/browser-state.ts';
+import { Button } from '../controls/button.tsx';
+import { activeCellId, Grid, type GridCell, type GridPosition, keepFocusOnGrid } from '../controls/grid.tsx';
 import { type Action, Menu, perform } from '../controls/menu.tsx';
 import { toneOfState } from '../editing/change-state.ts';
-import { actionsOf, type CellContext } from './cell-actions.tsx';
-import { CellContent } from './cell-content.tsx';
+import { deleteAction, markAction } from './bulk-actions.ts';
+import { actionsOf, type CellContext, columnAction } from './cell-actions.tsx';
+import { CellContent, Seconds } from './cell-content.tsx';
 import { CellEditor } from './cell-editor.tsx';
 import { ComparisonTag, PropertyTags } from './cell-tags.tsx';
 import type { Cell } from './cell.ts';
 import { useGridClipboard } from './grid-clipboard.ts';
 import { useReveal } from './reveal.ts';
+import { useRowSelection } from './row-selection.ts';
+import { RowCheck, SelectionBar } from './selection-bar.tsx';
 
 const nameEndLength = 6;
 
@@ -59,13 +64,45 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
   useGridClipboard(ref, { cell: cellAt(active), row: rows[active.row]!.cells, actions });
   const openMenu = (): void => setMenu({ anchor: document.getElementById(activeCellId)!, actions });
 
+  const rowKeys = rows.map(({ name }) => name);
+  const selection = useRowSelection(rowKeys);
+  // A row that the filter hides is not changed.
+  const selected = rows.filter(({ name }) => selection.names.has(name));
+  const environments = rows[0]!.cells.map(({ environment }) => environment.name);
+  const [chosenScope, setScope] = useState('');
+  const scope = environments.includes(chosenScope) ? chosenScope : '';
+  const targets = selected.flatMap(({ cells }) => cells.filter(({ environment }) => scope === '' || environment.name === scope));
+  const endSelection = (): void => {
+    selection.set([]);
+    ref.current!.focus();
+  };
+  const bulkActions = [
+    markAction(targets, true, context.missing),
+    markAction(targets, false, context.missing),
+    deleteAction(targets, context.missing),
+  ].map((action) => ({
+    ...action,
+    run: () => {
+      action.run();
+      endSelection();
+    },
+  }));
+
   const onKey = (event: KeyboardEvent): void => {
     const key = event.key.length === 1 ? event.key.toUpperCase() : event.key.replace('Backspace', 'Delete');
     const action = actions.find((each) => each.key === key);
-    if (action !== undefined) perform(action);
+    if (hasCommandKey(event) && key !== 'A') return;
+    if (hasCommandKey(event)) selection.set(rowKeys);
+    else if (key === ' ') selection.toggle(rowKeys[active.row]!);
+    else if (key === 'Delete' && selected.length > 0) perform(bulkActions.at(-1)!);
+    else if (key === 'R' && event.shiftKey) perform(columnAction(cellAt(active).environment, context));
+    else if (action !== undefined) perform(action);
     else if (key === 'M' || key === 'ContextMenu') openMenu();
-    else if (key === 'Escape') reveal.hide();
-    else return;
+    else if (key === 'Escape') {
+      reveal.hide();
+      reveal.hideColumn();
+      selection.set([]);
+    } else return;
     event.preventDefault();
   };
   const endEdit = (returnsFocus: boolean): void => {
@@ -79,7 +116,13 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
       const tags = lastChangeOf ? <PropertyTags cell={cell} /> : <ComparisonTag cell={cell} relation={relation} row={cells} />;
       const content =
         edited?.key === cell.key ? (
-          <CellEditor key={cell.key} cell={edited} row={cells} revealed={reveal.of(cell)?.value} onEnd={endEdit} />
+          <CellEditor
+            key={cell.key}
+            cell={edited}
+            row={cells}
+            revealed={reveal.of(cell)?.value ?? reveal.inColumn(cell)}
+            onEnd={endEdit}
+          />
         ) : (
           <CellContent
             key={cell.key}
@@ -87,14 +130,22 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
             relation={relation}
             tags={tags}
             revealed={reveal.of(cell)}
-            actions={actionsOf(cell, cells, context)}
+            secret={reveal.inColumn(cell)}
+            actions={isNear || cell.variable === undefined ? actionsOf(cell, cells, context) : []}
             onMenu={openMenu}
             hasButtons={isNear}
           />
         );
       return { content, className: cell.state ? `pending ${toneOfState[cell.state]}` : relation.kind };
     });
-    const heading = <Name name={name} />;
+    const heading = (
+      <>
+        {(isNear || selected.length > 0) && (
+          <RowCheck label={`Select ${name}`} isChecked={selection.names.has(name)} onToggle={() => selection.toggle(name)} />
+        )}
+        <Name name={name} />
+      </>
+    );
     if (lastChangeOf === undefined) return [{ content: heading }, ...values];
     const { className } = values[0]!;
     return [
@@ -103,18 +154,50 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
       { content: <span className="clipped">{cells[0]!.state ?? lastChangeOf(cells[0]!)}</span>, className },
     ];
   };
+  const headerOf = (header: ReactNode, at: number): ReactNode => {
+    const isAll = selected.length === rows.length;
+    const environment = rows[0]!.cells[at - 1]?.environment;
+    const whole = environment && rows.some(({ cells }) => cells[at - 1]!.variable?.secret) && columnAction(environment, context);
+    return (
+      <>
+        {at === 0 && <RowCheck label="Select all rows" isChecked={isAll} onToggle={() => selection.set(isAll ? [] : rowKeys)} />}
+        {header}
+        {whole && (
+          <span className="column-reveal">
+            {reveal.column?.environment === environment.name && (
+              <span title="The reveal is audited">
+                <Seconds key={reveal.column.untilMs} untilMs={reveal.column.untilMs} /> s
+              </span>
+            )}
+            <Button
+              look="quiet"
+              tabIndex={-1}
+              icon={whole.icon}
+              label={`${whole.title} ${environment.name}`}
+              blocked={whole.blocked}
+              onMouseDown={keepFocusOnGrid}
+              onClick={whole.run}
+            />
+          </span>
+        )}
+      </>
+    );
+  };
   return (
     <>
       <Grid
         ref={ref}
         label="Variables"
         look={lastChangeOf ? 'single' : 'matrix'}
-        headers={headers}
+        headers={headers.map(headerOf)}
         columnCount={rows[0]!.cells.length}
-        rowKeys={rows.map(({ name }) => name)}
+        rowKeys={rowKeys}
+        selected={selection.names}
         cellsOf={cellsOf}
         active={active}
-        onMove={(position) => {
+        onMove={(position, isRange) => {
+          if (isRange) selection.extend(rowKeys[active.row]!, rowKeys[position.row]!);
+          else selection.endRange();
           if (reveal.of(cellAt(position)) === null) reveal.hide();
           select(cellAt(position));
         }}
@@ -122,6 +205,16 @@ export function VariableGrid({ ref, headers, rows, lastChangeOf, edited, onEdit 
         onOpen={() => perform(actions[0]!)}
       />
       {menu && <Menu {...menu} onClose={() => setMenu(null)} />}
+      {selected.length > 0 && (
+        <SelectionBar
+          count={selected.length}
+          environments={environments}
+          scope={scope}
+          onScope={setScope}
+          actions={bulkActions}
+          onClear={endSelection}
+        />
+      )}
     </>
   );
 }

@@ -31,7 +31,7 @@ const selections: Readonly<Record<string, (row: ComparedRow) => boolean>> = {
   Different: (row) => row.isDifferent,
   'Same secret': (row) => row.reusesSecret,
 };
-const hints = { Enter: 'Edit', R: 'Reveal', C: 'Copy', 'Ctrl S': 'Review', '?': 'All keys' };
+const hints = { Enter: 'Edit', R: 'Reveal', C: 'Copy', M: 'Menu', 'Ctrl S': 'Review', '?': 'All keys' };
 
 /** The variables of one environment, or of several side by side. */
 export function VariablesView({
@@ -117,7 +117,7 @@ export function VariablesView({
   return (
     <>
       <FrozenNotes findings={findings} />
-      <div className="toolbar">
+      <div className="toolbar one-line">
         <Filter
           label="Filter variables"
           value={filter}

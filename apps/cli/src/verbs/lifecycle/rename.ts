@@ -1,5 +1,5 @@
-import type { Client, Environment, Use } from '@env-cli/client';
-import { coversName, familyOf, planRename, renameObstacle } from '@env-cli/editing';
+import type { Client } from '@env-cli/client';
+import { familyOf, planRename, readRename, type RenameObstacle } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -35,19 +35,17 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
         exitCodes.notFound,
         `${environment} has no variable ${oneLine(from)}. See 'env-cli get ${shellWord(environment)}'.`,
       );
-    const family = await readFamily(reader, root);
-    await assertRenamable(client, names, family);
+    const planned = { roots: [environment], from, to };
+    const found = await readRename(planned, reader, async (name) => {
+      const [part] = (await client.links.explain(name, from)).parts;
+      return [part!.origin, ...part!.overrides];
+    });
+    if (found.kind !== 'read') throw errorOf(found, names);
     const isGranted = root.links?.grants.some(({ variables }) => variables.length === 0 || variables.includes(from)) ?? false;
-    const uses: Use[] = [];
-    // A reference to a child that overrides the variable does not read the parent.
-    for (const { name, variables } of family)
-      if (variables.some((each) => each.name === from && each.origin === undefined))
-        uses.push(...(await reader.uses(name, from)));
-    for (const use of uses) if (use.variables.length > 0) await reader.reveal(use.environment, use.variables);
     const read = reader.environments;
     await assertNoTemporaryValue(invocation, client, read);
-    const operations = planRename(names, read);
-    const notes = await notesOfRename(client, names, familyOf(environment, read), uses);
+    const operations = planRename(planned, read);
+    const notes = await notesOfRename(client, names, familyOf(planned.roots, read), found.uses);
     const write = { operations, read, origin: `renamed from ${from}`, mayHaveDependents: isGranted };
     const response = await writeLinked(client, write, flags);
     const others = [...new Set(operations.map((each) => each.environment))].filter((name) => name !== environment);
@@ -65,45 +63,27 @@ export async function rename(invocation: Invocation, names: Rename, flags: Write
   });
 }
 
-/** An unknown child could override the variable, and would then get the value of its parent under the new name. */
-async function readFamily(reader: LinkedReader, root: Environment): Promise<readonly Environment[]> {
-  const whole = root.links?.grants.filter(({ variables }) => variables.length === 0) ?? [];
-  const read = [root];
-  for (const { environment } of whole.length === 0 ? [] : await reader.uses(root.name)) {
-    if (environment === root.name || !whole.some(({ scope }) => coversName(scope, environment))) continue;
-    const dependent = await reader.readIfAllowed(environment);
-    if (dependent === null)
-      throw refusedError(
-        `you cannot read the dependent ${environment}. Nothing was changed. Ask a maintainer of all dependents.`,
+function errorOf(obstacle: RenameObstacle, { environment, from, to }: Rename): CliError {
+  const { environment: name } = obstacle;
+  switch (obstacle.kind) {
+    case 'unreadable':
+      return refusedError(`you cannot read the dependent ${name}. Nothing was changed. Ask a maintainer of all dependents.`);
+    case 'other-parent':
+      return refusedError(
+        name === environment
+          ? `${name} has ${from} from ${obstacle.parent}. Rename it there, which also renames its overrides: 'env-cli rename ${[obstacle.parent, from, to].map(shellWord).join(' ')}'.`
+          : `the child ${name} also has ${from} from ${obstacle.parent}, so its value could change. Nothing was changed. First remove ${from} from one of its parents.`,
       );
-    read.push(dependent);
+    case 'name-taken':
+      return new CliError(
+        exitCodes.conflict,
+        `${name} already has a variable ${to}. Nothing was changed. Remove it, or choose another name.`,
+      );
+    case 'name-granted':
+      return refusedError(
+        `${name} grants ${to} to ${formatLinkScope(obstacle.scope)}, which would get the value of ${from}. Nothing was changed. First change that link grant.`,
+      );
   }
-  return familyOf(root.name, read);
-}
-
-async function assertRenamable({ links }: Client, names: Rename, family: readonly Environment[]): Promise<void> {
-  const { environment, from, to } = names;
-  const isOutside = (name: string): boolean => !family.some((each) => each.name === name);
-  for (const { name } of family.filter((each) => each.links?.parents.some(isOutside))) {
-    const [part] = (await links.explain(name, from)).parts;
-    const other = [part!.origin, ...part!.overrides].findLast(isOutside);
-    if (other === undefined) continue;
-    throw refusedError(
-      name === environment
-        ? `${name} has ${from} from ${other}. Rename it there, which also renames its overrides: 'env-cli rename ${[other, from, to].map(shellWord).join(' ')}'.`
-        : `the child ${name} also has ${from} from ${other}, so its value could change. Nothing was changed. First remove ${from} from one of its parents.`,
-    );
-  }
-  const obstacle = renameObstacle(names, family);
-  if (obstacle?.kind === 'name-taken')
-    throw new CliError(
-      exitCodes.conflict,
-      `${obstacle.environment} already has a variable ${to}. Nothing was changed. Remove it, or choose another name.`,
-    );
-  if (obstacle !== null)
-    throw refusedError(
-      `${obstacle.environment} grants ${to} to ${formatLinkScope(obstacle.scope)}, which would get the value of ${from}. Nothing was changed. First change that link grant.`,
-    );
 }
 
 /** No condition can exclude a new child. The write is done, so a failed read only ends the search. */

@@ -1,0 +1,106 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { until } from '@env-cli/support/testing';
+import { expect, test } from '@jest/globals';
+
+import { describeWhere } from '../../support/capability.ts';
+import { chromiumMissing } from '../browser.ts';
+import { Stage } from '../stage.ts';
+import type { Visitor } from '../visitor.ts';
+
+const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
+
+async function review(visitor: Visitor, from: string, to: string): Promise<void> {
+  await visitor.select(from);
+  await visitor.press('F2');
+  await visitor.page.keyboard.type(`${to}\n`);
+}
+
+describeWhere('the rename of a variable in the console', chromiumMissing, () => {
+  const stage = new Stage(1);
+
+  test('a rename changes the chosen columns in one revision, and keeps the secrets and properties', async () => {
+    const { environments } = stage.admin;
+    for (const name of ['dev', 'staging', 'prod'])
+      await environments.create(`shop/${name}`, {
+        variables: { DB: { ...secret(name), comment: 'main', type: 'string' }, PORT: '1' },
+      });
+    const editor = await stage.holder('editor', 'shop/prod');
+    await editor.select('DB');
+    await editor.press('F2');
+    await editor.sees('You need the right reveal for shop/prod.');
+
+    const visitor = await stage.holder('developer', 'shop/');
+    await review(visitor, 'DB', 'PORT');
+    await visitor.page.locator('.field').getByText('shop/dev already has PORT').waitFor();
+    await visitor.page.getByLabel('New name').fill('DB_URL');
+    await visitor.tick('shop/staging');
+    await visitor.push('Review');
+    await visitor.page.getByRole('heading', { name: 'shop/prod' }).waitFor();
+    await visitor.inspect('rename');
+    await environments.set('shop/prod', { DB: secret('late') });
+    await visitor.push('Rename');
+    await visitor.sees('nothing was renamed');
+    await visitor.push('Review');
+    await visitor.push('Rename');
+    await visitor.sees('Renamed DB to DB_URL.');
+    expect(await Promise.all(['dev', 'staging', 'prod'].map((name) => stage.stored(`shop/${name}`)))).toEqual([
+      { DB_URL: 'secret:dev-not-real', PORT: '1' },
+      { DB: 'secret:staging-not-real', PORT: '1' },
+      { DB_URL: 'secret:late-not-real', PORT: '1' },
+    ]);
+    const { environment } = await environments.get('shop/dev');
+    expect(environment.variables[0]).toMatchObject({ comment: 'main', type: 'string' });
+    expect(environment.modifyRevision).toBe((await environments.get('shop/prod')).environment.modifyRevision);
+  });
+
+  test('overrides, references, link grants and mirrors follow, after an approval if a dependent is protected', async () => {
+    const { environments, mirrors, protections } = stage.admin;
+    const directory = join(stage.site.cluster.directory, 'renamed');
+    await mirrors.create({ name: 'files', prefix: 'app/', target: { provider: 'file', format: 'dotenv', directory } });
+    await environments.create('app/base', { variables: { HOST: 'base', URL: { template: 'db://${HOST}' } } });
+    await environments.create('app/prod', { variables: { HOST: 'prod' } });
+    await environments.write({
+      operations: [
+        { kind: 'link-grants', environment: 'app/base', give: [{ scope: 'app/' }, { scope: 'jobs', variables: ['HOST'] }] },
+        { kind: 'set-parents', environment: 'app/prod', parents: ['app/base'] },
+        { kind: 'create', environment: 'jobs', variables: { DB: { template: '${app/base:HOST|url}' } } },
+      ],
+    });
+    const developer = await stage.holder('developer', 'app/');
+    await review(developer, 'HOST', 'DB_HOST');
+    await developer.sees('app/base has 1 dependent that you cannot see');
+    await developer.visit('/environments/app/prod');
+    await developer.press('Escape');
+    await review(developer, 'HOST', 'DB_HOST');
+    await developer.sees('app/prod also has HOST from its parent app/base');
+
+    await protections.put([{ scope: 'jobs', selfApproval: true }]);
+    const visitor = await stage.person('/environments/app/base');
+    await review(visitor, 'HOST', 'DB_HOST');
+    await visitor.sees('The mirror files replaces HOST by DB_HOST');
+    await visitor.push('Request approval');
+    await visitor.sees(/^Submitted request/);
+    expect(await stage.defined('app/prod')).toEqual({ HOST: 'prod' });
+    await stage.approve('jobs');
+    expect(await Promise.all(['app/base', 'app/prod', 'jobs'].map((name) => stage.defined(name)))).toEqual([
+      { DB_HOST: 'base', URL: 'template:db://${DB_HOST}' },
+      { DB_HOST: 'prod' },
+      { DB: 'template:${app/base:DB_HOST|url}' },
+    ]);
+    await until(() => readFileSync(join(directory, 'app/prod.env'), 'utf8').includes('DB_HOST=prod'), 30_000);
+  });
+
+  test('a temporary value and a pending change prevent a rename', async () => {
+    await stage.admin.environments.create('short', { variables: { LEVEL: 'info' } });
+    await stage.admin.environments.set('short', { LEVEL: 'debug' }, { temporaryMs: 3_600_000 });
+    const visitor = await stage.holder('editor', 'short');
+    await review(visitor, 'LEVEL', 'LOG');
+    await visitor.sees('LEVEL in short is temporary');
+    await visitor.press('Escape');
+    await visitor.edit('LEVEL', 'warn');
+    await review(visitor, 'LEVEL', 'LOG');
+    await visitor.sees('LEVEL in short has a pending change');
+  });
+});
