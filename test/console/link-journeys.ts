@@ -2,6 +2,7 @@ import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
+import { fillName } from './name-field.ts';
 import type { Stage } from './stage.ts';
 
 const secret = { value: 'first-not-real', secret: true };
@@ -100,7 +101,7 @@ export function linkJourneys(stage: Stage): void {
     await visitor.paste(`HOST=old\nKEY=${secret.value}\nSITE=www.old\nURL=db://${secret.value}@one\nPOOL=1`);
     await visitor.push('Review changes');
     await visitor.reach(visitor.page.getByLabel('HOST in keep/prod'));
-    expect(await visitor.page.getByRole('checkbox').count()).toBe(2);
+    expect(await visitor.page.getByRole('dialog').getByRole('checkbox').count()).toBe(2);
     await visitor.press('Space');
     await visitor.inspect('import-links');
     await visitor.push('Continue');
@@ -168,11 +169,10 @@ export function linkJourneys(stage: Stage): void {
     await visitor.visit('/environments/team/prod?tab=links');
     await visitor.push('Change parents');
     for (const [parent, result] of [
-      ['team/pasted', 'LINK_NOT_GRANTED'],
+      ['team/pasted', 'team/pasted will grant all variables to team/prod'],
       ['team/base', 'Inherited from team/base'],
     ] as const) {
-      await visitor.fill('Parents', parent);
-      await visitor.press('Enter');
+      await fillName(visitor, 'Parents', parent);
       await visitor.sees(result);
     }
     await visitor.inspect('parents');
@@ -181,8 +181,8 @@ export function linkJourneys(stage: Stage): void {
 
     await visitor.visit('/environments/team/');
     await visitor.push('New environment');
-    await visitor.fill('Name', 'team/dev');
-    await visitor.fill('Parents', 'team/base');
+    await fillName(visitor, 'Name', 'team/dev');
+    await fillName(visitor, 'Parents', 'team/base');
     await visitor.press('Enter');
     await visitor.sees('inherits team/base');
     await visitor.select('KEY');

@@ -2,8 +2,12 @@ export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
+export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
+export { expiryLabel, expiryLabelValue, expiryOf } from './expiry-label.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
+export { listNote, type MatchFinders, notesOfMatches, notesOfWriters } from './move-notes.ts';
+export { copiedLabels, isDeclaredByOperator, setLabel } from './owner-labels.ts';
 export {
   contentOf,
   type Edit,

@@ -11,11 +11,12 @@ import { namespace } from '../base/place.ts';
 import { enumName, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { openDialog } from '../controls/dialog.tsx';
-import { fieldsOf, type FormFields, Input, Select } from '../controls/fields.tsx';
+import { fieldsOf, type FormFields, Select } from '../controls/fields.tsx';
 import { Age, Light, Tag } from '../controls/labels.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Page, Table } from '../controls/page.tsx';
 import { Allowed, Empty, Failure, Loaded } from '../controls/states.tsx';
-import { GrantDialog, rolesByPower, scopeOf } from './grant-dialogs.tsx';
+import { GrantDialog, rolesByPower, scopeOf, SubjectInput } from './grant-dialogs.tsx';
 import { Grants } from './grants.tsx';
 import { Tokens } from './tokens.tsx';
 
@@ -123,9 +124,9 @@ function RightForm(): ReactNode {
           mutate(fieldsOf(event.currentTarget));
         }}
       >
-        <Input label="Identity" name="subject" className="mono" placeholder="Yourself" />
+        <SubjectInput label="Identity" placeholder="Yourself" />
         <Select label="Right" name="verb" choices={verbs} defaultValue="reveal" />
-        <Input label="Environment or folder" name="environment" className="mono" placeholder="All environments" />
+        <NameInput kind="scope" label="Environment or folder" name="environment" placeholder="All environments" />
         <Button type="submit" look="filled">
           Check
         </Button>

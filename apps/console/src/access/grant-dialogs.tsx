@@ -3,13 +3,16 @@ import { everyNamespace, isClusterRole, type Role, roles, verbsOf } from '@env-c
 import { parseDurationMs } from '@env-cli/support';
 import type { AccessGrant } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ComponentProps, type ReactNode, useState } from 'react';
 
 import { api } from '../api/clients.ts';
+import { readGrants } from '../api/identity.ts';
+import { FieldError } from '../api/problem.ts';
 import { queries } from '../api/queries.ts';
 import { namespace } from '../base/place.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 
 export const rolesByPower = roles.toSorted(
@@ -27,11 +30,19 @@ export function scopeOf(scope: Pick<AccessGrant, 'namespace' | 'environments'>):
 export function endAfter(duration: string): Timestamp | undefined {
   if (duration.trim() === '') return undefined;
   const ms = parseDurationMs(duration.trim());
-  if (ms === null) throw new Error('Write the duration with a unit, such as 2h or 30d.');
+  if (ms === null) throw new FieldError('duration', 'Write the duration with a unit, such as 2h or 30d.');
   return timestampFromMs(Date.now() + ms);
 }
 
 export const readAccessAgain = (): Promise<void> => queries.invalidateQueries({ queryKey: ['access'] });
+
+export const useKnownGrants = (): readonly AccessGrant[] | undefined =>
+  useQuery({ queryKey: ['access', 'known'], queryFn: readGrants }).data;
+
+/** Completes the subjects of the grants that the user can see. */
+export function SubjectInput(input: ComponentProps<typeof Input>): ReactNode {
+  return <NameInput kind="variable" name="subject" names={useKnownGrants()?.map(({ subject }) => subject) ?? []} {...input} />;
+}
 
 export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'namespace' | 'environments'>): ReactNode {
   const [role, setRole] = useState(proposed.role as Role);
@@ -39,7 +50,7 @@ export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'na
     // An empty field must not give all environments by accident.
     const environments = fields('scope').trim();
     if (!isClusterRole(role) && environments === '')
-      throw new Error('Name an environment or a folder, or * for all environments.');
+      throw new FieldError('scope', 'Name an environment or a folder, or * for all environments.');
     const scope = isClusterRole(role)
       ? { namespace: everyNamespace }
       : { namespace: fields('namespace').trim(), environments: environments === '*' ? '' : environments };
@@ -49,10 +60,8 @@ export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'na
   };
   return (
     <Dialog title="Grant a role" action="Grant" onSubmit={submit}>
-      <Input
+      <SubjectInput
         label="Subject"
-        name="subject"
-        className="mono"
         required
         defaultValue={proposed.subject}
         hint="The name in a certificate, ISSUER:SUBJECT, group:ISSUER/NAME or service:NAMESPACE/PATH"
@@ -66,10 +75,11 @@ export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'na
       />
       {!isClusterRole(role) && (
         <div className="pair">
-          <Input
+          <NameInput
+            kind="scope"
             label="Scope"
             name="scope"
-            className="mono"
+            field="scope environments"
             required
             defaultValue={proposed.environments}
             hint="payments/prod, payments/ or *"
@@ -84,7 +94,7 @@ export function GrantDialog(proposed: Pick<AccessGrant, 'subject' | 'role' | 'na
         </div>
       )}
       <div className="pair">
-        <Input label="Ends after" name="duration" placeholder="Never" hint="For example 2h or 30d" />
+        <Input label="Ends after" name="duration" field="duration expire_time" placeholder="Never" hint="For example 2h or 30d" />
         <Input label="Reason" name="reason" />
       </div>
     </Dialog>

@@ -13,6 +13,7 @@ import { Age, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
 import { GrantDialog, RevokeDialog, scopeOf } from './grant-dialogs.tsx';
+import { NewTokenButton } from './token-dialog.tsx';
 
 /** The grants that the caller may see. With `scope`, only those for an environment or a folder. */
 export function Grants({ scope }: { readonly scope?: string }): ReactNode {
@@ -61,6 +62,7 @@ export function Grants({ scope }: { readonly scope?: string }): ReactNode {
           onChange={setOrder}
         />
         <span className="grow" />
+        {scope !== undefined && <NewTokenButton scope={scope} />}
         <Button
           icon={Plus}
           blocked={missing('grant', scope)}

@@ -1,19 +1,19 @@
 import { timestampDate } from '@bufbuild/protobuf/wkt';
 import type { AccessToken } from '@env-cli/wire/messages';
-import { Plus, Ticket } from 'lucide-react';
+import { Ticket } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
 import { usePages } from '../api/queries.ts';
 import { commandOf, namespace } from '../base/place.ts';
 import { Button } from '../controls/button.tsx';
-import { Command } from '../controls/command.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
 import { type FormFields, Input } from '../controls/fields.tsx';
 import { Age } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Empty, Loaded, More } from '../controls/states.tsx';
-import { endAfter, readAccessAgain } from './grant-dialogs.tsx';
+import { readAccessAgain } from './grant-dialogs.tsx';
+import { NewTokenButton } from './token-dialog.tsx';
 
 export function Tokens(): ReactNode {
   const query = usePages(['access', 'tokens'], (pageToken) => api.access.tokens({ namespace, pageToken }), {
@@ -26,9 +26,7 @@ export function Tokens(): ReactNode {
         <span className="grow muted">
           A token proves the identity of a service. For logins of people and workloads, see <code>env-cli issuer --help</code>.
         </span>
-        <Button icon={Plus} onClick={() => openDialog(creation)}>
-          New token
-        </Button>
+        <NewTokenButton />
       </div>
       <Loaded query={query}>
         {() =>
@@ -73,39 +71,6 @@ export function Tokens(): ReactNode {
     </>
   );
 }
-
-async function create(fields: FormFields): Promise<void> {
-  const service = fields('service').trim();
-  const { token } = await api.access.createToken({
-    namespace,
-    service,
-    expireTime: endAfter(fields('duration')),
-    reason: fields('reason'),
-  });
-  openDialog(
-    <Dialog title="Copy the token now">
-      <Command>{token}</Command>
-      <p>
-        It cannot be read again. It has the grants of{' '}
-        <code>
-          service:{namespace}/{service}
-        </code>
-        .
-      </p>
-    </Dialog>,
-  );
-  await readAccessAgain();
-}
-
-const creation = (
-  <Dialog title="New token" action="Create" onSubmit={create}>
-    <Input label="Service" name="service" className="mono" placeholder="payments/api" required />
-    <div className="pair">
-      <Input label="Ends after" name="duration" defaultValue="30d" />
-      <Input label="Reason" name="reason" />
-    </div>
-  </Dialog>
-);
 
 function DeleteDialog({ token: { id, service } }: { readonly token: AccessToken }): ReactNode {
   const submit = async (fields: FormFields): Promise<void> => {

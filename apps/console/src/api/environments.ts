@@ -95,7 +95,10 @@ export function useRecentChanges({ name, home, modifyRevision }: Shown, pageSize
 }
 
 type Listing = Partial<
-  Pick<ListRequest, 'prefix' | 'selector' | 'variable' | 'delimiter' | 'pageSize' | 'namePart' | 'variablePart' | 'namesOnly'>
+  Pick<
+    ListRequest,
+    'prefix' | 'selector' | 'variable' | 'delimiter' | 'pageSize' | 'deleted' | 'namePart' | 'variablePart' | 'namesOnly'
+  >
 >;
 
 /** One page of names. Its token also names the home, because all pages must come from the same regions. */

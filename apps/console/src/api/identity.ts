@@ -5,7 +5,7 @@ import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { namespace, overlaps } from '../base/place.ts';
 import { api } from './clients.ts';
 import { restart } from './login.ts';
-import { pollMs, queries } from './queries.ts';
+import { allPages, pollMs, queries } from './queries.ts';
 
 export interface Identity {
   readonly principal: string;
@@ -40,8 +40,17 @@ export function useMissingRight(): RightCheck {
     const gives = (grant: AccessGrant): boolean =>
       roles.includes(grant.role as Role) && verbsOf(grant.role as Role).includes(verb) && concerns(grant, name);
     if (mode !== AccessMode.ON || grants.some(gives)) return null;
-    return `You need the right ${verb}${isClusterVerb(verb) || name === '' ? '' : ` for ${name}`}.`;
+    const lack = `You need the right ${verb}${isClusterVerb(verb) || name === '' ? '' : ` for ${name}`}.`;
+    return verb === 'write' ? `${lack} Ask for the role editor.` : lack;
   };
+}
+
+const grantsPerPage = 1000;
+
+/** The user's own grants, and those that the user can change or audit. */
+export async function readGrants(): Promise<AccessGrant[]> {
+  const pages = await allPages((pageToken) => api.access.show({ pageToken, pageSize: grantsPerPage }));
+  return pages.flatMap(({ grants }) => grants);
 }
 
 /** Whether a grant covers an environment, or at least a part of a folder. */

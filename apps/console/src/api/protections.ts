@@ -10,7 +10,7 @@ import { needsRequest } from './request-rules.ts';
 /** The title of each button that submits a request in place of a write. */
 export const requestAction = 'Request approval';
 
-async function readProtections(environment: string): Promise<Protection[]> {
+export async function readProtections(environment: string): Promise<Protection[]> {
   const pages = await allPages((pageToken) => api.protections.list({ namespace, environment, pageToken }));
   return pages.flatMap(({ protections }) => protections);
 }

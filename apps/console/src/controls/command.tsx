@@ -12,7 +12,7 @@ export async function copyToClipboard(load: () => Promise<string>): Promise<void
 }
 
 /** A command or code to copy. */
-export function Command({ children }: { readonly children: string }): ReactNode {
+export function Command({ label = 'Copy', children }: { readonly label?: string; readonly children: string }): ReactNode {
   const copy = useMutation({ mutationFn: () => copyToClipboard(async () => children) });
   return (
     <div className="command">
@@ -21,7 +21,7 @@ export function Command({ children }: { readonly children: string }): ReactNode 
       <Button
         look="quiet"
         icon={copy.isSuccess ? Check : Copy}
-        label={copy.isSuccess ? 'Copied' : 'Copy'}
+        label={copy.isSuccess ? 'Copied' : label}
         onClick={() => copy.mutate()}
         onBlur={copy.reset}
       />

@@ -62,7 +62,7 @@ export function Field({
           {advice}
         </small>
       )}
-      {hint && <small>{hint}</small>}
+      {hint && !isRefused && !advice && <small>{hint}</small>}
     </div>
   );
 }

@@ -1,8 +1,10 @@
 import { CircleAlert, CircleCheck, Clock, Info, Lock, type LucideIcon, TriangleAlert } from 'lucide-react';
 import type { ReactNode } from 'react';
 
+import { useIdentity } from '../api/identity.ts';
 import { isTemporary, needsLogin, problemOf } from '../api/problem.ts';
 import type { Pages } from '../api/queries.ts';
+import { commandOf, folderOf, nameIn, routeBase } from '../base/place.ts';
 import { Button } from './button.tsx';
 import { Command } from './command.tsx';
 
@@ -71,10 +73,23 @@ export function Empty({ icon: Icon, title, detail, command, children }: EmptyPro
 
 /** Shows the children only with the right, so that their calls cause no denials. */
 export function Allowed({ missing, children }: { readonly missing: string | null; readonly children: ReactNode }): ReactNode {
-  return missing === null ? (
-    children
-  ) : (
-    <Empty icon={Lock} title={missing} detail="Ask an administrator for a grant." command="env-cli who-am-i" />
+  const { principal, grants } = useIdentity().data!;
+  if (missing === null) return children;
+  if (grants.length > 0)
+    return <Empty icon={Lock} title={missing} detail="Ask an administrator for a grant." command="env-cli who-am-i" />;
+  return (
+    <Empty
+      icon={Lock}
+      title="You have no access yet"
+      detail="Ask an administrator or a maintainer for a role in the folder of your team: viewer to read, or developer to edit and see secrets. Send them this command."
+      command={commandOf(
+        'access',
+        'grant',
+        principal,
+        'developer',
+        folderOf(nameIn(location.pathname.slice(routeBase.length))) || 'FOLDER/',
+      )}
+    />
   );
 }
 

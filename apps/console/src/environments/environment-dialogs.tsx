@@ -1,64 +1,77 @@
-import { type ReactNode, useState } from 'react';
+import { type ComponentProps, type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 
 import { readEnvironments, type Shown } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
 import { obstacleOf, usePreview } from '../api/preview.ts';
+import { FieldError } from '../api/problem.ts';
 import { requestAction, useNeedsRequest } from '../api/protections.ts';
-import { type ActionInit, type OperationInit, write, writeIfUnchanged } from '../api/write.ts';
-import { isFolder, routeOf } from '../base/place.ts';
+import { type ActionInit, type OperationInit, writeIfUnchanged } from '../api/write.ts';
+import { routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
 import { Field, type FormFields, Input, namesIn } from '../controls/fields.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Callout } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
-import { parentsField } from '../links/link-dialogs.tsx';
+import { ParentsInput } from '../links/link-dialogs.tsx';
 import { useMirrorsOf } from '../mirrors/mirror-queries.ts';
 import { ValueField } from '../values/value-field.tsx';
+import { homeOfNewName, useNewName } from './copy-dialogs.tsx';
+import { type Plan, PlanDialog } from './plan-dialog.tsx';
 
-const labelsField = { label: 'Labels', name: 'labels', className: 'mono', placeholder: 'team=payments, tier=1' };
+const labelsField = {
+  label: 'Labels',
+  name: 'labels',
+  field: 'labels label set',
+  className: 'mono',
+  placeholder: 'team=payments, tier=1',
+};
 
-function labelsIn(fields: FormFields): Record<string, string> {
-  const pairs = fields('labels')
+function labelsIn(text: string): Record<string, string> {
+  const pairs = text
     .split(',')
     .filter((pair) => pair.trim() !== '')
     .map((pair) => pair.split('='));
   return Object.fromEntries(pairs.map(([key, ...value]) => [key!.trim(), value.join('=').trim()]));
 }
 
-export function CreateDialog({ name }: { readonly name: string }): ReactNode {
-  const [, navigate] = useLocation();
-  const [typed, setTyped] = useState(name);
-  const environment = typed.trim();
-  const isRequest = useNeedsRequest(isFolder(environment) ? [] : [environment])([environment]);
-  const submit = async (fields: FormFields): Promise<void> => {
-    const [present] = await readEnvironments([environment]);
-    const action = { case: 'create', value: { labels: labelsIn(fields), description: fields('description') } } as const;
+export function CreateDialog({ name: proposed }: { readonly name: string }): ReactNode {
+  const [[, navigate], missing] = [useLocation(), useMissingRight()];
+  const { name: environment, named, field } = useNewName(proposed);
+  const [typed, setTyped] = useState({ parents: '', labels: '', description: '' });
+  const bound = (name: keyof typeof typed): ComponentProps<'input'> => ({
+    name,
+    value: typed[name],
+    onChange: ({ target }) => setTyped({ ...typed, [name]: target.value }),
+  });
+  const plan = async (): Promise<Plan> => {
+    const home = await homeOfNewName(environment, missing);
+    const action = { case: 'create', value: { labels: labelsIn(typed.labels), description: typed.description } } as const;
     const operations: OperationInit[] = [{ environment, action }];
-    const parents = namesIn(fields('parents'));
+    const parents = namesIn(typed.parents);
+    if (parents.length === 0) return { operations, home };
+    const noReveal = missing('reveal', environment);
+    if (noReveal !== null) throw new FieldError('parents', noReveal);
     // In the same write, because a schema can require the variables of a parent.
-    if (parents.length > 0) operations.push({ environment, action: { case: 'setParents', value: { parents } } });
-    await write({ operations, conditions: [], reason: fields('reason'), home: present!.home, isRequest });
-    if (!isRequest) navigate(routeOf(environment));
+    return { operations: [...operations, { environment, action: { case: 'setParents', value: { parents } } }], home };
   };
   return (
-    <Dialog title="New environment" action={isRequest ? requestAction : 'Create'} onSubmit={submit}>
-      <Input
-        label="Name"
-        name="environment"
-        className="mono"
-        placeholder="payments/prod"
-        hint="Lower case. A slash makes a folder."
-        required
-        value={typed}
-        onChange={({ target }) => setTyped(target.value)}
-        onFocus={({ target }) => target.value === name && target.setSelectionRange(name.length, name.length)}
-      />
-      <Input {...parentsField} name="parents" />
-      <Input {...labelsField} />
-      <Input label="Description" name="description" />
-      {isRequest && <Input label="Reason" name="reason" />}
-    </Dialog>
+    <PlanDialog
+      title="New environment"
+      action="Create"
+      review="if needed"
+      named={named}
+      input={[environment, typed]}
+      plan={plan}
+      onWritten={() => navigate(routeOf(environment))}
+    >
+      <NameInput {...field} />
+      <ParentsInput child={environment} {...bound('parents')} />
+      <Input {...labelsField} {...bound('labels')} />
+      <Input label="Description" {...bound('description')} />
+    </PlanDialog>
   );
 }
 
@@ -66,7 +79,7 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [description, setDescription] = useState(seen.description);
   const isRequest = useNeedsRequest([seen.name])();
   const submit = async (fields: FormFields): Promise<void> => {
-    const labels = labelsIn(fields);
+    const labels = labelsIn(fields('labels'));
     const set = Object.entries(labels).filter(([key, value]) => seen.labels[key] !== value);
     const remove = Object.keys(seen.labels).filter((key) => !Object.hasOwn(labels, key));
     const actions: ActionInit[] = [{ case: 'describe', value: { description } }];
@@ -78,7 +91,7 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
     await writeIfUnchanged(present!, actions, fields('reason'), { isRequest });
   };
   return (
-    <Dialog title="Labels and description" action={isRequest ? requestAction : 'Save'} onSubmit={submit}>
+    <Dialog title={`Labels and description of ${seen.name}`} action={isRequest ? requestAction : 'Save'} onSubmit={submit}>
       <Input
         {...labelsField}
         hint="Mirrors can select environments by their labels."
@@ -86,7 +99,7 @@ export function LabelsDialog({ seen }: { readonly seen: Shown }): ReactNode {
           .map((pair) => pair.join('='))
           .join(', ')}
       />
-      <Field label="Description">
+      <Field label="Description" field="description">
         {(id) => <ValueField id={id} className="prose" rows={2} value={description} onChange={setDescription} />}
       </Field>
       <Input label="Reason" name="reason" />
@@ -115,7 +128,10 @@ export function DeleteDialog({ seen }: { readonly seen: Shown }): ReactNode {
       blocked={typed === seen.name ? (seen.grants.length > 0 ? obstacleOf(preview) : null) : 'Type the name first.'}
       onSubmit={submit}
     >
-      <p>Programs lose its {counted(seen.variables.size, 'variable')}. You can restore them until the history is compacted.</p>
+      <p>
+        Programs lose its {counted(seen.variables.size, 'variable')}. Its folder lists it under Recently deleted until the history
+        is compacted.
+      </p>
       {mirrors.length > 0 && (
         <Callout tone="warn">
           These mirrors can delete its data at their targets: {mirrors.map(({ name }) => name).join(', ')}.

@@ -1,4 +1,4 @@
-import { Ellipsis, FileQuestionMark, Tags, Trash2 } from 'lucide-react';
+import { Copy, Download, Ellipsis, FileQuestionMark, Pencil, Tags, Trash2 } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
@@ -23,6 +23,10 @@ import { LinksTab } from '../links/links-tab.tsx';
 import { EnvironmentMirrors } from '../mirrors/deliveries.tsx';
 import { EnvironmentRequests } from '../requests/environment-requests.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
+import { CloneDialog, MoveDialog } from './copy-dialogs.tsx';
+import { isOwn } from './definitions.ts';
+import { RestoreButton, useDeletion } from './deleted.tsx';
+import { DownloadDialog } from './download-dialog.tsx';
 import { CreateDialog, DeleteDialog, LabelsDialog } from './environment-dialogs.tsx';
 import { Usage } from './usage.tsx';
 
@@ -39,21 +43,17 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
       <Loaded query={query}>{() => content}</Loaded>
     </Allowed>
   );
-  const absent = (
-    <Empty
-      icon={FileQuestionMark}
-      title={`${name} does not exist`}
-      detail="If it was deleted, you can restore it from its history."
-      command={commandOf('create', name)}
-    >
-      <Button blocked={missing('write', name)} onClick={() => openDialog(<CreateDialog name={name} />)}>
-        Create it
-      </Button>
-      <Link className="button" href={routeOf(name, { tab: 'history' })}>
-        Show the history
-      </Link>
-    </Empty>
-  );
+  const absent = <Absent name={name} />;
+  const hasSecrets = [...(shown?.variables.values() ?? [])].some((each) => isOwn(each) && each.value === undefined);
+  const noCopy = hasSecrets ? missing('reveal', name) : null;
+  const hasLinks =
+    Boolean(shown?.parents.length || shown?.grants.length) ||
+    [...(shown?.variables.values() ?? [])].some(({ template }) => template);
+  const noMove =
+    missing('delete', name) ??
+    (hasLinks ? missing('reveal', name) : noCopy) ??
+    (shown?.grants.length ? missing('grant', name) : null) ??
+    (hasPending ? 'Save or discard its pending changes first.' : null);
   return (
     <Page
       title={name}
@@ -78,6 +78,14 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
                 icon={Ellipsis}
                 label="More actions"
                 actions={[
+                  { title: 'Download', icon: Download, run: () => openDialog(<DownloadDialog seen={shown} />) },
+                  {
+                    title: 'Clone environment',
+                    icon: Copy,
+                    blocked: missing('write') ?? noCopy,
+                    run: () => openDialog(<CloneDialog seen={shown} />),
+                  },
+                  { title: 'Rename or move', icon: Pencil, blocked: noMove, run: () => openDialog(<MoveDialog seen={shown} />) },
                   {
                     title: 'Labels and description',
                     icon: Tags,
@@ -111,8 +119,28 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
         Checks: loaded(<Checks scope={name} />),
         Mirrors: loaded(shown && <EnvironmentMirrors environment={shown} />),
         Access: <Grants scope={name} />,
-        Use: <Usage name={name} />,
+        Use: <Usage name={name} seen={exists ? shown : undefined} />,
       }}
     />
+  );
+}
+
+function Absent({ name }: { readonly name: string }): ReactNode {
+  const [missing, isDeleted] = [useMissingRight(), Boolean(useDeletion(name).data)];
+  return (
+    <Empty
+      icon={FileQuestionMark}
+      title={`${name} does not exist`}
+      detail={isDeleted ? 'It was deleted, and you can restore it.' : ''}
+      command={commandOf(isDeleted ? 'undelete' : 'create', name)}
+    >
+      {isDeleted && <RestoreButton name={name} look="filled" />}
+      <Button blocked={missing('write', name)} onClick={() => openDialog(<CreateDialog name={name} />)}>
+        Create it
+      </Button>
+      <Link className="button" href={routeOf(name, { tab: 'history' })}>
+        Show the history
+      </Link>
+    </Empty>
   );
 }

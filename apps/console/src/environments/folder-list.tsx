@@ -12,9 +12,11 @@ import { counted, formatNumber } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { fieldsOf, Input } from '../controls/fields.tsx';
 import { Labels } from '../controls/labels.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Section, Table } from '../controls/page.tsx';
 import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
+import { RecentlyDeleted } from './deleted.tsx';
 
 /** A search pauses after this many further matches. */
 const matchesPerRun = 100;
@@ -25,24 +27,30 @@ const previewNamesMax = 6;
 /** The entries of a folder, or the results of a search below it. */
 export function FolderList({
   prefix,
+  variables,
   folder: { query, folders, environments },
 }: {
   readonly prefix: string;
+  /** Known names, which the search completes. */
+  readonly variables: readonly string[];
   readonly folder: Folder;
 }): ReactNode {
   const [[selector, setSelector], [variable, setVariable]] = [useParameter('selector'), useParameter('variable')];
   if (query.isSuccess && !query.hasNextPage && folders.length + environments.length === 0) {
     return (
-      <Empty
-        icon={FileUp}
-        title="Drop a .env file"
-        detail="Drop it anywhere on this page. Each file becomes an environment, after your review."
-        command={commandOf('import', '.env', `${prefix || 'app/'}dev`, '--create')}
-      >
-        <ImportButton place={prefix} look="filled">
-          Import files
-        </ImportButton>
-      </Empty>
+      <>
+        <RecentlyDeleted prefix={prefix} isAside />
+        <Empty
+          icon={FileUp}
+          title="Drop a .env file"
+          detail="Drop it anywhere on this page. Each file becomes an environment, after your review."
+          command={commandOf('import', '.env', `${prefix || 'app/'}dev`, '--create')}
+        >
+          <ImportButton place={prefix} look="filled">
+            Import files
+          </ImportButton>
+        </Empty>
+      </>
     );
   }
   const listed = new Map(query.pages.flatMap((page) => page.environments).map((each) => [each.name, each]));
@@ -64,7 +72,14 @@ export function FolderList({
           placeholder="team=payments,tier!=test"
           defaultValue={selector}
         />
-        <Input label="With the variable" name="variable" className="mono" placeholder="DB_URL" defaultValue={variable} />
+        <NameInput
+          kind="variable"
+          names={variables}
+          label="With the variable"
+          name="variable"
+          placeholder="DB_URL"
+          defaultValue={variable}
+        />
         <Button type="submit" icon={Search}>
           Search
         </Button>

@@ -11,13 +11,15 @@ import { useStore } from '../base/store.ts';
 import { Checks } from '../checks/checks.tsx';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
-import { Checkbox, type FormFields, Input } from '../controls/fields.tsx';
+import { Checkbox, type FormFields } from '../controls/fields.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { Page, Path } from '../controls/page.tsx';
 import { Allowed, Loaded, Skeleton } from '../controls/states.tsx';
 import { ImportButton } from '../editing/import-dialog.tsx';
 import { environmentsOf, pending } from '../editing/pending.ts';
 import { PromotionDialog } from '../promotion/promotion-dialog.tsx';
 import { AddVariableButton, VariablesView } from '../variables/variables-view.tsx';
+import { RecentlyDeleted } from './deleted.tsx';
 import { CreateDialog } from './environment-dialogs.tsx';
 import { FolderList } from './folder-list.tsx';
 
@@ -35,7 +37,11 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
   const list = {
     Environments: (
       <Allowed missing={missing('list', prefix)}>
-        <FolderList prefix={prefix} folder={folder} />
+        <FolderList
+          prefix={prefix}
+          folder={folder}
+          variables={query.data?.flatMap(({ variables }) => [...variables.keys()]) ?? []}
+        />
       </Allowed>
     ),
   };
@@ -53,10 +59,17 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
       </Allowed>
     ),
   };
+  const deleted = {
+    'Recently deleted': (
+      <Allowed missing={missing('read', prefix)}>
+        <RecentlyDeleted prefix={prefix} />
+      </Allowed>
+    ),
+  };
   const tabs =
     prefix === ''
-      ? { ...list, ...matrix, ...checks }
-      : { ...matrix, ...list, ...checks, Access: <Grants scope={prefix} />, Audit: <AuditLog scope={prefix} /> };
+      ? { ...list, ...matrix, ...checks, ...deleted }
+      : { ...matrix, ...list, ...checks, Access: <Grants scope={prefix} />, Audit: <AuditLog scope={prefix} />, ...deleted };
   const [tab] = useParameter('tab');
   const isCompared = matrix !== false && (tab === 'compare' || (tab === '' && prefix !== ''));
   return (
@@ -114,7 +127,7 @@ function ColumnsDialog({
           <Checkbox key={name} name={`show ${name}`} label={name} defaultChecked={columns.includes(name)} />
         ))}
       </div>
-      <Input label="Another environment" name="other" className="mono" placeholder="checkout/prod" />
+      <NameInput kind="environment" label="Another environment" name="other" field="names" placeholder="checkout/prod" />
     </Dialog>
   );
 }

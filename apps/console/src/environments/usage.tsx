@@ -1,13 +1,19 @@
 import { shellWord } from '@env-cli/support';
+import { Download } from 'lucide-react';
 import type { ReactNode } from 'react';
 
+import { NewTokenButton } from '../access/token-dialog.tsx';
+import type { Shown } from '../api/environments.ts';
 import { loginState } from '../api/login.ts';
 import { commandOf, namespace } from '../base/place.ts';
+import { Button } from '../controls/button.tsx';
 import { Command } from '../controls/command.tsx';
+import { openDialog } from '../controls/dialog.tsx';
 import { Section } from '../controls/page.tsx';
+import { DownloadDialog } from './download-dialog.tsx';
 
 /** Commands and code that read an environment. */
-export function Usage({ name }: { readonly name: string }): ReactNode {
+export function Usage({ name, seen }: { readonly name: string; readonly seen: Shown | undefined }): ReactNode {
   const { mode, tls, endpoint = 'localhost:7371' } = loginState.get()!;
   const isDefault = namespace === 'default';
   const url = shellWord(`${location.origin}/v1/environments/${name}?format=dotenv${isDefault ? '' : `&namespace=${namespace}`}`);
@@ -28,6 +34,21 @@ export function Usage({ name }: { readonly name: string }): ReactNode {
       </Section>
       <Section title="Restart it after each change">
         <Command>{`${commandOf('run', name, '--watch')} -- npm start`}</Command>
+      </Section>
+      <Section title="Run it in CI or on a server" action={<NewTokenButton scope={name} />}>
+        <p className="muted">A program without a login needs a token with a role for this environment.</p>
+      </Section>
+      <Section
+        title="Write a file"
+        action={
+          seen && (
+            <Button icon={Download} onClick={() => openDialog(<DownloadDialog seen={seen} />)}>
+              Download
+            </Button>
+          )
+        }
+      >
+        <Command>{`${commandOf('export', name, '--reveal')} > .env`}</Command>
       </Section>
       <Section title="Follow changes in TypeScript">
         <Command>{program.join('\n')}</Command>

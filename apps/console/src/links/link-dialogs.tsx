@@ -1,78 +1,106 @@
 import type { LinkGrant } from '@env-cli/wire/messages';
-import { type ReactNode, useState } from 'react';
+import { useQuery } from '@tanstack/react-query';
+import { type ComponentProps, type ReactNode, useState } from 'react';
 
-import { readEnvironments, type Shown } from '../api/environments.ts';
-import { obstacleOf, usePreview } from '../api/preview.ts';
-import { requestAction, useNeedsRequest } from '../api/protections.ts';
-import { type ActionInit, writeIfUnchanged } from '../api/write.ts';
+import { listNames, readEnvironments, type Shown } from '../api/environments.ts';
+import { useMissingRight } from '../api/identity.ts';
+import type { ActionInit } from '../api/write.ts';
 import { folderOf } from '../base/place.ts';
-import { Dialog, staysOpen } from '../controls/dialog.tsx';
-import { type FormFields, Input, namesIn } from '../controls/fields.tsx';
+import { namesIn } from '../controls/fields.tsx';
+import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
-import { Effects } from '../editing/effects.tsx';
-import { DifferenceList } from '../values/difference-list.tsx';
+import { PlanDialog, unchanged } from '../environments/plan-dialog.tsx';
 
 interface LinkDialogProps {
   readonly title: string;
   readonly seen: Shown;
   readonly action: ActionInit;
-  /** A revocation has no input, so it starts with the review. It needs no request. */
+  /** Whether the input is complete, so that the review starts by itself. */
+  readonly isComplete?: boolean;
+  /** A revocation has no input, and needs no request. */
   readonly isRevocation?: boolean;
   readonly children?: ReactNode;
 }
 
-/** Shows the effect of a change of links, and writes it in a second step. */
-function LinkDialog({ title, seen, action, isRevocation = false, children }: LinkDialogProps): ReactNode {
+/** Shows the effect of a change of links before it writes it. */
+function LinkDialog({
+  title,
+  seen,
+  action,
+  isRevocation = false,
+  isComplete = isRevocation,
+  children,
+}: LinkDialogProps): ReactNode {
   const { name, home } = seen;
-  const key = JSON.stringify([name, action]);
-  const [reviewed, setReviewed] = useState(isRevocation ? key : '');
-  const isReviewed = reviewed === key;
-  const preview = usePreview(key, isReviewed ? () => ({ operations: [{ environment: name, action }], home }) : null);
-  const isRequest = useNeedsRequest([name])() && !isRevocation;
-  const own = preview.result?.changes.find(({ environment }) => environment === name);
-  const submit = async (fields: FormFields): Promise<unknown> => {
-    setReviewed(key);
-    if (!isReviewed) return staysOpen;
+  const conditions = async () => {
     // A change of a variable in the meantime is no conflict.
     const [present] = await readEnvironments([name]);
     const [before, now] = [seen, present!].map(({ parents, grants }) => JSON.stringify([parents, grants]));
     if (before !== now) throw new Error('Another write has changed the links. Open this dialog again.');
-    await writeIfUnchanged(present!, [action], fields('reason'), { freezes: preview.freezes, isRequest });
-    return isRequest || announce(`Saved the links of ${name}.`);
+    return [unchanged(present!)];
   };
-  const saveAction = isRequest ? requestAction : 'Save';
   return (
-    <Dialog
+    <PlanDialog
       title={title}
-      isWide
+      action={isRevocation ? 'Revoke' : 'Save'}
       isDangerous={isRevocation}
-      action={isRevocation ? 'Revoke' : isReviewed ? saveAction : 'Review'}
-      blocked={obstacleOf(preview)}
-      onSubmit={submit}
+      isExempt={isRevocation}
+      review={isComplete ? 'at once' : 'first'}
+      named={[name]}
+      shown={name}
+      input={action}
+      plan={async () => ({ operations: [{ environment: name, action }], home, conditions })}
+      onWritten={() => announce(`Saved the links of ${name}.`)}
     >
       {children}
-      <Input label="Reason" name="reason" />
-      {preview.result && (
-        <div className="change">
-          {own ? <DifferenceList differences={own} /> : <p className="change-head muted">Nothing changes.</p>}
-        </div>
-      )}
-      <Effects preview={preview} named={[name]} />
-    </Dialog>
+    </PlanDialog>
   );
 }
 
-export const parentsField = {
-  label: 'Parents',
-  className: 'mono',
-  hint: 'Separated by commas. A later parent wins. Each needs a link grant for this environment.',
-};
+/** The other environments in the folder of an environment, which are the likely parents. */
+function useSiblings(name: string): string[] {
+  const prefix = folderOf(name);
+  const { data } = useQuery({
+    queryKey: ['siblings', prefix],
+    queryFn: () => listNames({ prefix, delimiter: '/' }),
+    enabled: useMissingRight()('list', prefix) === null,
+    retry: false,
+  });
+  return data?.environments.map((each) => each.name).filter((each) => each !== name) ?? [];
+}
+
+export function ParentsInput({ child, ...input }: { readonly child: string } & ComponentProps<'input'>): ReactNode {
+  return (
+    <NameInput
+      kind="environment"
+      isList
+      label="Parents"
+      field="parents"
+      names={useSiblings(child)}
+      hint="Environments to inherit from, separated by commas. A later parent wins."
+      {...input}
+    />
+  );
+}
 
 export function ParentsDialog({ seen }: { readonly seen: Shown }): ReactNode {
   const [list, setList] = useState(seen.parents.join(', '));
+  const [parents, missing] = [namesIn(list), useMissingRight()];
+  const { data: allExist = false } = useQuery({
+    queryKey: ['parents', parents],
+    queryFn: async () => (await readEnvironments(parents)).every(({ modifyRevision }) => modifyRevision > 0n),
+    enabled:
+      parents.join() !== seen.parents.join() && parents.every((name) => !name.endsWith('/') && missing('read', name) === null),
+    retry: false,
+  });
   return (
-    <LinkDialog title={`Parents of ${seen.name}`} seen={seen} action={{ case: 'setParents', value: { parents: namesIn(list) } }}>
-      <Input {...parentsField} value={list} onChange={({ target }) => setList(target.value)} />
+    <LinkDialog
+      title={`Parents of ${seen.name}`}
+      seen={seen}
+      action={{ case: 'setParents', value: { parents } }}
+      isComplete={allExist}
+    >
+      <ParentsInput child={seen.name} value={list} onChange={({ target }) => setList(target.value)} />
     </LinkDialog>
   );
 }
@@ -85,17 +113,21 @@ export function LinkGrantDialog({ seen, grant }: { readonly seen: Shown; readonl
   const revoke = grant === undefined || grant.scope === scope.trim() ? [] : [grant.scope];
   return (
     <LinkDialog title={`Link grant of ${seen.name}`} seen={seen} action={{ case: 'linkGrants', value: { give, revoke } }}>
-      <Input
+      <NameInput
+        kind="scope"
+        field="scope"
         label="Dependents"
-        className="mono"
         placeholder="All environments"
         hint="An environment, or a folder that ends with /. Users with the right reveal there can get the granted secrets."
         value={scope}
         onChange={({ target }) => setScope(target.value)}
       />
-      <Input
+      <NameInput
+        kind="variable"
+        isList
+        names={[...seen.variables.keys()]}
+        field="variables"
         label="Variables"
-        className="mono"
         placeholder="All variables"
         hint="Separated by commas. A parent must grant all variables."
         value={list}
@@ -108,7 +140,7 @@ export function LinkGrantDialog({ seen, grant }: { readonly seen: Shown; readonl
 export function RevokeLinkDialog({ seen, grant: { scope } }: { readonly seen: Shown; readonly grant: LinkGrant }): ReactNode {
   return (
     <LinkDialog
-      title="Revoke this link grant?"
+      title={`Revoke this link grant of ${seen.name}?`}
       seen={seen}
       action={{ case: 'linkGrants', value: { revoke: [scope] } }}
       isRevocation

@@ -2,6 +2,7 @@ import { ShieldCheck } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
+import { useMissingRight } from '../api/identity.ts';
 import { problemOf } from '../api/problem.ts';
 import { useNeedsRequest, useProtections } from '../api/protections.ts';
 import { useRequests } from '../api/requests.ts';
@@ -14,6 +15,7 @@ const requestsShownMax = 3;
 export function EnvironmentRequests({ name }: { readonly name: string }): ReactNode {
   const [isProtected, isRequest] = [useProtections([name]).length > 0, useNeedsRequest([name])()];
   const { data, error } = useRequests({ scope: name });
+  const canWrite = useMissingRight()('write', name) === null;
   const requests = data?.requests ?? [];
   const { reason, metadata } = error === null ? {} : problemOf(error);
   if (!isProtected && requests.length === 0) return null;
@@ -26,9 +28,11 @@ export function EnvironmentRequests({ name }: { readonly name: string }): ReactN
             <strong>Protected.</strong>{' '}
             {reason === 'NOT_HOME'
               ? `Changes need an approval. Submit and review requests in the console of its home region ${metadata!['home']}.`
-              : isRequest
-                ? 'Changes need an approval.'
-                : 'You are exempt, so your changes need no approval.'}
+              : !canWrite
+                ? 'To propose a change, ask for the role editor. With it, your changes here become requests, which need an approval.'
+                : isRequest
+                  ? 'Changes need an approval.'
+                  : 'You are exempt, so your changes need no approval.'}
           </span>
         </p>
       )}

@@ -1,20 +1,11 @@
-import type {
-  Condition,
-  EnvCliError,
-  Environment,
-  Operation,
-  TemplateUpdate,
-  Updates,
-  Variable,
-  VariableUpdate,
-} from '@env-cli/client';
+import type { Condition, EnvCliError, Environment, Operation } from '@env-cli/client';
+import { copiedLabels, copiedVariables, type DefinedEnvironment, flattened, planClone } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printMessage } from '../../output/io.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { copiedLabels } from '../manifests/owner-labels.ts';
 import { oneLine } from '../../output/text.ts';
 import { temporaryNamesOf } from '../requests/temporary-values.ts';
 import { writeModeOf } from './mirror-wait.ts';
@@ -64,18 +55,11 @@ export async function copy(invocation: Invocation, source: string, target: strin
   );
 }
 
-function flattened({ links: _links, ...environment }: Environment): Environment {
-  return {
-    ...environment,
-    variables: environment.variables.map(({ origin: _origin, template: _template, ...variable }) => variable),
-  };
-}
-
-function ownVariables({ variables }: Environment): readonly Variable[] {
+function ownVariables<Each extends { readonly origin?: string }>({ variables }: { readonly variables: readonly Each[] }): Each[] {
   return variables.filter(({ origin }) => origin === undefined);
 }
 
-export function haveSameParents(one: Environment, other: Environment | null): boolean {
+export function haveSameParents(one: DefinedEnvironment, other: Environment | null): boolean {
   return (one.links?.parents ?? []).join() === (other?.links?.parents ?? []).join();
 }
 
@@ -93,20 +77,18 @@ export async function readTarget(
 }
 
 /** Returns the operations that make `target` equal to `wanted`. `before`: current state of the target, or null if it does not exist. */
-export function copyOperations(target: string, sourceEnvironment: Environment, before: Environment | null): readonly Operation[] {
-  const { description } = sourceEnvironment;
+function copyOperations(target: string, sourceEnvironment: DefinedEnvironment, before: Environment | null): readonly Operation[] {
+  const { name: source, description } = sourceEnvironment;
+  const hidden = ownVariables(sourceEnvironment).find(({ value }) => value === null);
+  if (hidden !== undefined)
+    throw refusedError(`you have no access to the value of ${hidden.name} in ${source}. Nothing was written.`);
+  if (before === null) return planClone(sourceEnvironment, target);
   const labels = copiedLabels(sourceEnvironment, before);
-  const secretsBefore = new Set(before?.variables.filter(({ secret }) => secret).map(({ name }) => name));
-  const variables: Updates = Object.fromEntries(
-    ownVariables(sourceEnvironment).map((variable) => [
-      variable.name,
-      updateOf(sourceEnvironment, variable, secretsBefore.has(variable.name)),
-    ]),
-  );
+  const secretsBefore = new Set(before.variables.filter(({ secret }) => secret).map(({ name }) => name));
+  const variables = copiedVariables(sourceEnvironment, secretsBefore);
   const parents: Operation[] = haveSameParents(sourceEnvironment, before)
     ? []
     : [{ kind: 'set-parents', environment: target, parents: sourceEnvironment.links?.parents ?? [] }];
-  if (before === null) return [{ kind: 'create', environment: target, variables, labels, description }, ...parents];
   const given = new Map(ownVariables(sourceEnvironment).map((variable) => [variable.name, variable]));
   // An update cannot remove the type of a variable, so the variable is removed and set again.
   const removed = ownVariables(before).filter(
@@ -125,20 +107,4 @@ export function copyOperations(target: string, sourceEnvironment: Environment, b
     { kind: 'describe', environment: target, description },
     ...parents,
   ];
-}
-
-/**
- * `wasSecret`: whether the target has a secret with this name. Only then does the update remove the secret mark explicitly. The cluster stores
- * such a value unencrypted.
- */
-function updateOf(
-  environment: Environment,
-  { name, value, secret, type, comment, template, expireTime }: Variable,
-  wasSecret: boolean,
-): VariableUpdate | TemplateUpdate {
-  if (value === null)
-    throw refusedError(`you have no access to the value of ${name} in ${environment.name}. Nothing was written.`);
-  const mark = template?.secret ?? secret;
-  const properties = { comment, ...((mark || wasSecret) && { secret: mark }), ...(expireTime && { expireTime }) };
-  return template === undefined ? { value, ...properties, ...(type && { type }) } : { template: template.text!, ...properties };
 }

@@ -1,5 +1,5 @@
 import type { Client, Environment } from '@env-cli/client';
-import { planMove } from '@env-cli/editing';
+import { listNote, planMove } from '@env-cli/editing';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -11,7 +11,7 @@ import { hintReader } from '../links/hint-reader.ts';
 import { expiryWarnings } from './expiry.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
-import { listNote, notesOfMove } from './name-notes.ts';
+import { notesOfMove } from './name-notes.ts';
 
 /** `env-cli move OLD NEW`. */
 export async function move(

@@ -1,14 +1,9 @@
 import type { Client, EnvCliError, Environment, Use } from '@env-cli/client';
-import { coversName } from '@env-cli/editing';
+import { coversName, listNote, notesOfMatches, notesOfWriters } from '@env-cli/editing';
 
 import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
-import { setLabel } from '../manifests/manifest.ts';
-import { isDeclaredByOperator } from '../manifests/owner-labels.ts';
 import { stateIn, stateLabel } from '../rotate/state.ts';
-
-/** Names in one note. */
-const namesMax = 20;
 
 /** The rules and targets that select only one of the two names of a moved environment. */
 export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
@@ -36,20 +31,10 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
             .filter((placement) => inNamespace(placement) && name.startsWith(placement.prefix))
             .map(({ prefix }) => `the placement ${prefix}`),
   };
-  const [lost, gained, unchecked]: [string[], string[], string[]] = [[], [], []];
-  for (const [kind, find] of Object.entries(finders)) {
-    try {
-      const [before, after] = await Promise.all([find(from), find(to)]);
-      lost.push(...before.filter((each) => !after.includes(each)));
-      gained.push(...after.filter((each) => !before.includes(each)));
-    } catch (error) {
-      if ((error as EnvCliError).reason !== 'EARLIER_VERSION') unchecked.push(kind);
-    }
-  }
+  const ifListed = (error: EnvCliError): [] | null => (error.reason === 'EARLIER_VERSION' ? [] : null);
+  const guarded = Object.entries(finders).map(([kind, find]) => [kind, (name: string) => find(name).catch(ifListed)] as const);
   return [
-    ...listNote(`These match ${from}, but not ${to}`, lost),
-    ...listNote(`These match ${to}, but not ${from}`, gained),
-    ...listNote('Not compared, because you cannot list them here', unchecked),
+    ...(await notesOfMatches({ from, to }, Object.fromEntries(guarded))),
     ...(await notesOfOldName(client, moved)),
     ...(await notesOfRotation(client, from, `Set its field environment to ${to}`)),
   ];
@@ -79,20 +64,14 @@ export async function notesOfRename(
 
 /** The requests and declarations that would write the old name again. */
 async function notesOfOldName({ requests }: Client, environment: Environment, variable?: string): Promise<string[]> {
-  const { name, labels } = environment;
+  const { name } = environment;
   const open = (await allOf(requests.list({ scope: name })).catch(() => [])).filter(({ targets }) =>
     targets.some((each) => each.environment === name && (variable === undefined || each.variables.includes(variable))),
   );
-  const declarer = isDeclaredByOperator(environment)
-    ? 'A Kubernetes object'
-    : labels[setLabel] && `The set ${labels[setLabel]} of manifests`;
-  return [
-    ...listNote(
-      `These open requests for ${name} use the old name, and become outdated`,
-      open.map(({ number }) => String(number)),
-    ),
-    ...(declarer ? [`${declarer} declares ${name}. Change the name there too, and seal its secrets again.`] : []),
-  ];
+  return notesOfWriters(
+    environment,
+    open.map(({ number }) => String(number)),
+  );
 }
 
 /** The file of a rotation is outside of the cluster, so only its state shows that it exists. */
@@ -109,12 +88,6 @@ async function hasLabels({ environments }: Client, name: string, selector: strin
   for await (const page of environments.list({ prefix: name, selector, namesOnly: true, pageSize: 1 }).pages())
     return page.items[0]?.name === name;
   return false;
-}
-
-export function listNote(title: string, items: readonly string[]): string[] {
-  const names = [...new Set(items)];
-  const rest = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
-  return names.length === 0 ? [] : [`${title}: ${names.slice(0, namesMax).join(', ')}${rest}.`];
 }
 
 async function allOf<Item>(listing: AsyncIterable<Item>): Promise<Item[]> {

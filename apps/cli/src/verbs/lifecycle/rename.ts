@@ -1,5 +1,5 @@
 import type { Client } from '@env-cli/client';
-import { familyOf, planRename, readRename, type RenameObstacle } from '@env-cli/editing';
+import { familyOf, listNote, planRename, readRename, type RenameObstacle } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
@@ -10,7 +10,7 @@ import { writtenRevision } from '../../output/written-revision.ts';
 import { assertOnlyNames, type WriteFlags } from '../environments/write.ts';
 import { LinkedReader } from './linked-reader.ts';
 import { assertNoTemporaryValue, confirmWithNotes, writeLinked } from './linked-write.ts';
-import { listNote, notesOfRename } from './name-notes.ts';
+import { notesOfRename } from './name-notes.ts';
 
 interface Rename {
   readonly environment: string;

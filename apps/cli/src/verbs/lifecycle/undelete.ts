@@ -1,16 +1,15 @@
 import type { Change, Client, Operation } from '@env-cli/client';
+import { listNote, partialUndelete, planClone } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
-import { copyOperations } from '../environments/copy.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
 import { linkGrantCommand } from '../environments/rollback.ts';
 import type { WriteFlags } from '../environments/write.ts';
 import { expiryWarnings } from './expiry.ts';
 import { confirmWithNotes } from './linked-write.ts';
-import { listNote } from './name-notes.ts';
 
 /** `env-cli undelete ENVIRONMENT`. Restores the state just before the deletion. */
 export async function undelete(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
@@ -42,28 +41,22 @@ export async function undelete(invocation: Invocation, environment: string, flag
   });
 }
 
-/** The cluster restores no state with an own redacted variable, so the other variables are then copied. */
 async function planOf(
   { environments }: Client,
   environment: string,
   past: { readonly revision: number; readonly home: string | false },
   deletion: Change,
 ): Promise<{ readonly operations: readonly Operation[]; readonly omitted: readonly string[] }> {
-  const own = deletion.variables.flatMap(({ before }) => (before === null || before.origin !== undefined ? [] : [before]));
-  // A template can be hidden only because of a part, which a restore resolves again.
-  if (!own.some(({ redacted, template }) => redacted && template === undefined))
-    return { operations: [{ kind: 'restore', environment, revision: past.revision }], omitted: [] };
-  const variables = own.filter(({ redacted }) => !redacted).map(({ name }) => name);
+  const partial = partialUndelete(deletion.variables.flatMap(({ before }) => before ?? []));
+  if (partial === null) return { operations: [{ kind: 'restore', environment, revision: past.revision }], omitted: [] };
+  const { kept: variables, omitted } = partial;
   const { environment: state } = await environments.get(environment, {
     ...past,
     variables,
     view: variables.length > 0 ? 'full' : 'masked',
   });
   const kept = { ...state, variables: state.variables.filter(({ redacted }) => !redacted) };
-  return {
-    operations: copyOperations(environment, kept, null),
-    omitted: own.filter(({ redacted }) => redacted).map(({ name }) => name),
-  };
+  return { operations: planClone(kept, environment), omitted };
 }
 
 async function readDeletion(

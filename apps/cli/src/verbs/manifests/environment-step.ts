@@ -1,9 +1,9 @@
 import type { Environment, Operation, SecretComparison } from '@env-cli/client';
+import { isDeclaredByOperator, setLabel } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { linkStepOf } from './link-step.ts';
-import { declaresNothing, type EnvironmentManifest, formatScope, providerLabelPrefix, refusedAt, setLabel } from './manifest.ts';
-import { isDeclaredByOperator } from './owner-labels.ts';
+import { declaresNothing, type EnvironmentManifest, formatScope, providerLabelPrefix, refusedAt } from './manifest.ts';
 import type { Difference, EnvironmentStep, PlanFlags } from './plan.ts';
 import { ownVariables, variableStepOf } from './variable-step.ts';
 

@@ -1,11 +1,11 @@
 import type { Client, Environment } from '@env-cli/client';
+import { isDeclaredByOperator, setLabel } from '@env-cli/editing';
 
 import { refusedError } from '../../errors/cli-error.ts';
 import { environmentStepOf } from './environment-step.ts';
 import { locatedError, locatedSchemaError } from './located-error.ts';
-import { type EnvironmentManifest, type Manifest, type MirrorManifest, setLabel } from './manifest.ts';
+import { type EnvironmentManifest, type Manifest, type MirrorManifest } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
-import { isDeclaredByOperator } from './owner-labels.ts';
 import type { MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
 import { brakeOf, deletionOf } from './prune.ts';
 import { ifPermitted } from './rights.ts';

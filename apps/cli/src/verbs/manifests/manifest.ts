@@ -8,8 +8,6 @@ export const apiVersion = 'env-cli.io/v1';
 export const sealedPrefix = 'sealed:';
 /** The start of a value that SOPS has encrypted. */
 export const sopsPrefix = 'ENC[AES256_GCM,';
-/** The label that names the set of an environment. */
-export const setLabel = 'apply/set';
 /** The start of the labels that `syncPolicy.providers` sets. */
 export const providerLabelPrefix = 'mirror/';
 

@@ -1,0 +1,124 @@
+import { expiryOf, listNote, notesOfMatches, notesOfWriters, planMove } from '@env-cli/editing';
+import { matchesLabels, parseLabelSelector } from '@env-cli/mirroring';
+import { UseState } from '@env-cli/wire/messages';
+
+import { api } from '../api/clients.ts';
+import type { Shown } from '../api/environments.ts';
+import { readPolicies } from '../api/findings.ts';
+import { concerns, readGrants, type RightCheck } from '../api/identity.ts';
+import { readProtections } from '../api/protections.ts';
+import { allPages } from '../api/queries.ts';
+import { read } from '../api/read.ts';
+import { readTemporaryValues } from '../api/temporary-values.ts';
+import { namespace } from '../base/place.ts';
+import { counted, formatTime } from '../base/wording.ts';
+import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from './definitions.ts';
+import { type Plan, unchanged } from './plan-dialog.tsx';
+
+/** A write has at most 500 conditions, and each environment needs one. */
+const dependentsMax = 400;
+
+/** The write of a move, with the same operations and notes as on the command line. */
+export async function planOfMove(seen: Shown, to: string, missing: RightCheck): Promise<Plan> {
+  const { name: from } = seen;
+  const root = await readDefinition(from);
+  const mayHaveDependents = Boolean(root.links?.grants.length);
+  const others = mayHaveDependents ? await readDependents(root, missing) : [];
+  for (const each of [root, ...others]) await assertMovable(each);
+  const moved = await withRevealed(root, isOwn);
+  const dependents: Definition[] = [];
+  for (const each of others)
+    dependents.push(await withRevealed(each, (variable) => isOwn(variable) && variable.sources.includes(from)));
+  const sources = await readSources(moved, missing);
+  const granting = sources.filter(({ links }) => links?.grants.some(({ scope }) => scope === from));
+  const grantors = granting.filter(({ name }) => missing('grant', name) === null);
+  const parents = sources.filter(({ name }) => moved.links?.parents.includes(name));
+  const operations = operationsOf(planMove({ moved, to, dependents, parents, grantors }));
+  const updated = operations.map(({ environment }) => environment!).filter((name) => name !== from && name !== to);
+  const { requests } = await api.requests.list({ namespace, scope: from }).catch(() => ({ requests: [] }));
+  const kept = granting.filter((each) => !grantors.includes(each)).map(({ name }) => name);
+  return {
+    operations,
+    home: moved.home,
+    origin: `moved from ${from}`,
+    conditions: () => [moved, ...dependents, ...grantors].map(unchanged),
+    // The cluster would freeze a new dependent that does not fit into the revision, and not refuse the write.
+    ...(mayHaveDependents && { atomic: true }),
+    notes: [
+      ...listNote('These get the new name in their links', updated),
+      ...(await notesOfRules(seen, to, missing)),
+      ...notesOfWriters(
+        moved,
+        requests.map(({ number }) => String(number)),
+      ),
+      ...listNote(`These keep their link grant for ${from}, because you cannot change it`, kept),
+      ...expiryNotes(moved.labels),
+    ],
+  };
+}
+
+export function expiryNotes(labels: Shown['labels']): string[] {
+  const time = expiryOf(labels);
+  return time instanceof Date ? [`It keeps its label expiry/time, and can be deleted from ${formatTime(time)} on.`] : [];
+}
+
+async function readDependents({ name, home }: Definition, missing: RightCheck): Promise<Definition[]> {
+  const pages = await allPages((pageToken) =>
+    read((options, call) => api.environments.uses({ namespace, name, pageSize: dependentsMax, pageToken, options }, call), home),
+  );
+  const uses = pages.flatMap((page) => page.uses).filter(({ environment }) => environment !== name);
+  const unread = uses.filter(({ environment }) => missing('read', environment) !== null).length;
+  const hidden = pages.reduce((sum, page) => sum + page.hidden, unread);
+  if (hidden > 0)
+    throw new Error(`${name} has ${counted(hidden, 'dependent')} that you cannot read. Ask a maintainer of all of them.`);
+  if (uses.length > dependentsMax)
+    throw new Error(`${name} and its dependents do not fit into one write. Clone it, and change the dependents in steps.`);
+  if (uses.some(({ state }) => state === UseState.PENDING))
+    throw new Error(`The last change of ${name} has not reached all dependents. Try again in a moment.`);
+  return await Promise.all(uses.map(({ environment }) => readDefinition(environment)));
+}
+
+/** The cluster keeps the definition that returns after a temporary value, and no write can move it. */
+async function assertMovable({ name, isFrozen, variables }: Definition): Promise<void> {
+  if (isFrozen) throw new Error(`${name} is frozen. Its tab Checks names the cause, which you must remove first.`);
+  const [temporary] = variables.some((each) => isOwn(each) && each.expireTime) ? await readTemporaryValues(name) : [];
+  if (temporary) throw new Error(`${temporary.variable} in ${name} is temporary. Wait for its end, or save a permanent value.`);
+}
+
+/** The direct and indirect sources that the user can read. */
+async function readSources(moved: Definition, missing: RightCheck): Promise<Definition[]> {
+  const found = new Map([[moved.name, moved]]);
+  // The loop also visits the environments that it adds.
+  for (const { sources } of found.values())
+    for (const name of sources)
+      if (!found.has(name) && missing('read', name) === null) found.set(name, await readDefinition(name));
+  return [...found.values()].slice(1);
+}
+
+function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<string[]> {
+  const labels = Object.entries(seen.labels).map(([key, value]) => ({ key, value }));
+  const selects = (selector: string): boolean => {
+    const parsed = parseLabelSelector(selector);
+    return parsed.kind === 'selector' && matchesLabels(parsed.selector, labels);
+  };
+  const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
+  return notesOfMatches(
+    { from: seen.name, to },
+    {
+      grants: ifListed(async (name) =>
+        (await readGrants())
+          .filter((grant) => concerns(grant, name))
+          .map(({ subject, role, environments }) => `the grant of ${role} to ${subject} for ${environments}`),
+      ),
+      // Without one of these rights, the list has only the user's own grants.
+      'the grants of others': async (name) => (missing('audit') !== null && missing('grant', name) !== null ? null : []),
+      schemas: ifListed(async (name) => (await readPolicies({ ...seen, name })).map((policy) => `the schema ${policy.name}`)),
+      protections: ifListed(async (name) => (await readProtections(name)).map(({ scope }) => `the protection of ${scope}`)),
+      mirrors: ifListed(async (name) =>
+        (await api.mirrors.list({ namespace })).mirrors
+          .filter(({ prefix, selector }) => name.startsWith(prefix) && selects(selector))
+          .map((mirror) => `the mirror ${mirror.name}`),
+      ),
+    },
+  );
+}

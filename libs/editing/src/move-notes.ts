@@ -1,0 +1,46 @@
+import { isDeclaredByOperator, type Labelled, setLabel } from './owner-labels.ts';
+
+/** Names in one note. */
+const namesMax = 20;
+
+export function listNote(title: string, items: readonly string[]): string[] {
+  const names = [...new Set(items)];
+  const rest = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
+  return names.length === 0 ? [] : [`${title}: ${names.slice(0, namesMax).join(', ')}${rest}.`];
+}
+
+/** By the kind of a rule or target, such as `grants`: returns those that select an environment, or null if the user cannot list them. */
+export type MatchFinders = Readonly<Record<string, (environment: string) => Promise<readonly string[] | null>>>;
+
+/** The rules and targets that select only one of the two names of a moved environment. */
+export async function notesOfMatches(
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+  finders: MatchFinders,
+): Promise<string[]> {
+  const [lost, gained, unchecked]: [string[], string[], string[]] = [[], [], []];
+  for (const [kind, find] of Object.entries(finders)) {
+    const [before, after] = await Promise.all([find(from), find(to)]);
+    if (before === null || after === null) unchecked.push(kind);
+    else {
+      lost.push(...before.filter((each) => !after.includes(each)));
+      gained.push(...after.filter((each) => !before.includes(each)));
+    }
+  }
+  return [
+    ...listNote(`These match ${from}, but not ${to}`, lost),
+    ...listNote(`These match ${to}, but not ${from}`, gained),
+    ...listNote('Not compared, because you cannot list them here', unchecked),
+  ];
+}
+
+/** The declarations, and the open requests with these numbers, that would write an old name again. */
+export function notesOfWriters(environment: Labelled & { readonly name: string }, requests: readonly string[]): string[] {
+  const { name, labels } = environment;
+  const declarer = isDeclaredByOperator(environment)
+    ? 'A Kubernetes object'
+    : labels[setLabel] && `The set ${labels[setLabel]} of manifests`;
+  return [
+    ...listNote(`These open requests for ${name} use the old name, and become outdated`, requests),
+    ...(declarer ? [`${declarer} declares ${name}. Change the name there too, and seal its secrets again.`] : []),
+  ];
+}

@@ -1,0 +1,121 @@
+import { expect, test } from '@jest/globals';
+
+import { run } from '../../../apps/cli/src/testing/run-program.ts';
+import { describeWhere } from '../../support/capability.ts';
+import { chromiumMissing } from '../browser.ts';
+import { fillName } from '../name-field.ts';
+import { Stage } from '../stage.ts';
+import type { Visitor } from '../visitor.ts';
+import { output, proposalsOf, request, secret, seesAtField } from './environment-steps.ts';
+
+async function copied(visitor: Visitor, button: string): Promise<string> {
+  await visitor.push(button);
+  await visitor.button('Copied').waitFor();
+  return await visitor.page.evaluate<string>('navigator.clipboard.readText()');
+}
+
+describeWhere('tokens, grants and proposals in the console', chromiumMissing, () => {
+  const stage = new Stage(1);
+  const withToken = (token: string, line: string, endpoint = stage.site.cluster.addresses) =>
+    run(line.split(' '), {
+      env: { ENV_CLI_TOKEN: token, ENV_CLI_ENDPOINT: endpoint, ENV_CLI_CA: stage.site.adminEnv['ENV_CLI_CA']! },
+    });
+
+  test.each(['shop/', 'solo/prod'])(
+    'a maintainer of %s gets a token that reads one environment, in five steps',
+    async (scope) => {
+      const name = scope.replace(/\/$/, '/prod');
+      await stage.admin.environments.create(name, { variables: { KEY: secret } });
+      await stage.admin.environments.create(`${name}-eu`);
+      await stage.admin.protections.put([{ scope: name, selfApproval: true }]);
+      const visitor = await stage.holder('maintainer', scope);
+      await visitor.visit(`/environments/${name}`);
+      await visitor.page.getByRole('link', { name: 'Use', exact: true }).click();
+      await visitor.inspect('use');
+      await visitor.push('New token');
+      await visitor.inspect('token');
+      await visitor.push('Create');
+      const token = await copied(visitor, 'Copy the token');
+      const command = await copied(visitor, 'Copy the command');
+      expect(command).toContain(`env-cli run ${name} -- npm start`);
+      expect(command).not.toContain(token);
+      const endpoint = /ENV_CLI_ENDPOINT=(\S+)/.exec(command)![1];
+      expect((await withToken(token, `export ${name} --reveal`, endpoint)).stdout).toContain(secret.value);
+      expect((await withToken(token, `export ${name}-eu --reveal`)).stderr).toContain('right');
+      expect((await withToken(token, `set ${name} A=1`)).exitCode).not.toBe(0);
+    },
+  );
+
+  test('a token whose grant fails does not remain, and one without grants gets a warning', async () => {
+    await stage.admin.environments.create('ci/prod', { variables: { PORT: '80' } });
+    const visitor = await stage.person('/environments/ci/?tab=access');
+    await visitor.push('New token');
+    await visitor.page.getByLabel('Role').selectOption('');
+    await visitor.sees('so the token can read nothing');
+    await visitor.page.getByLabel('Role').selectOption('viewer');
+    for (const [label, wrong, message, right] of [
+      ['Ends after', '30', 'with a unit', '30d'],
+      ['Ends after', '9000d', /^Must be in the future/, '30d'],
+      ['Service', 'Not valid', /./, 'ci/build'],
+    ] as const) {
+      await visitor.fill(label, wrong);
+      await visitor.press('Enter');
+      await seesAtField(visitor, label, message);
+      await visitor.inspect('token-refused');
+      await visitor.fill(label, right);
+    }
+    await visitor.page.route('**/Change', (route) => route.abort(), { times: 1 });
+    await visitor.push('Create');
+    await visitor.sees('No token was created. The grant failed');
+    expect(await output(stage, 'token list')).not.toContain('ci/build');
+    await visitor.push('Create');
+    expect((await withToken(await copied(visitor, 'Copy the token'), 'get ci/prod')).stdout).toContain('PORT');
+    await visitor.press('Escape');
+    await visitor.push('New token');
+    await visitor.fill('Service', 'ci/build');
+    await visitor.sees('present grants of this service: viewer for ci/');
+    await visitor.sees('also reaches 1 existing token');
+    const developer = await stage.holder('developer', 'ci/');
+    await developer.visit('/environments/ci/prod?tab=use');
+    expect(await developer.button('New token').getAttribute('title')).toBe('You need the right grant for ci/prod.');
+  });
+
+  test('a user without grants learns the role to ask for, and a grant proposes the slash of a folder', async () => {
+    await stage.admin.environments.create('team/dev', { variables: { PORT: '80' } });
+    const newcomer = await stage.person('/environments/team/', 'corp:new@example.com');
+    await newcomer.sees('You have no access yet');
+    await newcomer.sees('env-cli access grant corp:new@example.com developer team/');
+    await newcomer.inspect('no-access');
+    const admin = await stage.person('/access');
+    await admin.push('Grant a role');
+    await proposalsOf(admin, 'corp:bob@example.com');
+    await fillName(admin, 'Subject', 'no subject');
+    await fillName(admin, 'Scope', 'team');
+    await admin.sees('team is a folder');
+    await admin.press('Enter');
+    await seesAtField(admin, 'Subject', /^Must be the name in a certificate/);
+    await admin.inspect('grant-refused');
+    await fillName(admin, 'Subject', 'corp:new@example.com');
+    await admin.push('Use team/');
+    await proposalsOf(admin, 'team/dev');
+    await admin.push('Grant');
+    await newcomer.row('PORT').waitFor();
+  });
+
+  test('a viewer of a protected environment learns the role for a proposal, and an editor proposes a change', async () => {
+    await stage.admin.environments.create('bank/prod', { variables: { POOL: '8' } });
+    await stage.admin.protections.put([{ scope: 'bank/prod', selfApproval: true }]);
+    const viewer = await stage.holder('viewer', 'bank/prod');
+    await viewer.sees('To propose a change, ask for the role editor');
+    await viewer.select('POOL');
+    await viewer.press('Enter');
+    await viewer.sees('You need the right write for bank/prod. Ask for the role editor.');
+    await viewer.inspect('propose-viewer');
+    const editor = await stage.holder('editor', 'bank/prod');
+    await editor.edit('POOL', '16');
+    const approve = await request(stage, editor);
+    expect(await stage.stored('bank/prod')).toEqual({ POOL: '8' });
+    await approve();
+    expect(await stage.stored('bank/prod')).toEqual({ POOL: '16' });
+  });
+});
