@@ -71,7 +71,7 @@ describeWhere('the history of a variable in the console', chromiumMissing, () =>
     await environments.create('guarded', { variables: { KEY: secret('leaked'), POOL: '8' } });
     const { revision } = await environments.set('guarded', { KEY: secret('fresh'), POOL: '9' });
     await environments.redact('guarded', 'KEY');
-    await protections.put([{ scope: 'guarded' }]);
+    await protections.put([{ scope: 'guarded', selfApproval: true }]);
     const visitor = await stage.holder('developer', 'guarded');
     await visitor.visit('/environments/guarded?tab=history');
     expect(await visitor.button(`Undo this change: KEY, revision ${revision}`).getAttribute('title')).toContain('is redacted');
@@ -84,6 +84,16 @@ describeWhere('the history of a variable in the console', chromiumMissing, () =>
     expect(await stage.stored('guarded')).toMatchObject({ POOL: '9' });
     await stage.approve('guarded');
     expect(await stage.stored('guarded')).toMatchObject({ POOL: '8' });
+  });
+
+  test('a value of a deleted environment can be restored alone', async () => {
+    await stage.admin.environments.create('gone', { variables: { A: '1', KEY: secret('kept') } });
+    const { revision } = await stage.admin.environments.delete('gone');
+    const visitor = await stage.holder('developer', 'gone');
+    await visitor.visit('/environments/gone?tab=history');
+    await visitor.push(`Undo this change: KEY, revision ${revision}`);
+    await visitor.save();
+    expect(await stage.stored('gone')).toEqual({ KEY: 'secret:kept-not-real' });
   });
 
   test('the history, a comparison, a rollback and a conflict reveal one secret at a time, which is audited', async () => {
@@ -120,6 +130,8 @@ describeWhere('the history of a variable in the console', chromiumMissing, () =>
     await visitor.push('Use mine');
     await visitor.save();
     expect(await stage.stored('past')).toMatchObject({ KEY: 'secret:mine-not-real' });
-    expect(new Set(await stage.reveals('past', 3))).toEqual(new Set(['KEY']));
+    expect(await visitor.revealingCalls()).toEqual(Array(7).fill('Get'));
+    // Equal events share a record.
+    expect(new Set(await stage.reveals('past', 1))).toEqual(new Set(['KEY']));
   });
 });

@@ -63,7 +63,7 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
     for (const { COOKIE_KEY } of [dev, prod]) expect(COOKIE_KEY).toMatch(/^secret:[A-Za-z0-9]{43}$/);
     expect(dev['COOKIE_KEY']).not.toBe(prod['COOKIE_KEY']);
 
-    await protections.put([{ scope: 'random/dev' }]);
+    await protections.put([{ scope: 'random/dev', selfApproval: true }]);
     await visitor.visit('/environments/random/dev');
     await visitor.sees('Changes need an approval');
     await visitor.select('SALT');
@@ -111,7 +111,7 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
     await visitor.save();
     expect(await stage.defined('many/dev')).toEqual({ A: 'secret:1', B: '2', C: '3', D: '4', E: '5' });
 
-    await protections.put([{ scope: 'many/prod' }]);
+    await protections.put([{ scope: 'many/prod', selfApproval: true }]);
     await visitor.visit('/environments/many/prod');
     await visitor.sees('Changes need an approval');
     await visitor.select('C');

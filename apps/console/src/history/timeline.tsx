@@ -98,7 +98,7 @@ export function Timeline({ present }: { readonly present: Shown }): ReactNode {
   };
   return (
     <>
-      <div className="toolbar sticky">
+      <div className="toolbar sticky one-line">
         <Filter label="Filter by variable" value={filter} onChange={setFilter} />
         <Button
           icon={GitCompareArrows}
