@@ -4,11 +4,11 @@ import { type AddressInfo, connect as connectSocket, createServer } from 'node:n
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { type Client, connect } from '@env-cli/client';
+import { stateIn } from '@env-cli/editing';
 import { eventually, until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Client as Session } from 'pg';
 
-import { stateIn } from '../../apps/cli/src/verbs/rotate/state.ts';
 import { cliProgram } from '../agent/guarded-cluster.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';

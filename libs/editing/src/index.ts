@@ -2,6 +2,21 @@ export { type CellRelation, type ComparedRow, compareStages, isEmptyValue } from
 export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
+export { tokenNoticeDays } from './doctor/access.ts';
+export { clusterChecks } from './doctor/cluster-checks.ts';
+export type { EnvironmentFinding, Facts as DoctorFacts, Gap, MemberStatus, Scan, Seen } from './doctor/facts.ts';
+export {
+  type Check,
+  dayMs,
+  type Finding as DoctorFinding,
+  formatDay,
+  notChecked,
+  problem,
+  resultOf,
+  unseen,
+  warning,
+} from './doctor/finding.ts';
+export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
 export { expiryLabel, expiryLabelValue, expiryOf } from './expiry-label.ts';
@@ -31,6 +46,18 @@ export { promotedState, promotionRecord } from './promotion-record.ts';
 export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
+export {
+  encodeState,
+  type RotationState,
+  stateIn,
+  stateLabel,
+  stateVariable,
+  type StopCause,
+  stopTexts,
+  type Trouble,
+  troubleOf,
+} from './rotation-state.ts';
+export { proposeRule, proposeSchema, schemaNameOf } from './schema-proposal.ts';
 export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';

@@ -21,3 +21,9 @@ export function parseDurationMs(text: string): number | null {
   }
   return text !== '' && parsedLength === text.length ? Number(totalMs.toPrecision(exactDigits)) : null;
 }
+
+/** The exact text that {@link parseDurationMs} reads, in the largest possible unit. */
+export function durationText(ms: number): string {
+  const unit = (['d', 'h', 'm', 's'] as const).find((each) => ms % durationUnitsMs[each] === 0) ?? 'ms';
+  return ms === 0 ? '0s' : `${ms / durationUnitsMs[unit]}${unit}`;
+}

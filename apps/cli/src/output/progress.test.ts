@@ -1,7 +1,8 @@
+import { formatDuration } from '@env-cli/support';
 import { expect, test } from '@jest/globals';
 
 import type { Io } from './io.ts';
-import { formatDuration, inputBytesOf, RateProgress } from './progress.ts';
+import { inputBytesOf, RateProgress } from './progress.ts';
 
 /** Shows 3,000 of 12,000 bytes after 20 s. Returns what was written. */
 function shown(isTTY: boolean, inputBytes: number | null): string {

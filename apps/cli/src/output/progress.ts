@@ -1,5 +1,7 @@
 import type { Stats } from 'node:fs';
 
+import { formatDuration } from '@env-cli/support';
+
 import type { Io, Sink } from './io.ts';
 import { formatCount } from './text.ts';
 
@@ -109,13 +111,6 @@ export class RateProgress {
 /** Returns the size of an input, or null if it is unknown: a pipe has no size, and some systems report the size of its buffer. */
 export function inputBytesOf(stats: Pick<Stats, 'isFile' | 'size'>): number | null {
   return stats.isFile() && stats.size > 0 ? stats.size : null;
-}
-
-/** `42 s`, `3 min`, `2 h 5 min`. */
-export function formatDuration(seconds: number): string {
-  if (seconds < 90) return `${Math.round(seconds)} s`;
-  const minutes = Math.round(seconds / 60);
-  return minutes < 90 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
 /** An error of the progress bar does not affect the work. */

@@ -1,12 +1,13 @@
 import { stripVTControlCharacters } from 'node:util';
 
 import type { Variable } from '@env-cli/client';
-import { oneLine } from '@env-cli/support';
+import { formatCount, oneLine } from '@env-cli/support';
 import { eastAsianWidth } from 'get-east-asian-width';
 
 import type { Style } from './style.ts';
 
-export { oneLine };
+export { formatAge, formatSize, formatTime } from '@env-cli/support';
+export { formatCount, oneLine };
 
 /** Default maximum width of a value. */
 const valueCharactersMax = 120;
@@ -85,40 +86,6 @@ export function screenLineCount(text: string, columns: number): number {
     .split('\n')
     .slice(0, -1)
     .reduce((sum, line) => sum + Math.max(1, Math.ceil(width(line) / columns)), 0);
-}
-
-/** `1 byte`, `2 bytes`, `12,345 bytes`. */
-export function formatCount(number: number, noun: string): string {
-  return `${number.toLocaleString('en')} ${noun}${number === 1 ? '' : 's'}`;
-}
-
-/** `512 B`, `1.5 KiB`, `3.0 GiB`. */
-export function formatSize(bytes: number): string {
-  const units = ['KiB', 'MiB', 'GiB', 'TiB'];
-  if (bytes < 1024) return `${bytes} B`;
-  let value = bytes / 1024;
-  let unit = 0;
-  for (; value >= 1024 && unit < units.length - 1; unit++) value /= 1024;
-  return `${value.toFixed(1)} ${units[unit]}`;
-}
-
-/** Formats a time in UTC: `2026-11-23 07:42:13Z`. Null becomes an empty string. */
-export function formatTime(time: Date | null): string {
-  return time === null
-    ? ''
-    : time
-        .toISOString()
-        .replace('T', ' ')
-        .replace(/\.\d+Z$/, 'Z');
-}
-
-/** Formats the time since `time`: `2 minutes ago`. */
-export function formatAge(time: Date, now: Date): string {
-  const seconds = Math.max(0, Math.round((now.getTime() - time.getTime()) / 1000));
-  if (seconds < 60) return `${formatCount(seconds, 'second')} ago`;
-  if (seconds < 3600) return `${formatCount(Math.floor(seconds / 60), 'minute')} ago`;
-  if (seconds < 86_400) return `${formatCount(Math.floor(seconds / 3600), 'hour')} ago`;
-  return `${formatCount(Math.floor(seconds / 86_400), 'day')} ago`;
 }
 
 /** Formats labels: `team=payments,tier=prod`. */

@@ -1,4 +1,5 @@
 import type { Client, ClusterStatus, MemberInfo } from '@env-cli/client';
+import { warningsOf } from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -7,7 +8,6 @@ import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatSize, oneLine } from '../../output/text.ts';
 import { formatAlarm } from './alarms.ts';
-import { warningsOf } from './member-warnings.ts';
 import { formatQuota } from './quota.ts';
 import { formatSurvival } from './survival.ts';
 import { formatSizeAdvice } from './size-advice.ts';

@@ -1,4 +1,5 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
+import { type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { exitCodes } from '../../errors/cli-error.ts';
@@ -7,8 +8,7 @@ import { type Invocation, lazyClient } from '../../invocation.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
-import { stateLabel } from '../rotate/state.ts';
-import type { ClusterFacts, Facts, Gap, Scan, Seen } from './facts.ts';
+import type { ClusterFacts, Facts } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
 const callsMsDefault = 5_000;

@@ -1,35 +1,11 @@
-import { exitCodes } from '../../errors/cli-error.ts';
-import { access, tokens } from './checks/access.ts';
-import { context, dns, identity, isConnected, tls } from './checks/client.ts';
-import { alarms, members, quorum, quota, versions } from './checks/cluster.ts';
-import { environments, mirrors, regions, rotations } from './checks/data.ts';
-import { backups, certificates, clocks, disks, keys } from './checks/machines.ts';
-import type { Facts } from './facts.ts';
-import type { Check, Finding } from './finding.ts';
+import { type Check, clusterChecks, type DoctorFinding as Finding, resultOf } from '@env-cli/editing';
 
-/** By their ids, in the order of the output. To add a subject, add its facts and one function. */
-const checks: Readonly<Record<string, (facts: Facts) => Check>> = {
-  context,
-  dns,
-  tls,
-  identity,
-  quorum,
-  members,
-  versions,
-  clocks,
-  disks,
-  quota,
-  alarms,
-  certificates,
-  keys,
-  backups,
-  access,
-  tokens,
-  mirrors,
-  environments,
-  rotations,
-  regions,
-};
+import { exitCodes } from '../../errors/cli-error.ts';
+import { context, dns, identity, isConnected, tls } from './client-checks.ts';
+import type { Facts } from './facts.ts';
+
+/** By their ids, in the order of the output. */
+const checks: Readonly<Record<string, (facts: Facts) => Check>> = { context, dns, tls, identity, ...clusterChecks };
 
 const worstFirst = ['problem', 'warning', 'not-checked', 'ignored'] as const;
 
@@ -58,17 +34,14 @@ export interface Report {
 
 export function reportOf(facts: Facts, { ignore = [], strict = false }: DoctorFlags): Report {
   const results = Object.entries(checks).map(([id, check]): CheckResult => {
-    const findings: Finding[] = [];
-    const steps = check(facts);
-    let step = steps.next();
-    for (; !step.done; step = steps.next()) {
-      const { id: findingId, state, next } = step.value;
+    const { findings: found, summary } = resultOf(check(facts));
+    const findings = found.map(({ id: findingId, state, message, next }): Finding => {
       // These commands need no connection, or take it from their folder.
       const flags = /^env-cli (?:certs |(?:cluster|backup) \S+ FOLDER)| --help$/.test(next) ? '' : facts.connectionFlags;
-      findings.push({ ...step.value, state: ignore.includes(findingId) ? 'ignored' : state, next: next + flags });
-    }
+      return { id: findingId, state: ignore.includes(findingId) ? 'ignored' : state, message, next: next + flags };
+    });
     findings.sort((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state));
-    return { id, state: findings[0]?.state ?? 'ok', summary: findings.length === 0 ? (step.value ?? '') : null, findings };
+    return { id, state: findings[0]?.state ?? 'ok', summary: findings.length === 0 ? summary : null, findings };
   });
   const counted = results.flatMap(({ findings }) => findings).filter(({ state }) => state !== 'ignored');
   return {

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 
 import type { Client, Updates } from '@env-cli/client';
 import { assertNotEncoded, LineError } from '@env-cli/formats';
+import { formatDuration } from '@env-cli/support';
 
 import { CliError, refusedError, usageError } from '../../errors/cli-error.ts';
 import { failureOf, type Failure } from '../../errors/failure.ts';
@@ -12,7 +13,7 @@ import { linesOf } from '../../formats/text-lines.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printMessage } from '../../output/io.ts';
-import { formatDuration, inputBytesOf, RateProgress } from '../../output/progress.ts';
+import { inputBytesOf, RateProgress } from '../../output/progress.ts';
 import { formatCount } from '../../output/text.ts';
 import { untilAborted } from '../../until-aborted.ts';
 import { withInterruption } from '../backup/interruption.ts';

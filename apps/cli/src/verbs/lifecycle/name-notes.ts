@@ -1,9 +1,8 @@
 import type { Client, EnvCliError, Environment, Use } from '@env-cli/client';
-import { coversName, listNote, notesOfMatches, notesOfWriters } from '@env-cli/editing';
+import { coversName, listNote, notesOfMatches, notesOfWriters, stateIn, stateLabel } from '@env-cli/editing';
 
 import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
-import { stateIn, stateLabel } from '../rotate/state.ts';
 
 /** The rules and targets that select only one of the two names of a moved environment. */
 export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {

@@ -1,5 +1,5 @@
 import type { Schema, VariableRule } from '@env-cli/client';
-import { durationUnitsMs } from '@env-cli/support';
+import { durationText } from '@env-cli/support';
 
 import { apiVersion, formatScope } from './manifest.ts';
 
@@ -30,13 +30,8 @@ export function ruleObjectOf(rule: VariableRule): Readonly<Record<string, unknow
     max,
     enum: rule.enum?.length && rule.enum,
     pattern,
-    maxAge: maxAgeMs && formatAge(maxAgeMs),
+    maxAge: maxAgeMs && durationText(maxAgeMs),
     description,
   };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => Boolean(value)));
-}
-
-function formatAge(ms: number): string {
-  const unit = (['d', 'h', 'm', 's'] as const).find((each) => ms % durationUnitsMs[each] === 0) ?? 'ms';
-  return `${ms / durationUnitsMs[unit]}${unit}`;
 }

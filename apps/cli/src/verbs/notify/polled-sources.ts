@@ -1,6 +1,6 @@
 import { type ChangeRequest, EnvCliError, type Finding, type Reason } from '@env-cli/client';
+import { stateLabel } from '@env-cli/editing';
 
-import { stateLabel } from '../rotate/state.ts';
 import { type Event, namesMax } from './event.ts';
 import type { Part } from './health.ts';
 import { expiryIntervalMs } from './position.ts';

@@ -1,8 +1,8 @@
 import type { Alarm, Environment, Finding, Mirror } from '@env-cli/client';
+import { stateIn, troubleOf } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { formatCount, formatTime } from '../../output/text.ts';
-import { stateIn, troubleOf } from '../rotate/state.ts';
 import { clip, type Event, idOf, listText, textOf } from './event.ts';
 import type { ProblemPosition } from './position.ts';
 

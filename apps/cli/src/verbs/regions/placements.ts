@@ -6,13 +6,13 @@ import {
   type PlacementAnswer,
   type PlacementOptions,
 } from '@env-cli/client';
+import { formatDuration } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
 import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
-import { formatDuration } from '../../output/progress.ts';
 import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatTime, oneLine } from '../../output/text.ts';
 import { formatStoppedMirrors } from '../mirrors/stuck-mirrors.ts';

@@ -1,7 +1,7 @@
 import type { CopyStatus, FederationStatus, PlacementStatus, RegionStatus } from '@env-cli/client';
+import { formatDuration } from '@env-cli/support';
 
 import type { Invocation } from '../../invocation.ts';
-import { formatDuration } from '../../output/progress.ts';
 import { styleFor } from '../../output/style.ts';
 import { cell, type Column, formatTable, type TableOutput } from '../../output/table.ts';
 import { oneLine } from '../../output/text.ts';

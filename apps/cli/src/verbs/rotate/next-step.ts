@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 
+import type { RotationState, StopCause } from '@env-cli/editing';
+
 import { formatCount, formatTime } from '../../output/text.ts';
-import type { State, StopCause } from './state.ts';
 import type { Credential, TargetFacts } from './target.ts';
 
 /** The part of the rotation file that decides the steps. */
@@ -34,7 +35,7 @@ export interface Evidence {
 export interface Facts {
   readonly nowMs: number;
   /** Null before the first rotation. */
-  readonly state: State | null;
+  readonly state: RotationState | null;
   /** Null if the variables are absent or empty. */
   readonly published: Credential | null;
   /** Only in the phase `prepared`. */
@@ -50,10 +51,10 @@ export type Action = 'prepare' | 'install' | 'publish' | 'retire' | 'unretire';
 
 /** `state` is the state after the step. The last three kinds end a run. */
 export type Step =
-  | { readonly kind: Action; readonly state: State }
-  | { readonly kind: 'wait'; readonly state: State | null; readonly waits: readonly Wait[] }
-  | { readonly kind: 'stop'; readonly state: State | null; readonly cause: StopCause; readonly detail: string }
-  | { readonly kind: 'refuse'; readonly state: State | null; readonly problem: string };
+  | { readonly kind: Action; readonly state: RotationState }
+  | { readonly kind: 'wait'; readonly state: RotationState | null; readonly waits: readonly Wait[] }
+  | { readonly kind: 'stop'; readonly state: RotationState | null; readonly cause: StopCause; readonly detail: string }
+  | { readonly kind: 'refuse'; readonly state: RotationState | null; readonly problem: string };
 
 /** All rules of a rotation. It has no clock and no I/O. */
 export function nextStep(plan: Plan, request: Request, facts: Facts): Step {
@@ -142,7 +143,7 @@ function prepare(plan: Plan, facts: Facts, request: { readonly isUrgent: boolean
   };
 }
 
-function byHand(kind: 'retire' | 'unretire', state: State | null, facts: Facts): Step {
+function byHand(kind: 'retire' | 'unretire', state: RotationState | null, facts: Facts): Step {
   const refuse = (problem: string): Step => ({ kind: 'refuse', state: facts.state, problem });
   if (state === null || state.phase === 'prepared') return refuse(`there is no old login. Run the command without --${kind}`);
   if (kind === 'retire') return { kind, state: { ...state, phase: 'idle' } };
@@ -151,7 +152,7 @@ function byHand(kind: 'retire' | 'unretire', state: State | null, facts: Facts):
   return { kind, state: { ...state, phase: 'draining', mode: 'held' } };
 }
 
-function drain(plan: Plan, before: State, { nowMs, target, evidence }: Facts): Step {
+function drain(plan: Plan, before: RotationState, { nowMs, target, evidence }: Facts): Step {
   if (before.mode === 'urgent') return { kind: 'retire', state: { ...before, phase: 'idle' } };
   const received = plan.consumers.filter((name) => before.received.includes(name) || evidence!.received.includes(name));
   const state = { ...before, received };

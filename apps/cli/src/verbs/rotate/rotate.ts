@@ -1,4 +1,5 @@
 import { generateSecret } from '@env-cli/client';
+import { type RotationState, stopTexts } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
@@ -14,7 +15,6 @@ import { readNamedFile, setupSql } from './postgres-setup.ts';
 import { formatStatus, formatStep, statusOf } from './rotation-status.ts';
 import { parseRotationFile, type RotationFile } from './rotation-file.ts';
 import { type Ports, previewRotation, runRotation } from './rotator.ts';
-import { type State, stopTexts } from './state.ts';
 import { readStored } from './stored.ts';
 import type { Target } from './target.ts';
 
@@ -54,7 +54,7 @@ async function run(
   invocation: Invocation,
   file: RotationFile,
   flags: RotateFlags,
-): Promise<{ readonly step: Step; readonly state: State | null; readonly done: readonly Action[] }> {
+): Promise<{ readonly step: Step; readonly state: RotationState | null; readonly done: readonly Action[] }> {
   const { io, settings } = invocation;
   const { now: isUrgent = false, repair: isRepair = false, retire, unretire, status, dryRun } = flags;
   const request: Request =

@@ -1,6 +1,7 @@
+import { type RotationState, type StopCause, type Trouble, troubleOf } from '@env-cli/editing';
+
 import { formatTime, oneLine } from '../../output/text.ts';
 import { type Action, otherUser, type Plan, type Step, type Wait } from './next-step.ts';
-import { type State, type StopCause, type Trouble, troubleOf } from './state.ts';
 import type { Credential } from './target.ts';
 
 const waitsShownMax = 100;
@@ -8,7 +9,7 @@ const waitsShownMax = 100;
 /** The output of `-o json`. */
 export interface RotationStatus {
   readonly environment: string;
-  readonly phase: State['phase'] | 'new';
+  readonly phase: RotationState['phase'] | 'new';
   readonly generation: number;
   /** The user of this generation. */
   readonly user: string | null;
@@ -26,7 +27,7 @@ export interface RotationStatus {
 
 export function statusOf(
   { environment, everyMs }: Plan,
-  { step, state, done }: { readonly step: Step; readonly state: State | null; readonly done: readonly Action[] },
+  { step, state, done }: { readonly step: Step; readonly state: RotationState | null; readonly done: readonly Action[] },
   nowMs: number,
 ): RotationStatus {
   const waits = step.kind === 'wait' ? step.waits : [];

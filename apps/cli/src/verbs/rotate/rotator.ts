@@ -1,13 +1,13 @@
+import { encodeState, type RotationState } from '@env-cli/editing';
 import { unreachable } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Action, type Evidence, type Facts, nextStep, otherUser, type Plan, type Request, type Step } from './next-step.ts';
-import { encodeState, type State } from './state.ts';
 import type { Credential, Target } from './target.ts';
 
 /** One write to the cluster. */
 export interface Update {
-  readonly state: State;
+  readonly state: RotationState;
   /** Stored beside the state until its publication. */
   readonly prepared?: Credential;
   readonly published?: Credential;
@@ -95,7 +95,7 @@ async function observe(
 
 /** A rotation does not begin, and the target does not change, if the cluster would refuse the result. */
 function check(
-  { kind, state }: { readonly kind: Step['kind']; readonly state: State },
+  { kind, state }: { readonly kind: Step['kind']; readonly state: RotationState },
   stored: Stored,
   ports: Ports,
 ): Promise<boolean> {

@@ -1,4 +1,5 @@
 import { type Client, type Condition, EnvCliError, type Environment, type Operation, type WriteAnswer } from '@env-cli/client';
+import { encodeState, type RotationState, stateIn, stateLabel, stateVariable } from '@env-cli/editing';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
@@ -6,7 +7,6 @@ import { protectedEnvironmentOf } from '../../errors/failure.ts';
 import { oneLine } from '../../output/text.ts';
 import type { RotationFile } from './rotation-file.ts';
 import type { Stored, Update } from './rotator.ts';
-import { encodeState, type State, stateIn, stateLabel, stateVariable } from './state.ts';
 
 const preparedVariable = 'NEXT_PASSWORD';
 
@@ -88,7 +88,7 @@ function valueIn({ variables }: Environment, variable: string): string {
   return variables.find(({ name }) => name === variable)?.value ?? '';
 }
 
-function stateOf(own: Environment, isRepair: boolean): State | null {
+function stateOf(own: Environment, isRepair: boolean): RotationState | null {
   const state = stateIn(own);
   const isMarked = stateLabel in own.labels;
   if (!isMarked && own.variables.length === 0) return null;

@@ -1,5 +1,5 @@
-import type { Schema, VariableRule, VariableType } from '@env-cli/client';
-import { looksLikeSecret } from '@env-cli/editing';
+import type { Schema } from '@env-cli/client';
+import { looksLikeSecret, proposeRule, proposeSchema, schemaNameOf } from '@env-cli/editing';
 import { type ImportFormat, parseVariables, type StructureOptions } from '@env-cli/formats';
 import { shellWord } from '@env-cli/support';
 
@@ -16,16 +16,6 @@ export interface InitFlags extends StructureOptions {
   readonly scope?: string;
 }
 
-const nameCharactersMax = 64;
-
-/** Only clear cases: `1.2` can be a version, and a long number an id. */
-const typeForms: readonly (readonly [VariableType, RegExp])[] = [
-  ['boolean', /^(?:true|false)$/],
-  ['number', /^-?(?:0|[1-9]\d{0,8})$/],
-  ['duration', /^\d{1,9}(?:ms|[shd])$/],
-  ['url', /^[a-z][a-z\d+]*:\/\/[\w.-]+(?::\d{1,5})?(?:\/\S*)?$/],
-];
-
 /** `env-cli schema init`. The result contains no value, and no comment of a file, where old secrets are common. */
 export async function init(invocation: Invocation, environment: string | undefined, flags: InitFlags): Promise<void> {
   const { fromFile, scope } = flags;
@@ -37,7 +27,7 @@ export async function init(invocation: Invocation, environment: string | undefin
     environment === undefined ? await ofFile(invocation, fromFile!, flags) : await ofEnvironment(invocation, environment, scope);
   if (Object.keys(rules.variables).length === 0)
     throw refusedError(`${environment ?? inputName(fromFile!)} contains no variables.`);
-  const name = rules.scope.replace(/\/$/, '').replaceAll('/', '-').slice(0, nameCharactersMax) || 'all';
+  const name = schemaNameOf(rules.scope);
   await printAsData(invocation, schemaObjectOf({ name, ...rules }));
   if (scope !== undefined && scope !== environment && /[^/]$/.test(scope))
     await printMessage(invocation.io, `The scope ${scope} is one environment. For a folder, write ${scope}/ as the scope.`);
@@ -61,7 +51,7 @@ async function ofFile(
   const rules = Object.entries(values).map(([name, value]) => [
     name,
     {
-      ...ruleOf(secretNames?.has(name) === true || looksLikeSecret(name, value || 'example') ? null : value),
+      ...proposeRule(secretNames?.has(name) === true || looksLikeSecret(name, value || 'example') ? null : value),
       ...(jsonNames?.has(name) === true && { type: 'json' }),
     },
   ]);
@@ -75,22 +65,5 @@ async function ofEnvironment(
 ): Promise<Omit<Schema, 'name'>> {
   invocation.attempt = { environment };
   const { variables, links } = (await withClient(invocation, ({ environments }) => environments.get(environment))).environment;
-  const scope = given ?? environment.replace(/(?<=\/)[^/]+$/, '');
-  const sources = new Set([
-    ...(links?.parents ?? []),
-    ...variables.flatMap(({ origin, template }) => [origin ?? [], template?.sources ?? []].flat()),
-  ]);
-  const partial = [...sources].filter((source) => source !== environment && source.startsWith(scope));
-  const rules = variables.map(({ name, value, type, comment }) => [
-    name,
-    { ...ruleOf(value), ...(type && { type }), ...(comment && { description: comment }) },
-  ]);
-  return { scope, ...(partial.length > 0 && { partial }), variables: Object.fromEntries(rules) };
-}
-
-/** `value` is null for a secret. */
-function ruleOf(value: string | null): VariableRule {
-  if (value === null) return { required: true, secret: true };
-  const [type] = typeForms.find(([, form]) => form.test(value)) ?? [];
-  return { required: true, ...(type && { type }) };
+  return proposeSchema({ name: environment, parents: links?.parents ?? [], variables }, given);
 }

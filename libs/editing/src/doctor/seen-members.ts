@@ -1,18 +1,16 @@
-import type { ClusterStatus, MemberHealth } from '@env-cli/client';
-
-import { formatMembers } from '../../cluster/member-warnings.ts';
-import type { Facts } from '../facts.ts';
-import { type Finding, notChecked, unseen } from '../finding.ts';
+import type { Facts, MemberHealth, MemberStatus } from './facts.ts';
+import { type Finding, notChecked, unseen } from './finding.ts';
+import { formatMembers } from './member-warnings.ts';
 
 /** The members that responded. The leader is first, or else the member with the newest state. */
-export function statusesOf({ members }: Facts): ClusterStatus[] {
+export function statusesOf({ members }: Facts): MemberStatus[] {
   return (members.value?.reports.flatMap(({ status }) => status ?? []) ?? []).toSorted(
     (a, b) => Number(b.role === 'leader') - Number(a.role === 'leader') || b.term - a.term || b.appliedIndex - a.appliedIndex,
   );
 }
 
 /** Returns the members that responded, and yields the others as not checked. */
-export function* seenStatuses(facts: Facts): Generator<Finding, ClusterStatus[], void> {
+export function* seenStatuses(facts: Facts): Generator<Finding, MemberStatus[], void> {
   const { value, gap } = facts.members;
   if (gap) yield unseen(gap);
   const silent = value?.reports.filter(({ status }) => status === null).map(({ member }) => member) ?? [];
@@ -21,7 +19,7 @@ export function* seenStatuses(facts: Facts): Generator<Finding, ClusterStatus[],
 }
 
 /** Like {@link seenStatuses}, for facts that earlier versions do not report. */
-export function* seenHealth(facts: Facts): Generator<Finding, (MemberHealth & Pick<ClusterStatus, 'memberId' | 'role'>)[], void> {
+export function* seenHealth(facts: Facts): Generator<Finding, (MemberHealth & Pick<MemberStatus, 'memberId' | 'role'>)[], void> {
   const statuses = yield* seenStatuses(facts);
   const earlier = statuses.filter(({ health }) => health === undefined);
   if (earlier.length > 0)

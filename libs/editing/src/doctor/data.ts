@@ -1,10 +1,9 @@
-import { shellWord } from '@env-cli/support';
+import { formatCount, shellWord } from '@env-cli/support';
 
-import { formatCount } from '../../../output/text.ts';
-import { formatMembers } from '../../cluster/member-warnings.ts';
-import { stateIn, troubleOf } from '../../rotate/state.ts';
-import type { Facts, Scan } from '../facts.ts';
-import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from '../finding.ts';
+import { stateIn, troubleOf } from '../rotation-state.ts';
+import type { Facts, MirrorFacts, Scan } from './facts.ts';
+import { type Check, type Finding, namespaceFlag, notChecked, problem, unseen, warning } from './finding.ts';
+import { formatMembers } from './member-warnings.ts';
 import { statusesOf } from './seen-members.ts';
 
 /** The cluster silently omits what the caller cannot read. */
@@ -25,22 +24,25 @@ export function* mirrors(facts: Facts): Check {
       `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option.`,
       'env-cli cluster apply FOLDER',
     );
-  for (const mirror of facts.mirrors.items) {
-    const { name, namespace, failedCount, missingRight, abandonedCount } = mirror;
-    const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
-    const status = `env-cli mirror status ${words}`;
-    if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
-    if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
-    if (failedCount > 0)
-      yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
-    if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
-    if (abandonedCount)
-      yield problem('mirror-abandoned', `${name} no longer updates ${formatCount(abandonedCount, 'environment')}.`, status);
-    if (mirror.paused) yield warning('mirror-paused', `${name} is paused.`, `env-cli mirror resume ${words}`);
-    if (mirror.behind) yield warning('mirror-behind', `The target of ${name} can lack changes of a source or a region.`, status);
-  }
+  for (const mirror of facts.mirrors.items)
+    for (const finding of ofMirror(facts, mirror)) yield { ...finding, about: mirror.name };
   const pending = facts.mirrors.items.reduce((sum, { pendingCount }) => sum + pendingCount, 0);
   return `${formatCount(facts.mirrors.items.length, 'mirror')}, ${formatCount(pending, 'environment')} pending`;
+}
+
+function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
+  const { name, namespace, failedCount, missingRight, abandonedCount } = mirror;
+  const words = `${shellWord(name)}${namespaceFlag(facts, namespace)}`;
+  const status = `env-cli mirror status ${words}`;
+  if (mirror.fenced) yield problem('mirror-fenced', `Another cluster wrote to the target of ${name}.`, status);
+  if (missingRight !== '') yield problem('mirror-without-right', `${name} delivers nothing, because ${missingRight}.`, status);
+  if (failedCount > 0)
+    yield problem('mirror-failed', `${name} could not deliver ${formatCount(failedCount, 'environment')}.`, status);
+  if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
+  if (abandonedCount)
+    yield problem('mirror-abandoned', `${name} no longer updates ${formatCount(abandonedCount, 'environment')}.`, status);
+  if (mirror.paused) yield warning('mirror-paused', `${name} is paused.`, `env-cli mirror resume ${words}`);
+  if (mirror.behind) yield warning('mirror-behind', `The target of ${name} can lack changes of a source or a region.`, status);
 }
 
 /** Null: the state passes by itself, or is no fault. */
@@ -60,7 +62,7 @@ export function* environments(facts: Facts): Check {
   for (const { kind, namespace, environment, variable, problem: text } of facts.environments.items) {
     const rule = environmentRules[kind];
     const next = `env-cli check ${shellWord(environment)}${namespaceFlag(facts, namespace)}`;
-    if (rule) yield rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next);
+    if (rule) yield { ...rule[0](rule[1], `${environment}${variable && ` ${variable}`}: ${text}`, next), about: environment };
   }
   return `No environment ${facts.federation.value === null ? '' : 'of this region '}is frozen, invalid or expired.`;
 }

@@ -9,10 +9,20 @@ export interface Finding {
   readonly message: string;
   /** One command. Words in capitals are placeholders. */
   readonly next: string;
+  /** The mirror or environment that the finding is about. */
+  readonly about?: string;
 }
 
 /** Yields the findings of one subject. The returned summary is shown only if there are none. */
 export type Check = Generator<Finding, string | void, void>;
+
+/** The findings of a check, and its summary. */
+export function resultOf(check: Check): { readonly findings: readonly Finding[]; readonly summary: string } {
+  const findings: Finding[] = [];
+  let step = check.next();
+  for (; !step.done; step = check.next()) findings.push(step.value);
+  return { findings, summary: step.value ?? '' };
+}
 
 export const dayMs = 86_400_000;
 
@@ -42,7 +52,7 @@ export function unseen({ cause, message }: Gap): Finding {
 }
 
 /** The end of a command for an object in `namespace`. */
-export function namespaceFlag(facts: Facts, namespace: string): string {
+export function namespaceFlag(facts: Pick<Facts, 'namespace'>, namespace: string): string {
   return namespace === 'default' && facts.namespace === 'default' ? '' : ` --namespace ${shellWord(namespace)}`;
 }
 

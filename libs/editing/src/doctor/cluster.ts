@@ -1,7 +1,8 @@
-import { formatCount, formatSize } from '../../../output/text.ts';
-import { formatMembers } from '../../cluster/member-warnings.ts';
-import type { Facts } from '../facts.ts';
-import { type Check, problem, unseen, warning } from '../finding.ts';
+import { formatCount, formatSize } from '@env-cli/support';
+
+import type { Facts } from './facts.ts';
+import { type Check, problem, unseen, warning } from './finding.ts';
+import { formatMembers } from './member-warnings.ts';
 import { seenStatuses, statusesOf } from './seen-members.ts';
 
 /** More entries than a busy leader commits while the members respond. */

@@ -1,6 +1,7 @@
+// oxlint-disable no-restricted-globals -- The dates are fixed.
 import { expect, test } from '@jest/globals';
 
-import type { Facts } from '../facts.ts';
+import type { Facts } from './facts.ts';
 import { tokens } from './access.ts';
 
 function token(endDay: number, useDay: number | null) {

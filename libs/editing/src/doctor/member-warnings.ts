@@ -1,4 +1,4 @@
-import type { MemberReport } from '@env-cli/client';
+import type { MemberReport } from './facts.ts';
 
 /** `Member 1`, `Members 1, 2`. */
 export function formatMembers(members: readonly { readonly memberId: number }[]): string {

@@ -1,8 +1,7 @@
-import type { ServiceToken } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
-import type { Facts } from '../facts.ts';
-import { type Check, dayMs, formatDay, namespaceFlag, unseen, warning } from '../finding.ts';
+import type { Facts, ServiceToken } from './facts.ts';
+import { type Check, dayMs, formatDay, namespaceFlag, unseen, warning } from './finding.ts';
 
 /** A token is reported for this time before and after its end. By default, it is valid for 30 days. */
 export const tokenNoticeDays = 7;

@@ -1,8 +1,8 @@
-import { formatDuration } from '../../../output/progress.ts';
-import { formatAge, formatSize } from '../../../output/text.ts';
-import { formatMembers, warningsOf } from '../../cluster/member-warnings.ts';
-import type { Facts } from '../facts.ts';
-import { type Check, type Finding, formatDay, notChecked, problem, unseen, warning } from '../finding.ts';
+import { formatAge, formatDuration, formatSize } from '@env-cli/support';
+
+import type { Facts } from './facts.ts';
+import { type Check, type Finding, formatDay, notChecked, problem, unseen, warning } from './finding.ts';
+import { formatMembers, warningsOf } from './member-warnings.ts';
 import { seenHealth, statusesOf } from './seen-members.ts';
 
 /** Far more than clocks with NTP differ. */
@@ -61,9 +61,10 @@ function reportedBy({ members }: Facts, prefix: string): Finding[] {
 }
 
 export function* certificates(facts: Facts): Check {
-  const endsMs = (yield* seenHealth(facts)).flatMap((member) => member.certificates.map(({ endTime }) => endTime.getTime()));
+  const ends = (yield* seenHealth(facts)).flatMap((member) => member.certificates.map(({ endTime }) => endTime));
+  const [first] = ends.toSorted((a, b) => a.getTime() - b.getTime());
   yield* reportedBy(facts, 'certificate-');
-  return endsMs.length === 0 ? 'The members use none.' : `The first one ends on ${formatDay(new Date(Math.min(...endsMs)))}.`;
+  return first === undefined ? 'The members use none.' : `The first one ends on ${formatDay(first)}.`;
 }
 
 export function* keys(facts: Facts): Check {

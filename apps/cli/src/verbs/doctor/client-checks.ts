@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 
-import type { Facts, Gap } from '../facts.ts';
-import { type Check, dayMs, formatDay, notChecked, problem, unseen, warning } from '../finding.ts';
-import { tokenNoticeDays } from './access.ts';
+import { type Check, dayMs, formatDay, type Gap, notChecked, problem, tokenNoticeDays, unseen, warning } from '@env-cli/editing';
+
+import type { Facts } from './facts.ts';
 
 const certificateNoticeDays = 30;
 const showContext = 'env-cli context show';

@@ -1,7 +1,4 @@
-import type { Environment } from '@env-cli/client';
-import { durationUnitsMs } from '@env-cli/support';
-
-import { formatTime } from '../../output/text.ts';
+import { durationUnitsMs, formatTime } from '@env-cli/support';
 
 /** `doctor` and `notify` find the state environments by this label. */
 export const stateLabel = 'rotation/state';
@@ -20,7 +17,7 @@ export const stopTexts = {
 
 export type StopCause = keyof typeof stopTexts;
 
-export interface State {
+export interface RotationState {
   /** The environment with the published variables. */
   readonly environment: string;
   readonly phase: 'prepared' | 'draining' | 'idle';
@@ -49,7 +46,7 @@ const isString = (value: unknown): boolean => typeof value === 'string';
 const isCount = (value: unknown): boolean => Number.isInteger(value) && (value as number) >= 0 && (value as number) < 1e15;
 const oneOf = (...choices: readonly unknown[]): ((value: unknown) => boolean) => choices.includes.bind(choices);
 
-const fieldRules: Readonly<Record<keyof State, (value: unknown) => boolean>> = {
+const fieldRules: Readonly<Record<keyof RotationState, (value: unknown) => boolean>> = {
   environment: isString,
   phase: oneOf('prepared', 'draining', 'idle'),
   generation: isCount,
@@ -64,15 +61,19 @@ const fieldRules: Readonly<Record<keyof State, (value: unknown) => boolean>> = {
   stop: oneOf(null, ...Object.keys(stopTexts)),
 };
 
-export function encodeState(state: State): string {
+export function encodeState(state: RotationState): string {
   return JSON.stringify(state, Object.keys(fieldRules));
 }
 
+export interface StateEnvironment {
+  readonly variables: readonly { readonly name: string; readonly value: string | null }[];
+}
+
 /** Null if the environment has no valid state. */
-export function stateIn({ variables }: Environment): State | null {
+export function stateIn({ variables }: StateEnvironment): RotationState | null {
   try {
     const state = JSON.parse(variables.find(({ name }) => name === stateVariable)?.value ?? '') as Record<string, unknown>;
-    return Object.entries(fieldRules).every(([key, accepts]) => accepts(state[key])) ? (state as unknown as State) : null;
+    return Object.entries(fieldRules).every(([key, accepts]) => accepts(state[key])) ? (state as unknown as RotationState) : null;
   } catch {
     return null;
   }
@@ -90,9 +91,10 @@ const patienceMs = durationUnitsMs.d;
 const stepPatienceMs = durationUnitsMs.h;
 
 /** Null if the rotation needs no operator. A null `state` is a damaged one. */
-export function troubleOf(state: State | null, nowMs: number): Trouble | null {
+export function troubleOf(state: RotationState | null, nowMs: number): Trouble | null {
   if (state === null) return { kind: 'stuck', problem: 'its state is damaged' };
   const { phase, sinceMs, stop } = state;
+  // oxlint-disable-next-line no-restricted-globals -- It formats a given time, and reads no clock.
   const since = formatTime(new Date(sinceMs));
   const after = (waitMs: number, kind: Trouble['kind'], problem: string): Trouble | null =>
     nowMs > sinceMs + waitMs ? { kind, problem } : null;

@@ -1,0 +1,26 @@
+import { access, tokens } from './access.ts';
+import { alarms, members, quorum, quota, versions } from './cluster.ts';
+import { environments, mirrors, regions, rotations } from './data.ts';
+import type { Facts } from './facts.ts';
+import type { Check } from './finding.ts';
+import { backups, certificates, clocks, disks, keys } from './machines.ts';
+
+/** By their ids, in the order of the output. To add a subject, add its facts and one function. */
+export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = {
+  quorum,
+  members,
+  versions,
+  clocks,
+  disks,
+  quota,
+  alarms,
+  certificates,
+  keys,
+  backups,
+  access,
+  tokens,
+  mirrors,
+  environments,
+  rotations,
+  regions,
+};

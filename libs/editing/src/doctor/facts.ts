@@ -1,0 +1,103 @@
+import type { StateEnvironment } from '../rotation-state.ts';
+
+/** Why a fact is missing. */
+export interface Gap {
+  /** `limit`: a scan ended early. `unasked`: there is no connection. */
+  readonly cause: 'denied' | 'limit' | 'unasked' | 'unavailable' | 'refused';
+  /** The reason of the SDK, or empty. */
+  readonly reason: string;
+  readonly message: string;
+}
+
+export type Seen<T> = { readonly value: T; readonly gap?: undefined } | { readonly value?: undefined; readonly gap: Gap };
+
+/** With a gap, further items can exist. */
+export interface Scan<T> {
+  readonly items: readonly T[];
+  readonly gap?: Gap | undefined;
+}
+
+export interface MemberHealth {
+  readonly time: Date;
+  readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | null;
+  readonly certificates: readonly { readonly endTime: Date }[];
+  readonly backups: readonly { readonly destination: string; readonly intervalMs: number; readonly newestTime: Date | null }[];
+  readonly masterKeyProblem: string;
+  readonly mirrorsDisabled: boolean;
+  readonly warnings: readonly Readonly<Record<'kind' | 'description' | 'command', string>>[];
+}
+
+type Numbers<Name extends string> = Readonly<Record<Name, number>>;
+
+export interface MemberStatus
+  extends
+    Numbers<'memberId' | 'leaderId' | 'term' | 'commitIndex' | 'appliedIndex' | 'missingVoters'>,
+    Numbers<'featureLevel' | 'featureLevelMax' | 'storeBytes' | 'stateBytes' | 'quotaBytes'> {
+  readonly role: string;
+  readonly version: string;
+  readonly drill?: boolean;
+  readonly survival: readonly { readonly scope: string; readonly survives: boolean }[];
+  readonly alarms: readonly { readonly kind: string; readonly description?: string }[];
+  readonly health?: MemberHealth | undefined;
+}
+
+export interface MemberReport {
+  readonly member: { readonly memberId: number };
+  readonly status: MemberStatus | null;
+  readonly error: string | null;
+}
+
+export interface ServiceToken extends Readonly<Record<'id' | 'namespace' | 'service', string>> {
+  readonly expireTime: Date;
+  readonly lastUseDay: Date | null;
+}
+
+export interface MirrorFacts extends Numbers<'pendingCount' | 'failedCount'> {
+  readonly name: string;
+  readonly namespace: string;
+  readonly missingRight: string;
+  readonly abandonedCount?: number;
+  readonly paused: boolean;
+  readonly fenced?: boolean;
+  readonly behind?: boolean;
+  /** The error of a pending delivery, or empty. */
+  readonly retryError: string;
+}
+
+export interface EnvironmentFinding extends Readonly<Record<'namespace' | 'environment' | 'variable' | 'problem', string>> {
+  readonly kind: 'violation' | 'frozen' | 'frozen-dependent' | 'pending' | 'old' | 'expired' | 'expiring' | 'age-unknown';
+}
+
+interface FederationStatus {
+  readonly region: string;
+  readonly regions: readonly { readonly name: string; readonly reached: boolean }[];
+  readonly alarms: readonly Readonly<Record<'kind' | 'region' | 'problem', string>>[];
+  readonly placements: readonly {
+    readonly placement: { readonly prefix: string };
+    readonly failover?: { readonly state: string; readonly problem: string } | undefined;
+  }[];
+}
+
+/** All that the checks of a cluster know. The results of the SDK have these shapes. */
+export interface Facts {
+  readonly now: Date;
+  /** The namespace that proposed commands need not name. */
+  readonly namespace: string;
+  readonly identity: Seen<{ readonly principal: string | null; readonly mode: string }>;
+  /** A strong read that needs no right, and so proves a quorum. Its value: whether the caller can read all that is examined. */
+  readonly readsAll: Seen<boolean>;
+  /** The members read their clocks between `sentMs` and `receivedMs` of this machine. */
+  readonly members: Seen<{ readonly reports: readonly MemberReport[]; readonly sentMs: number; readonly receivedMs: number }>;
+  readonly keys: Seen<{
+    readonly masterKey: string;
+    readonly masterKeysHere: readonly string[];
+    readonly keyHolders: readonly unknown[];
+  }>;
+  readonly tokens: Scan<ServiceToken>;
+  readonly mirrors: Scan<MirrorFacts>;
+  readonly environments: Scan<EnvironmentFinding>;
+  /** The masked states of `env-cli rotate`. */
+  readonly rotations: Scan<StateEnvironment & { readonly name: string; readonly namespace: string }>;
+  /** Null outside of a federation. */
+  readonly federation: Seen<FederationStatus | null>;
+}
