@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 
 import { moduleOptions } from './bundling.mjs';
+import { evaluatedModules } from './evaluated-modules.mjs';
 
 export const consoleFolder = 'dist/console';
 const sources = 'apps/console/src';
@@ -24,6 +25,7 @@ export async function bundleConsole() {
     minify: true,
     target: ['chrome123', 'firefox128', 'safari18'],
     conditions: ['@env-cli/source'],
+    plugins: [...moduleOptions.plugins, evaluatedModules],
     loader: { '.woff2': 'file', '.svg': 'file' },
     metafile: true,
     write: false,

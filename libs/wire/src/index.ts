@@ -42,6 +42,7 @@ export {
 export {
   enumWordOf,
   type PropertyValue,
+  propertyValueOf,
   targetInitOf,
   targetPropertiesOf,
   type TargetProperty,

@@ -13,4 +13,6 @@ export * from './gen/envcli/v1/requests_pb.ts';
 export * from './gen/envcli/v1/sessions_pb.ts';
 export { ErrorInfoSchema } from './gen/google/rpc/error_details_pb.ts';
 export { homeOfferedBy } from './home-offer.ts';
-export { type Reason, reasonTable } from './reasons.ts';
+export { reasonTable } from './reason-remedies.ts';
+export type { Reason } from './reasons.ts';
+export { type PropertyValue, propertyValueOf, targetInitOf, targetPropertiesOf } from './target-properties.ts';

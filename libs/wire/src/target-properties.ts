@@ -1,5 +1,5 @@
 import type { DescEnum, DescField, DescMessage } from '@bufbuild/protobuf';
-import { DurationSchema, durationFromMs } from '@bufbuild/protobuf/wkt';
+import { type Duration, DurationSchema, durationFromMs, durationMs } from '@bufbuild/protobuf/wkt';
 
 import { AzureCredentialSchema, SsmTierSchema } from './gen/envcli/v1/mirrors_pb.ts';
 
@@ -37,6 +37,17 @@ export function targetPropertiesOf(schema: DescMessage, parent: DescField | null
 export function wireValueOf(target: object, { field, parent }: TargetProperty): unknown {
   const fields = target as Readonly<Record<string, unknown>>;
   return (parent === null ? fields : (fields[parent.localName] as typeof fields | undefined))?.[field.localName];
+}
+
+/** The value of a property in the message of a target. Undefined for a missing duration. */
+export function propertyValueOf(target: object, property: TargetProperty): PropertyValue | undefined {
+  const { field } = property;
+  const value = wireValueOf(target, property);
+  // A later version can return a value that this one does not know.
+  if (field.enum !== undefined) return enumWordOf(field.enum, (value ?? 0) as number) ?? enumWordOf(field.enum, 0)!;
+  if (field.message !== undefined) return value === undefined ? undefined : durationMs(value as Duration);
+  // Nested messages can be missing. Their other fields are strings.
+  return (value ?? '') as PropertyValue;
 }
 
 /** The word for a value of an enum. Null if this version does not know the value. */

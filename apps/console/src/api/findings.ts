@@ -38,3 +38,15 @@ export function useFindings(environments: readonly Shown[]): {
   });
   return { findings: data, isError };
 }
+
+/** The pages of a scan that runs without the user asking for more. */
+const scanPagesMax = 10;
+
+/** The last page has a token if the scan is incomplete. */
+export async function firstPages<Page extends { readonly nextPageToken: string }>(
+  load: (token: string) => Promise<Page>,
+): Promise<Page[]> {
+  const pages = [await load('')];
+  while (pages.at(-1)!.nextPageToken !== '' && pages.length < scanPagesMax) pages.push(await load(pages.at(-1)!.nextPageToken));
+  return pages;
+}

@@ -5,12 +5,11 @@ import { api } from '../api/clients.ts';
 import { slowPollMs, usePages } from '../api/queries.ts';
 import { read } from '../api/read.ts';
 import { isFolder, namespace } from '../base/place.ts';
-import { counted, formatDay } from '../base/wording.ts';
-import { EnvironmentLink } from '../controls/environment-link.tsx';
+import { counted } from '../base/wording.ts';
 import { Light } from '../controls/labels.tsx';
-import { Section, Table } from '../controls/page.tsx';
+import { Section } from '../controls/page.tsx';
 import { Callout, Loaded, More } from '../controls/states.tsx';
-import { FindingTag } from './findings.tsx';
+import { FindingTable } from './findings.tsx';
 import { Schemas } from './schemas.tsx';
 
 /** The findings and schemas of an environment or a folder. */
@@ -40,20 +39,7 @@ export function Checks({ scope }: { readonly scope: string }): ReactNode {
                 The check is incomplete for folders with a home in another region. Check each of them: {remotePrefixes.join(', ')}
               </Callout>
             )}
-            {rows.length > 0 && (
-              <Table
-                label="Findings"
-                rows={rows}
-                columns={{
-                  Environment: ({ environment }) => <EnvironmentLink name={environment} />,
-                  Variable: ({ variable }) => variable && <code>{variable}</code>,
-                  Finding: (finding) => <FindingTag finding={finding} />,
-                  Problem: ({ problem }) => <p>{problem}</p>,
-                  Expiry: ({ expireTime }) => expireTime && formatDay(expireTime.seconds),
-                  Schema: ({ policy }) => policy,
-                }}
-              />
-            )}
+            <FindingTable rows={rows} />
             <More query={query} />
           </Section>
           <Schemas scope={scope} canBeRemote={isFolder(scope) && (home !== '' || remotePrefixes.length > 0)} />

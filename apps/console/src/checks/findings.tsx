@@ -3,8 +3,10 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
 import { commandOf, routeOf } from '../base/place.ts';
-import { enumName } from '../base/wording.ts';
+import { enumName, formatDay } from '../base/wording.ts';
+import { EnvironmentLink } from '../controls/environment-link.tsx';
 import { Tag } from '../controls/labels.tsx';
+import { Table } from '../controls/page.tsx';
 import { Callout } from '../controls/states.tsx';
 
 const warnings = new Set<FindingKind>([FindingKind.EXPIRING, FindingKind.AGE_UNKNOWN, FindingKind.DOUBTFUL]);
@@ -14,6 +16,33 @@ export function FindingTag({ finding: { kind, problem } }: { readonly finding: F
     <Tag tone={warnings.has(kind) ? 'warn' : 'bad'} title={problem}>
       {enumName(FindingKind, kind)}
     </Tag>
+  );
+}
+
+/** `isCandidate`: the findings of a schema that is not saved. A link would discard it. */
+export function FindingTable({
+  rows,
+  isCandidate = false,
+}: {
+  readonly rows: readonly Finding[];
+  readonly isCandidate?: boolean;
+}): ReactNode {
+  if (rows.length === 0) return null;
+  return (
+    <Table<Finding>
+      label="Findings"
+      rows={rows}
+      columns={{
+        Environment: ({ environment }) => (isCandidate ? <code>{environment}</code> : <EnvironmentLink name={environment} />),
+        Variable: ({ variable }) => variable && <code>{variable}</code>,
+        Finding: (finding) => <FindingTag finding={finding} />,
+        Problem: ({ problem }) => <p>{problem}</p>,
+        ...(!isCandidate && {
+          Expiry: ({ expireTime }) => expireTime && formatDay(expireTime.seconds),
+          Schema: ({ policy }) => policy,
+        }),
+      }}
+    />
   );
 }
 

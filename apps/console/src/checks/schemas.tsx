@@ -6,11 +6,11 @@ import { usePages } from '../api/queries.ts';
 import { read } from '../api/read.ts';
 import { isFolder, namespace, overlaps } from '../base/place.ts';
 import { formatDuration } from '../base/wording.ts';
-import { Command } from '../controls/command.tsx';
 import { Tag } from '../controls/labels.tsx';
 import { Section, Table } from '../controls/page.tsx';
 import { Loaded, More } from '../controls/states.tsx';
 import { typeName } from '../values/difference.tsx';
+import { NewSchemaButton, SchemaButtons } from './schema-buttons.tsx';
 
 /** `canBeRemote`: only a list for one environment reaches its home region. */
 export function Schemas({ scope, canBeRemote }: { readonly scope: string; readonly canBeRemote: boolean }): ReactNode {
@@ -26,6 +26,12 @@ export function Schemas({ scope, canBeRemote }: { readonly scope: string; readon
     <Loaded query={query} rows={2}>
       {() => (
         <>
+          <Section
+            title={policies.length === 0 && !canBeRemote && !query.hasNextPage ? 'No schema applies' : 'Schemas'}
+            action={<NewSchemaButton scope={scope} />}
+          >
+            <p className="muted">A schema refuses writes with missing or invalid variables.</p>
+          </Section>
           {policies.map((policy) => (
             <Rules key={`${policy.name} ${policy.scope}`} policy={policy} />
           ))}
@@ -34,14 +40,6 @@ export function Schemas({ scope, canBeRemote }: { readonly scope: string; readon
               Other regions can have further schemas. The tab Checks of an environment lists all that apply to it.
             </p>
           )}
-          {policies.length === 0 && !canBeRemote && !query.hasNextPage && (
-            <Section title="No schema applies">
-              <p className="muted">
-                A schema refuses writes with missing or invalid variables. Define one with the command line.
-              </p>
-              <Command>env-cli schema --help</Command>
-            </Section>
-          )}
           <More query={query} />
         </>
       )}
@@ -49,11 +47,12 @@ export function Schemas({ scope, canBeRemote }: { readonly scope: string; readon
   );
 }
 
-function Rules({ policy: { name, scope, kind } }: { readonly policy: Policy }): ReactNode {
+function Rules({ policy }: { readonly policy: Policy }): ReactNode {
+  const { name, scope, kind } = policy;
   if (kind.case !== 'schema') return null;
   const { closed, partial, variables } = kind.value;
   return (
-    <Section title={`Schema ${name}`}>
+    <Section title={`Schema ${name}`} action={<SchemaButtons policy={policy} />}>
       <p className="muted">
         Applies to {scope || 'all environments'}. {closed && 'Other variables are refused. '}
         {partial.length > 0 && `Nothing is required in ${partial.join(', ')}.`}

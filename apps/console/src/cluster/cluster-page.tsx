@@ -1,4 +1,4 @@
-import { AlarmKind, type ClusterStatusResponse, LossScope, type MemberReport, MemberRole } from '@env-cli/wire/messages';
+import { type ClusterStatusResponse, LossScope, type MemberReport, MemberRole } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import { Server } from 'lucide-react';
 import type { ReactNode } from 'react';
@@ -9,7 +9,7 @@ import { useMissingRight } from '../api/identity.ts';
 import { pollMs } from '../api/queries.ts';
 import { capitalized, counted, enumName, formatBytes, formatNumber } from '../base/wording.ts';
 import { Command } from '../controls/command.tsx';
-import { Age, Facts, Light, Tag } from '../controls/labels.tsx';
+import { Facts, Light, Tag } from '../controls/labels.tsx';
 import { Page, Section } from '../controls/page.tsx';
 import { Allowed, Callout, Loaded } from '../controls/states.tsx';
 import { useMirrors } from '../mirrors/mirror-queries.ts';
@@ -17,31 +17,38 @@ import { mirrorHealth } from '../mirrors/mirror-state.ts';
 import { MirrorCard } from '../mirrors/mirrors-page.tsx';
 import { RegionCards } from '../regions/region-cards.tsx';
 import { useOwnRegion, WithRegions } from '../regions/region-status.tsx';
+import { DoctorFindings } from './doctor-findings.tsx';
+import type { TimedStatus } from './member-facts.ts';
 
 export function ClusterPage(): ReactNode {
   const [missing, region, mirrors] = [useMissingRight(), useOwnRegion(), useMirrors(pollMs)];
   const noInspect = missing('inspect');
   const query = useQuery({
     queryKey: ['cluster'],
-    queryFn: () => api.cluster.status({ allMembers: true }),
+    queryFn: async (): Promise<TimedStatus> => {
+      const sentMs = Date.now();
+      return { status: await api.cluster.status({ allMembers: true }), sentMs, receivedMs: Date.now() };
+    },
     refetchInterval: pollMs,
     enabled: noInspect === null,
   });
   const failed = mirrors.data?.filter((mirror) => mirrorHealth(mirror).tone === 'bad') ?? [];
+  const findings = <DoctorFindings status={query} />;
   return (
     <Page
       title="Cluster"
       tags={
         query.data && (
           <>
-            <Tag>{query.data.clusterId}</Tag>
-            <Tag>feature level {query.data.featureLevel}</Tag>
+            <Tag>{query.data.status.clusterId}</Tag>
+            <Tag>feature level {query.data.status.featureLevel}</Tag>
           </>
         )
       }
     >
+      {noInspect !== null && findings}
       <Allowed missing={noInspect}>
-        <Loaded query={query}>{(status) => <Members status={status} />}</Loaded>
+        <Loaded query={query}>{({ status }) => <Members status={status}>{findings}</Members>}</Loaded>
         {region && (
           <Section
             title="Regions"
@@ -70,7 +77,7 @@ export function ClusterPage(): ReactNode {
         <Section title="Change members, keys or the quota">
           <div className="cards">
             {['member', 'cluster keys', 'cluster quota'].map((verb) => (
-              <Command key={verb}>{`env-cli ${verb} --help`}</Command>
+              <Command key={verb}>{`env-cli help ${verb}`}</Command>
             ))}
           </div>
         </Section>
@@ -79,18 +86,13 @@ export function ClusterPage(): ReactNode {
   );
 }
 
-function Members({ status }: { readonly status: ClusterStatusResponse }): ReactNode {
+function Members({ status, children }: { readonly status: ClusterStatusResponse; readonly children: ReactNode }): ReactNode {
   const { members, alarms, stateBytes, quotaBytes } = status;
   const commitIndex = Math.max(...members.map((each) => Number(each.status?.commitIndex ?? 0)));
-  const warnings = Map.groupBy(
-    members.flatMap((each) => each.status?.health?.warnings.map((warning) => ({ warning, id: each.member!.memberId })) ?? []),
-    ({ warning }) => warning.description,
-  );
   const isHealthy =
     alarms.length === 0 &&
-    warnings.size === 0 &&
     status.missingVoters === 0 &&
-    members.every((each) => each.status !== undefined);
+    members.every((each) => each.status !== undefined && !each.status.health?.warnings.length);
   const survived = status.survival.findLast(({ survives }) => survives);
   return (
     <>
@@ -113,44 +115,7 @@ function Members({ status }: { readonly status: ClusterStatusResponse }): ReactN
           ),
         }}
       />
-      {status.drill && <Callout tone="warn">This cluster is a restore drill. It calls no mirror target and no region.</Callout>}
-      {(alarms.length > 0 || status.missingVoters > 0) && (
-        <Section title="Alarms">
-          {alarms.map(({ kind, memberId, raisedTime, description, nextStep }) => (
-            <Callout key={`${kind} ${memberId}`} tone="bad">
-              <p>
-                <strong>{capitalized(enumName(AlarmKind, kind))}</strong> <Age time={raisedTime} />
-              </p>
-              <p>
-                {description} {nextStep}
-              </p>
-            </Callout>
-          ))}
-          {status.missingVoters > 0 && (
-            <Callout tone="warn">
-              The replication factor needs {counted(status.missingVoters, 'more voter')}. Add them with{' '}
-              <code>env-cli member add</code>.
-            </Callout>
-          )}
-        </Section>
-      )}
-      {warnings.size > 0 && (
-        <Section title="Warnings">
-          {[...warnings].map(([description, same]) => (
-            <Callout key={description} tone="warn">
-              <p>
-                <strong>
-                  {same.length === 1 ? 'Member' : 'Members'} {same.map(({ id }) => id).join(', ')}:
-                </strong>{' '}
-                {description}
-              </p>
-              <p>
-                Run <code>{same[0]!.warning.command}</code>.
-              </p>
-            </Callout>
-          ))}
-        </Section>
-      )}
+      {children}
       {[...Map.groupBy(members, ({ member }) => member!.region)].map(([region, reports]) => (
         <Section key={region} title={region === '' ? 'Members' : `Members in ${region}`}>
           <div className="cards">

@@ -4,13 +4,15 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 
 import type { Shown } from '../api/environments.ts';
-import { commandOf, lastSegmentOf, routeOf } from '../base/place.ts';
+import { lastSegmentOf, routeOf } from '../base/place.ts';
 import { counted, formatNumber } from '../base/wording.ts';
 import { Light, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Empty, Loaded } from '../controls/states.tsx';
+import { NewMirrorButton } from './mirror-dialog.tsx';
 import { useDeliveries, useMirrors } from './mirror-queries.ts';
 import { byUrgency, deliveryHealth, providerOf } from './mirror-state.ts';
+import { withLabels } from './target-fields.tsx';
 
 const variablesShownMax = 5;
 
@@ -60,11 +62,11 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
   if (delivery.error === '' && delivery.note === '' && variables.length === 0) return null;
   return (
     <div>
-      <p>{delivery.error}</p>
-      <p className="muted">{delivery.note}</p>
+      <p>{withLabels(delivery.error)}</p>
+      <p className="muted">{withLabels(delivery.note)}</p>
       {variables.slice(0, variablesShownMax).map(({ name, error }) => (
         <p key={name} className="note">
-          <code>{name}</code> {error}
+          <code>{name}</code> {withLabels(error)}
         </p>
       ))}
       {variables.length > variablesShownMax && <small>{counted(variables.length - variablesShownMax, 'more variable')}</small>}
@@ -73,45 +75,49 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
   );
 }
 
-export function NoMirrors({ prefix = '' }: { readonly prefix?: string }): ReactNode {
+export function NoMirrors(): ReactNode {
   return (
     <Empty
       icon={CloudUpload}
       title="No mirrors"
-      detail="A mirror keeps AWS, Azure, Google Cloud, Kubernetes or files equal to your environments. You see those whose environments you can all read."
-      command={commandOf('mirror', 'create', 'files', '--file', '/srv/env', ...(prefix === '' ? [] : ['--prefix', prefix]))}
+      detail="A mirror keeps AWS, Azure, Google Cloud, Kubernetes or files equal to your environments."
     />
   );
 }
 
 export function EnvironmentMirrors({ environment }: { readonly environment: Shown }): ReactNode {
-  const rows = useDeliveries(environment);
+  const [mirrors, rows] = [useMirrors(), useDeliveries(environment)];
   return (
-    <Loaded query={useMirrors()}>
-      {() =>
-        rows.length === 0 ? (
-          <NoMirrors prefix={environment.name} />
-        ) : (
-          <Table
-            label="Mirrors"
-            rows={rows}
-            columns={{
-              Mirror: ({ mirror }) => (
-                <>
-                  <Link className="name" href={`/mirrors/${mirror.name}`}>
-                    {mirror.name}
-                  </Link>
-                  <Tag>{providerOf(mirror)}</Tag>
-                </>
-              ),
-              State: ({ mirror, delivery }) => <Light {...deliveryHealth(delivery, mirror)} />,
-              'Revision at the target': ({ delivery }) =>
-                delivery?.deliveredRevision ? formatNumber(delivery.deliveredRevision) : '–',
-              Details: ({ delivery }) => delivery && <DeliveryDetails delivery={delivery} />,
-            }}
-          />
-        )
-      }
-    </Loaded>
+    <>
+      <div className="toolbar">
+        <NewMirrorButton prefix={environment.name} />
+      </div>
+      <Loaded query={mirrors}>
+        {() =>
+          rows.length === 0 ? (
+            <NoMirrors />
+          ) : (
+            <Table
+              label="Mirrors"
+              rows={rows}
+              columns={{
+                Mirror: ({ mirror }) => (
+                  <>
+                    <Link className="name" href={`/mirrors/${mirror.name}`}>
+                      {mirror.name}
+                    </Link>
+                    <Tag>{providerOf(mirror)}</Tag>
+                  </>
+                ),
+                State: ({ mirror, delivery }) => <Light {...deliveryHealth(delivery, mirror)} />,
+                'Revision at the target': ({ delivery }) =>
+                  delivery?.deliveredRevision ? formatNumber(delivery.deliveredRevision) : '–',
+                Details: ({ delivery }) => delivery && <DeliveryDetails delivery={delivery} />,
+              }}
+            />
+          )
+        }
+      </Loaded>
+    </>
   );
 }

@@ -1,12 +1,12 @@
 import { type Mirror, PlanAction } from '@env-cli/wire/messages';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { ListChecks, Pause, Play, RefreshCw } from 'lucide-react';
+import { FlaskConical, ListChecks, Pause, Play, RefreshCw } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { queries } from '../api/queries.ts';
-import { folderOf, namespace } from '../base/place.ts';
+import { namespace } from '../base/place.ts';
 import { counted, enumName } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog, showFailure } from '../controls/dialog.tsx';
@@ -14,6 +14,8 @@ import { Tag, type Tone } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Table } from '../controls/page.tsx';
 import { Loaded } from '../controls/states.tsx';
+import { withLabels } from './target-fields.tsx';
+import { TestDialog } from './test-dialog.tsx';
 
 const results = { retry: 'tries again', pause: 'is paused', resume: 'delivers again' };
 const planTimeoutMs = 120_000;
@@ -31,7 +33,7 @@ export function MirrorButtons({
   readonly mirror: Mirror;
   readonly look: 'small' | 'plain';
 }): ReactNode {
-  const shared = { look, blocked: useMissingRight()('mirror', folderOf(prefix)) };
+  const shared = { look, blocked: useMissingRight()('mirror', `${prefix}*`) };
   const { mutate } = useMutation({
     mutationFn: async (method: keyof typeof results) => {
       await api.mirrors[method]({ namespace, name });
@@ -47,6 +49,9 @@ export function MirrorButtons({
           Retry
         </Button>
       )}
+      <Button {...shared} icon={FlaskConical} onClick={() => openDialog(<TestDialog name={name} />)}>
+        Test
+      </Button>
       <Button {...shared} icon={ListChecks} onClick={() => openDialog(<PlanDialog name={name} />)}>
         Plan
       </Button>
@@ -88,7 +93,7 @@ function PlanDialog({ name }: { readonly name: string }): ReactNode {
                       </Tag>
                     ),
                     Key: ({ key, environment }) => <code>{key || environment}</code>,
-                    Note: ({ note }) => note,
+                    Note: ({ note }) => withLabels(note),
                   }}
                 />
               )}

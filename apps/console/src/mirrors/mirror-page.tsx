@@ -1,23 +1,23 @@
-import { type JsonObject, toJson } from '@bufbuild/protobuf';
-import { DeliveryState, DriftPolicy, type Mirror, MirrorTargetSchema, WithdrawalPolicy } from '@env-cli/wire/messages';
+import { DeliveryState, DriftPolicy, type Mirror, WithdrawalPolicy } from '@env-cli/wire/messages';
 import { CircleCheck } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
 
 import { api } from '../api/clients.ts';
 import { pollMs, usePages } from '../api/queries.ts';
-import { commandOf, namespace, routeOf } from '../base/place.ts';
-import { capitalized, enumName, formatNumber } from '../base/wording.ts';
+import { namespace, routeOf } from '../base/place.ts';
+import { enumName, formatNumber } from '../base/wording.ts';
 import { Segments } from '../controls/button.tsx';
-import { Command } from '../controls/command.tsx';
 import { Facts, Light, Tag } from '../controls/labels.tsx';
 import { Page, Section, Table } from '../controls/page.tsx';
 import { Empty, Loaded, More } from '../controls/states.tsx';
+import { DefinitionButtons } from './definition-buttons.tsx';
 import { DeliveryDetails } from './deliveries.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
 import { useMirrors } from './mirror-queries.ts';
-import { byUrgency, deliveryHealth, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
-import { dollars, failedStates } from './mirrors-page.tsx';
+import { TargetFacts } from './mirror-review.tsx';
+import { byUrgency, deliveryHealth, failedStates, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { dollars } from './mirrors-page.tsx';
 
 const filters: Readonly<Record<string, DeliveryState[]>> = {
   All: [],
@@ -97,29 +97,20 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
         </>
       }
       tags={mirror && <Tag>{providerOf(mirror)}</Tag>}
-      actions={mirror && <MirrorButtons mirror={mirror} look="plain" />}
+      actions={
+        mirror && (
+          <>
+            <MirrorButtons mirror={mirror} look="plain" />
+            <DefinitionButtons mirror={mirror} />
+          </>
+        )
+      }
       tabs={{ Deliveries: deliveries, Definition: <Loaded query={query}>{() => <Definition mirror={mirror!} />}</Loaded> }}
     />
   );
 }
 
-/** Turns a value such as `FILE_FORMAT_JSON` into the word of the command line. */
-const enumWords = new Map(
-  MirrorTargetSchema.file.enums
-    .flatMap(({ values }) => values)
-    .map(({ name, localName }) => [name, localName.toLowerCase().replaceAll('_', '-')]),
-);
-
-function settingsOf(json: JsonObject): [string, ReactNode][] {
-  return Object.entries(json).flatMap(([key, value]) =>
-    typeof value === 'object'
-      ? settingsOf(value as JsonObject)
-      : [[capitalized(key.replaceAll('_', ' ')), <code key={key}>{enumWords.get(String(value)) ?? String(value)}</code>]],
-  );
-}
-
 function Definition({ mirror }: { readonly mirror: Mirror }): ReactNode {
-  const target = mirror.target && (toJson(MirrorTargetSchema, mirror.target, { useProtoFieldName: true }) as JsonObject);
   return (
     <div className="column">
       <Section title="Selection and policies">
@@ -135,10 +126,7 @@ function Definition({ mirror }: { readonly mirror: Mirror }): ReactNode {
         />
       </Section>
       <Section title="Target">
-        <Facts facts={Object.fromEntries(settingsOf(target ?? {}))} />
-      </Section>
-      <Section title="Change the definition">
-        <Command>{commandOf('mirror', 'update', mirror.name, '--help')}</Command>
+        <TargetFacts mirror={mirror} />
       </Section>
     </div>
   );

@@ -22,24 +22,17 @@ export function useMirrors(intervalMs: number | false = false): UseQueryResult<M
   });
 }
 
+export function selects({ prefix, selector }: Mirror, { name, labels }: Pick<Shown, 'name' | 'labels'>): boolean {
+  const parsed = parseLabelSelector(selector);
+  const pairs = Object.entries(labels).map(([key, value]) => ({ key, value }));
+  return name.startsWith(prefix) && parsed.kind === 'selector' && matchesLabels(parsed.selector, pairs);
+}
+
 /** The visible mirrors that select at least one of the environments. */
 export function useMirrorsOf(environments: readonly Shown[]): Mirror[] {
-  return (useMirrors().data ?? []).filter(({ prefix, selector, standby, deleting }) => {
-    const parsed = parseLabelSelector(selector);
-    return (
-      !standby &&
-      !deleting &&
-      environments.some(
-        ({ name, labels }) =>
-          name.startsWith(prefix) &&
-          parsed.kind === 'selector' &&
-          matchesLabels(
-            parsed.selector,
-            Object.entries(labels).map(([key, value]) => ({ key, value })),
-          ),
-      )
-    );
-  });
+  return (useMirrors().data ?? []).filter(
+    (mirror) => !mirror.standby && !mirror.deleting && environments.some((each) => selects(mirror, each)),
+  );
 }
 
 export interface MirrorDelivery {

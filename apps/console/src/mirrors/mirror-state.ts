@@ -9,6 +9,13 @@ export interface Health {
   readonly children: string;
 }
 
+export const failedStates = [
+  DeliveryState.BLOCKED_BY_POLICY,
+  DeliveryState.SOURCE_ERROR,
+  DeliveryState.TARGET_ERROR,
+  DeliveryState.INTERNAL_ERROR,
+];
+
 const urgency: readonly Tone[] = ['bad', 'warn', 'accent', 'neutral', 'good'];
 export const byUrgency = (one: Health, other: Health): number => urgency.indexOf(one.tone) - urgency.indexOf(other.tone);
 

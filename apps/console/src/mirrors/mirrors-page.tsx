@@ -12,22 +12,18 @@ import { Page } from '../controls/page.tsx';
 import { Allowed, Callout, Loaded } from '../controls/states.tsx';
 import { NoMirrors } from './deliveries.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
+import { NewMirrorButton } from './mirror-dialog.tsx';
 import { useMirrors } from './mirror-queries.ts';
-import { byUrgency, deliveryHealth, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { byUrgency, deliveryHealth, failedStates, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { withLabels } from './target-fields.tsx';
 
-export const failedStates = [
-  DeliveryState.BLOCKED_BY_POLICY,
-  DeliveryState.SOURCE_ERROR,
-  DeliveryState.TARGET_ERROR,
-  DeliveryState.INTERNAL_ERROR,
-];
 export const dollars = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
 const problemsShownMax = 2;
 
 export function MirrorsPage(): ReactNode {
   const query = useMirrors(pollMs);
   return (
-    <Page title="Mirrors">
+    <Page title="Mirrors" actions={<NewMirrorButton />}>
       <Allowed missing={useMissingRight()('read')}>
         <Loaded query={query}>
           {(mirrors) =>
@@ -94,7 +90,7 @@ export function MirrorCard({ mirror }: { readonly mirror: Mirror }): ReactNode {
       {problems.map(({ environment, state, error }) => (
         <Callout key={environment} tone={state === DeliveryState.UNSYNCED ? 'warn' : 'bad'}>
           <code className="name">{environment}</code>
-          <p>{error}</p>
+          <p>{withLabels(error)}</p>
         </Callout>
       ))}
     </article>

@@ -1,14 +1,11 @@
 import { type DescField, type MessageInitShape } from '@bufbuild/protobuf';
-import { type Duration, durationMs } from '@bufbuild/protobuf/wkt';
 import {
-  enumWordOf,
   MirrorTargetSchema,
   type MirrorTarget as WireTarget,
   type PropertyValue,
+  propertyValueOf,
   targetInitOf,
   targetPropertiesOf,
-  type TargetProperty,
-  wireValueOf,
 } from '@env-cli/wire';
 
 import { EnvCliError } from '../errors/error.ts';
@@ -39,23 +36,16 @@ export function targetOf(target: WireTarget | undefined): MirrorTarget {
   const provider = target?.provider;
   if (provider?.case === undefined) return { provider: 'unknown' };
   const field = MirrorTargetSchema.field[provider.case];
-  const options = targetPropertiesOf(field.message!).map((property) => [property.name, valueOf(provider.value, property)]);
+  const options = targetPropertiesOf(field.message!).map((property) => [
+    property.name,
+    propertyValueOf(provider.value, property) ?? defaultsMs[property.name],
+  ]);
   return { provider: providerOf(field), ...Object.fromEntries(options) } as MirrorTarget;
 }
 
 /** The field `aws_ssm` has the target of the provider `aws-ssm`. */
 function providerOf({ name }: DescField): string {
   return name.replaceAll('_', '-');
-}
-
-function valueOf(target: object, property: TargetProperty): unknown {
-  const { name, field } = property;
-  const value = wireValueOf(target, property);
-  // A later version can return a value that this one does not know.
-  if (field.enum !== undefined) return enumWordOf(field.enum, (value ?? 0) as number) ?? enumWordOf(field.enum, 0);
-  if (field.message !== undefined) return value === undefined ? defaultsMs[name] : durationMs(value as Duration);
-  // Nested messages can be missing. Their other fields are strings.
-  return value ?? '';
 }
 
 function checkWriteInterval(intervalMs: number = 0): void {

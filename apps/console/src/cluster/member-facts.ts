@@ -1,0 +1,56 @@
+import { durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
+import type { DoctorFacts, MemberStatus } from '@env-cli/editing';
+import { AlarmKind, type ClusterStatusResponse, LossScope, MemberRole } from '@env-cli/wire/messages';
+
+import { enumName } from '../base/wording.ts';
+
+/** A status, with the time of its call. */
+export interface TimedStatus {
+  readonly status: ClusterStatusResponse;
+  readonly sentMs: number;
+  readonly receivedMs: number;
+}
+
+export const wordOf = (values: Readonly<Record<string, number>>, value: number): string =>
+  enumName(values, value).replaceAll(' ', '-');
+
+type Numeric<Message> = { [Key in keyof Message]: Message[Key] extends bigint ? number : Message[Key] };
+
+/** The checks compute with numbers, as the SDK returns them. */
+export function numeric<Message extends object>(message: Message): Numeric<Message> {
+  const entries = Object.entries(message).map(([key, value]) => [key, typeof value === 'bigint' ? Number(value) : value]);
+  return Object.fromEntries(entries) as Numeric<Message>;
+}
+
+function statusOf(status: ClusterStatusResponse): MemberStatus {
+  const { role, survival, alarms, health } = status;
+  return {
+    ...numeric(status),
+    role: wordOf(MemberRole, role),
+    survival: survival.map(({ scope, survives }) => ({ scope: wordOf(LossScope, scope), survives })),
+    alarms: alarms.map(({ kind, description, nextStep }) => ({
+      kind: wordOf(AlarmKind, kind),
+      description: nextStep.includes(' --') ? description : `${description} ${nextStep}`,
+    })),
+    health: health && {
+      ...health,
+      time: timestampDate(health.time!),
+      disk: health.diskBytes === 0n ? null : { freeBytes: Number(health.diskFreeBytes), totalBytes: Number(health.diskBytes) },
+      certificates: health.certificates.map(({ endTime }) => ({ endTime: timestampDate(endTime!) })),
+      backups: health.backups.map(({ destination, interval, newestTime }) => ({
+        destination,
+        intervalMs: durationMs(interval!),
+        newestTime: newestTime ? timestampDate(newestTime) : null,
+      })),
+    },
+  };
+}
+
+export function memberFactsOf({ status: { members }, ...times }: TimedStatus): DoctorFacts['members'] {
+  const reports = members.map(({ member, status, error }) => ({
+    member: numeric(member!),
+    status: status ? statusOf(status) : null,
+    error,
+  }));
+  return { value: { reports, ...times } };
+}

@@ -1,0 +1,111 @@
+import { timestampDate } from '@bufbuild/protobuf/wkt';
+import { type DoctorFacts, type EnvironmentFinding, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
+import { Consistency, DeliveryState, FindingKind, type Mirror } from '@env-cli/wire/messages';
+
+import { api } from '../api/clients.ts';
+import { firstPages } from '../api/findings.ts';
+import type { RightCheck } from '../api/identity.ts';
+import { isTemporary, problemOf } from '../api/problem.ts';
+import { namespace } from '../base/place.ts';
+import { failedStates } from '../mirrors/mirror-state.ts';
+import { withLabels } from '../mirrors/target-fields.tsx';
+import { numeric, wordOf } from './member-facts.ts';
+
+export function gapOf(error: unknown): Gap {
+  const { reason, message } = problemOf(error);
+  return { cause: isTemporary(error) ? 'unavailable' : 'refused', reason: reason ?? '', message };
+}
+
+export const denied = (message: string): Gap => ({ cause: 'denied', reason: '', message });
+
+/** Makes no call without the right, because each denial is a record of the audit log. */
+async function see<Value>(missing: string | null, load: () => Promise<Value>): Promise<Seen<Value>> {
+  return missing === null
+    ? await load().then(
+        (value) => ({ value }),
+        (error: unknown) => ({ gap: gapOf(error) }),
+      )
+    : { gap: denied(missing) };
+}
+
+async function scan<Page extends { readonly nextPageToken: string }, Item>(
+  missing: string | null,
+  load: (pageToken: string) => Promise<Page>,
+  itemsOf: (page: Page) => readonly Item[],
+): Promise<Scan<Item>> {
+  const { value: pages = [], gap } = await see(missing, () => firstPages(load));
+  const cut = {
+    cause: 'limit',
+    reason: '',
+    message: 'Only the first ones were examined. The command env-cli doctor examines more.',
+  } as const;
+  return { items: pages.flatMap(itemsOf), gap: pages.at(-1)?.nextPageToken ? cut : gap };
+}
+
+/** Deliveries to a target that is down stay pending, and do not count as failed. */
+async function retryErrorOf({ name, pendingCount, paused }: Mirror): Promise<string> {
+  if (pendingCount === 0n || paused) return '';
+  const { environments } = await api.mirrors.status({ namespace, name, states: [...failedStates, DeliveryState.UNSYNCED] });
+  return withLabels(
+    environments.find(({ error, attempts, nextAttemptTime }) => error && (attempts > 0 || nextAttemptTime))?.error ?? '',
+  );
+}
+
+type ScannedFacts = Pick<DoctorFacts, 'keys' | 'tokens' | 'mirrors' | 'environments' | 'rotations' | 'federation'>;
+
+/** The facts that the status of the members lacks, for this namespace. It never rejects. */
+export async function scanFacts(missing: RightCheck): Promise<ScannedFacts> {
+  const [noInspect, noRead] = [missing('inspect'), missing('read')];
+  const options = { consistency: Consistency.EVENTUAL };
+  const [keys, tokens, mirrors, environments, rotations, federation] = await Promise.all([
+    see(noInspect, () => api.cluster.keys({})),
+    scan(
+      missing('grant'),
+      (pageToken) => api.access.tokens({ namespace, pageToken }),
+      (page) =>
+        page.tokens.map((each) => ({
+          ...each,
+          namespace,
+          expireTime: timestampDate(each.expireTime!),
+          lastUseDay: each.lastUseDay ? timestampDate(each.lastUseDay) : null,
+        })),
+    ),
+    see(noRead, async () => {
+      const listed = await api.mirrors.list({ namespace, options });
+      return await Promise.all(listed.mirrors.map(async (each) => ({ ...numeric(each), retryError: await retryErrorOf(each) })));
+    }),
+    scan(
+      noRead,
+      (pageToken) => api.policies.check({ namespace, pageToken, options }),
+      ({ findings }) =>
+        findings.map((each) => ({ ...each, namespace, kind: wordOf(FindingKind, each.kind) as EnvironmentFinding['kind'] })),
+    ),
+    scan(
+      noRead,
+      (pageToken) => api.environments.list({ namespace, selector: stateLabel, pageToken, options }),
+      (page) =>
+        page.environments.map(({ name, variables }) => ({
+          name,
+          namespace,
+          variables: variables.map((each) => ({ name: each.name, value: each.value ?? null })),
+        })),
+    ),
+    see(noInspect, async () => {
+      if ((await api.regions.list({})).region === '') return null;
+      const status = await api.regions.status({});
+      return { ...status, placements: status.placements.map(({ placement, failover }) => ({ placement: placement!, failover })) };
+    }),
+  ]);
+  const partial = missing('grant', '*');
+  return {
+    keys,
+    tokens: {
+      ...tokens,
+      gap: tokens.gap ?? (partial === null ? undefined : denied('Only those that you manage were examined.')),
+    },
+    mirrors: { items: mirrors.value ?? [], gap: mirrors.gap },
+    environments,
+    rotations,
+    federation,
+  };
+}

@@ -1,0 +1,176 @@
+import { create } from '@bufbuild/protobuf';
+import { type FormField, providerForms } from '@env-cli/provider-registry/forms';
+import { DriftPolicy, type Mirror, MirrorSchema, RegionPolicy, WithdrawalPolicy } from '@env-cli/wire/messages';
+import { Plus } from 'lucide-react';
+import { type ReactNode, useRef, useState } from 'react';
+import { flushSync } from 'react-dom';
+
+import { api } from '../api/clients.ts';
+import { useMissingRight } from '../api/identity.ts';
+import { FieldError, problemOf } from '../api/problem.ts';
+import { queries } from '../api/queries.ts';
+import { namespace } from '../base/place.ts';
+import { Button } from '../controls/button.tsx';
+import { Dialog, openDialog, staysOpen } from '../controls/dialog.tsx';
+import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { NameInput } from '../controls/name-input.tsx';
+import { announce } from '../controls/notice.tsx';
+import { useOwnRegion } from '../regions/region-status.tsx';
+import { MirrorReview } from './mirror-review.tsx';
+import { providerOf } from './mirror-state.ts';
+import { fieldsOfProvider, refusalOfOption, TargetFields, targetOf, valuesOf } from './target-fields.tsx';
+import { TestDialog } from './test-dialog.tsx';
+
+export function NewMirrorButton({ prefix = '' }: { readonly prefix?: string }): ReactNode {
+  // Without a prefix, the user can still enter one within their rights.
+  const blocked = useMissingRight()('mirror', prefix && `${prefix}*`);
+  return (
+    <Button icon={Plus} blocked={blocked} onClick={() => openDialog(<MirrorDialog prefix={prefix} />)}>
+      New mirror
+    </Button>
+  );
+}
+
+const nameTaken = (): FieldError => new FieldError('name', 'A mirror with this name exists.');
+
+/** Moves a refusal to the field that can correct it. */
+function placed(error: unknown, fields: readonly FormField[], isNew: boolean): unknown {
+  const problem = problemOf(error);
+  const { reason, metadata, field = '', message } = problem;
+  if (field.startsWith('mirror.target')) return refusalOfOption(problem, fields);
+  if (isNew && (reason === 'MIRROR_EXISTS' || reason === 'MIRROR_TARGET_FIXED')) return nameTaken();
+  if (reason === 'MIRROR_OVERLAPS') return new FieldError('provider', `Choose another target: ${message}.`);
+  if (reason !== 'ACCESS_DENIED') return error;
+  const { target, verb } = metadata;
+  const advice = 'Ask an administrator. A grant through a group does not count.';
+  return target === undefined
+    ? new FieldError('prefix', `You need the right ${verb} for all names with this start. ${advice}`)
+    : new FieldError('provider', `You need the role maintainer for these environments, with the target ${target}. ${advice}`);
+}
+
+/** Creates a mirror, or changes `current`. Nothing is stored before the review. */
+export function MirrorDialog({ prefix = '', current }: { readonly prefix?: string; readonly current?: Mirror }): ReactNode {
+  const [provider, setProvider] = useState(current ? providerOf(current) : providerForms[0]!.name);
+  const [reviewed, setReviewed] = useState<Mirror>();
+  const [region, more] = [useOwnRegion(), useRef<HTMLDetailsElement>(null)];
+  const [fields, values] = [fieldsOfProvider(provider, current !== undefined), valuesOf(current?.target)];
+  const followsHome = current?.regions === RegionPolicy.FOLLOW_HOME;
+
+  const submit = async (form: FormFields): Promise<unknown> => {
+    const brake = form('delete_brake_percent');
+    const mirror = create(MirrorSchema, {
+      namespace,
+      name: current?.name ?? form('name').trim(),
+      prefix: form('prefix').trim(),
+      selector: form('selector'),
+      withdrawal: Number(form('withdrawal')) as WithdrawalPolicy,
+      drift: Number(form('drift')) as DriftPolicy,
+      ...(brake !== '' && { deleteBrakePercent: Number(brake) }),
+      regions: Number(form('regions')) as RegionPolicy,
+      ...(fields.length > 0 && { target: targetOf(provider, fields, form, values) }),
+    });
+    if (reviewed === undefined) {
+      const preview = await api.mirrors.preview({ mirror });
+      if (preview.current && !current) throw nameTaken();
+      if (preview.current?.modifyRevision !== current?.modifyRevision)
+        throw new Error('The mirror was changed or deleted meanwhile. Close this dialog, and start again.');
+      setReviewed(preview.mirror);
+      return staysOpen;
+    }
+    await api.mirrors[current ? 'update' : 'create']({ mirror });
+    await queries.invalidateQueries({ queryKey: ['mirrors'] });
+    announce(`The mirror ${mirror.name} was ${current ? 'changed' : 'created'}.`);
+    return current ? undefined : openDialog(<TestDialog name={mirror.name} />);
+  };
+
+  return (
+    <Dialog
+      title={current ? `Change the mirror ${current.name}` : 'New mirror'}
+      isWide
+      action={reviewed ? (current ? 'Save' : 'Create and test') : 'Review'}
+      onSubmit={(form) =>
+        submit(form).catch((error: unknown) => {
+          const refusal = placed(error, fields, !current);
+          // The field must be visible before it gets the focus.
+          flushSync(() => setReviewed(undefined));
+          if (more.current?.querySelector(`[name="${problemOf(refusal).field}"]`)) more.current.open = true;
+          throw refusal;
+        })
+      }
+    >
+      {reviewed && <MirrorReview mirror={reviewed} current={current} onBack={() => setReviewed(undefined)} />}
+      <div className="stack definition" hidden={reviewed !== undefined}>
+        <div className="pair">
+          {!current && <Input label="Name" name="name" required />}
+          <NameInput
+            kind="scope"
+            label="Environments"
+            name="prefix"
+            defaultValue={current?.prefix ?? prefix}
+            hint="The start of their names. Empty for all."
+          />
+          <Input label="With labels" name="selector" defaultValue={current?.selector} hint="Optional, such as tier=prod" />
+        </div>
+        {!current && (
+          <Select
+            label="Target"
+            name="provider"
+            choices={providerForms.map(({ name }) => name)}
+            hint={providerForms.find(({ name }) => name === provider)!.text}
+            onChange={({ target }) => setProvider(target.value)}
+          />
+        )}
+        <div className="pair" key={provider}>
+          <TargetFields fields={fields.filter(({ isMain }) => isMain)} values={values} />
+        </div>
+        <details ref={more} open={current !== undefined} onInvalid={({ currentTarget }) => (currentTarget.open = true)}>
+          <summary>More options</summary>
+          <div className="pair">
+            <TargetFields key={provider} fields={fields.filter(({ isMain }) => !isMain)} values={values} />
+            <Select
+              label="If an environment leaves the mirror"
+              name="withdrawal"
+              defaultValue={current?.withdrawal}
+              choices={[
+                [WithdrawalPolicy.DELETE, 'Delete its data at the target'],
+                [WithdrawalPolicy.LEAVE, 'Leave its data there'],
+              ]}
+            />
+            <Select
+              label="If the target is changed"
+              name="drift"
+              defaultValue={current?.drift}
+              choices={[
+                [DriftPolicy.OVERWRITE, 'Overwrite the change'],
+                [DriftPolicy.REPORT, 'Report the change'],
+                [DriftPolicy.IMPORT, 'Import the change'],
+              ]}
+            />
+            <Input
+              label="Delete brake"
+              name="delete_brake_percent"
+              type="number"
+              min={0}
+              max={100}
+              placeholder="50"
+              defaultValue={current?.deleteBrakePercent}
+              hint="The percentage of its keys that it can delete in an hour"
+            />
+            {region && !followsHome && (
+              <Select
+                label="Regions"
+                name="regions"
+                defaultValue={current?.regions}
+                choices={[
+                  [RegionPolicy.HOME, 'Deliver what has its home here'],
+                  [RegionPolicy.COPIES, 'Also deliver copies'],
+                  ...(current ? [] : [[RegionPolicy.FOLLOW_HOME, 'Follow the home'] as const]),
+                ]}
+              />
+            )}
+          </div>
+        </details>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,100 @@
+import { type JsonObject, toJson } from '@bufbuild/protobuf';
+import { type Mirror, MirrorTargetSchema, WithdrawalPolicy } from '@env-cli/wire/messages';
+import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { namespace } from '../base/place.ts';
+import { capitalized, counted } from '../base/wording.ts';
+import { Button } from '../controls/button.tsx';
+import { Facts, Tag } from '../controls/labels.tsx';
+import { Table } from '../controls/page.tsx';
+import { Callout, Loaded } from '../controls/states.tsx';
+import { selects } from './mirror-queries.ts';
+import { providerOf, selectionOf } from './mirror-state.ts';
+
+/** The environments of a review, as in a plan. */
+const pageSize = 100;
+
+/** Turns a value such as `FILE_FORMAT_JSON` into the word of the command line. */
+const enumWords = new Map(
+  MirrorTargetSchema.file.enums
+    .flatMap(({ values }) => values)
+    .map(({ name, localName }) => [name, localName.toLowerCase().replaceAll('_', '-')]),
+);
+
+function settingsOf(json: JsonObject): [string, ReactNode][] {
+  return Object.entries(json).flatMap(([key, value]) =>
+    typeof value === 'object'
+      ? settingsOf(value as JsonObject)
+      : [[capitalized(key.replaceAll('_', ' ')), <code key={key}>{enumWords.get(String(value)) ?? String(value)}</code>]],
+  );
+}
+
+export function TargetFacts({ mirror }: { readonly mirror: Mirror }): ReactNode {
+  const target = mirror.target && (toJson(MirrorTargetSchema, mirror.target, { useProtoFieldName: true }) as JsonObject);
+  return <Facts facts={{ Provider: providerOf(mirror), ...Object.fromEntries(settingsOf(target ?? {})) }} />;
+}
+
+interface ReviewProps {
+  /** With the defaults of the cluster. */
+  readonly mirror: Mirror;
+  readonly current: Mirror | undefined;
+  readonly onBack: () => void;
+}
+
+/** The environments that a definition would write and withdraw. Only a stored mirror can read its target. */
+export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNode {
+  const query = useQuery({
+    queryKey: ['selection', mirror.prefix, mirror.selector],
+    queryFn: () =>
+      Promise.all(
+        (current ? [mirror, current] : [mirror]).map(({ prefix, selector }) =>
+          api.environments.list({ namespace, prefix, selector, pageSize }),
+        ),
+      ),
+  });
+  const withdrawal =
+    mirror.withdrawal === WithdrawalPolicy.LEAVE ? <Tag tone="warn">no longer updated</Tag> : <Tag tone="bad">deleted</Tag>;
+  return (
+    <>
+      <div className="line">
+        <h3 className="grow">
+          {mirror.name}: {selectionOf(mirror)}
+        </h3>
+        <Button look="small" autoFocus onClick={onBack}>
+          Back
+        </Button>
+      </div>
+      <TargetFacts mirror={mirror} />
+      <Loaded query={query} rows={3}>
+        {(pages) => {
+          const leaving = pages[1]?.environments.filter((each) => !selects(mirror, each)) ?? [];
+          const rows = [...leaving, ...pages[0]!.environments];
+          const isCut = pages.some(({ nextPageToken }) => nextPageToken !== '');
+          return (
+            <>
+              {rows.length > 0 && (
+                <Table
+                  label="Selected environments"
+                  rows={rows}
+                  columns={{
+                    Environment: ({ name }) => <code>{name}</code>,
+                    'At the target': (each) => (leaving.includes(each) ? withdrawal : <Tag tone="good">written</Tag>),
+                    Content: ({ variables }) =>
+                      `${counted(variables.length, 'variable')}, ${counted(variables.filter(({ secret }) => secret).length, 'secret')}`,
+                  }}
+                />
+              )}
+              {isCut && <Callout tone="warn">These are only the first environments. Further ones can be affected.</Callout>}
+              {!isCut && rows.length === 0 && <Callout tone="warn">No environment matches yet.</Callout>}
+            </>
+          );
+        }}
+      </Loaded>
+      <p className="muted">
+        The mirror delivers at once, with your rights. It changes and deletes only its own keys at the target.
+      </p>
+    </>
+  );
+}
