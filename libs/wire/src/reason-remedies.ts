@@ -1,4 +1,4 @@
-/** The bundle of the console contains only the value of this export. The texts of all reasons would be 10 KB of its download. */
+/** The bundle of the console contains only the value of this export. The texts of all reasons would be 7 KB of its download. */
 import { type Reason, reasonTable as fullTable } from './reasons.ts';
 
 type Remedies = { readonly [Name in Reason]: Pick<(typeof fullTable)[Name], 'remedy'> };

@@ -37,7 +37,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await field(visitor, 'Directory').fill(folder('files'));
     await field(visitor, 'Format').selectOption('json');
     await visitor.push('Review');
-    await visitor.page.getByRole('row', { name: 'shop/prod written 2 variables, 1 secret' }).waitFor();
+    await visitor.page.getByRole('row', { name: 'shop/prod will be written 2 variables, 1 secret' }).waitFor();
     await visitor.inspect('mirror-review');
     expect([await stored('files'), existsSync(folder('files'))]).toEqual([undefined, false]);
     await visitor.push('Create and test');
@@ -53,7 +53,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await field(visitor, 'Environments').fill('shop/prod');
     await field(visitor, 'Delete brake').fill('100');
     await visitor.push('Review');
-    await visitor.page.getByRole('row', { name: 'shop/dev deleted' }).waitFor();
+    await visitor.page.getByRole('row', { name: 'shop/dev will be deleted' }).waitFor();
     await visitor.inspect('mirror-change');
     await visitor.push('Save');
     await visitor.sees('The mirror files was changed.');

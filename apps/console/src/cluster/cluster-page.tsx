@@ -99,7 +99,7 @@ function Members({ status, children }: { readonly status: ClusterStatusResponse;
       <Facts
         look="figures"
         facts={{
-          State:
+          Members:
             status.leaderId === 0n ? (
               <Light tone="bad">No leader</Light>
             ) : (

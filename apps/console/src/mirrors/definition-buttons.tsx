@@ -38,7 +38,7 @@ function DeleteDialog({ mirror }: { readonly mirror: Mirror }): ReactNode {
       action="Delete mirror"
       isDangerous
       onSubmit={async (form) => {
-        await api.mirrors.delete({ namespace, name, abandon: leaves || form('abandon') !== '' });
+        await api.mirrors.delete({ namespace, name, abandon: form('abandon') !== '' });
         navigate('/mirrors');
         announce(`The mirror ${name} was deleted.`);
         await queries.invalidateQueries({ queryKey: ['mirrors'], exact: true });
@@ -47,9 +47,11 @@ function DeleteDialog({ mirror }: { readonly mirror: Mirror }): ReactNode {
       <p>
         The data of {selectionOf(mirror)} {leaves ? 'stays' : 'is deleted'} at the target. The environments do not change.
       </p>
-      {!leaves && (
-        <Checkbox name="abandon" label="Leave the data at the target" hint="Also choose this if the target no longer exists." />
-      )}
+      <Checkbox
+        name="abandon"
+        label={leaves ? 'Do not call the target' : 'Leave the data at the target'}
+        hint="Choose this if the target no longer exists."
+      />
     </Dialog>
   );
 }

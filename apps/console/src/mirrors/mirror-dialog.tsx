@@ -103,7 +103,7 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
         <div className="pair">
           {!current && <Input label="Name" name="name" required />}
           <NameInput
-            kind="scope"
+            kind="environment"
             label="Environments"
             name="prefix"
             defaultValue={current?.prefix ?? prefix}

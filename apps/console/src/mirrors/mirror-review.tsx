@@ -55,7 +55,11 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
       ),
   });
   const withdrawal =
-    mirror.withdrawal === WithdrawalPolicy.LEAVE ? <Tag tone="warn">no longer updated</Tag> : <Tag tone="bad">deleted</Tag>;
+    mirror.withdrawal === WithdrawalPolicy.LEAVE ? (
+      <Tag tone="warn">will not be updated</Tag>
+    ) : (
+      <Tag tone="bad">will be deleted</Tag>
+    );
   return (
     <>
       <div className="line">
@@ -80,7 +84,7 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
                   rows={rows}
                   columns={{
                     Environment: ({ name }) => <code>{name}</code>,
-                    'At the target': (each) => (leaving.includes(each) ? withdrawal : <Tag tone="good">written</Tag>),
+                    'At the target': (each) => (leaving.includes(each) ? withdrawal : <Tag tone="good">will be written</Tag>),
                     Content: ({ variables }) =>
                       `${counted(variables.length, 'variable')}, ${counted(variables.filter(({ secret }) => secret).length, 'secret')}`,
                   }}
@@ -92,9 +96,7 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
           );
         }}
       </Loaded>
-      <p className="muted">
-        The mirror delivers at once, with your rights. It changes and deletes only its own keys at the target.
-      </p>
+      <p className="muted">The mirror delivers at once, with your rights. This review did not read the target.</p>
     </>
   );
 }

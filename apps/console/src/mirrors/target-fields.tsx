@@ -14,6 +14,7 @@ import type { ReactNode } from 'react';
 import { FieldError, namesOfPath, type Problem } from '../api/problem.ts';
 import { capitalized } from '../base/wording.ts';
 import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
+import { useMirrors } from './mirror-queries.ts';
 
 type Values = Readonly<Record<string, PropertyValue | undefined>>;
 
@@ -74,6 +75,7 @@ export function refusalOfOption({ field = '', atField = '' }: Problem, fields: r
 }
 
 export function TargetFields({ fields, values }: { readonly fields: readonly FormField[]; readonly values: Values }): ReactNode {
+  const mirrors = useMirrors().data?.map(({ name }) => name) ?? [];
   return fields.map((field) => {
     const { property, label, hint, input, byDefault } = field;
     const [name, value] = [nameOf(field), values[property]];
@@ -86,6 +88,7 @@ export function TargetFields({ fields, values }: { readonly fields: readonly For
         key={name}
         {...shared}
         {...(input === 'integer' && { type: 'number', min: 1, max: 2 ** 31 - 1 })}
+        {...(input === 'mirror' && { proposals: mirrors })}
         placeholder={byDefault}
         defaultValue={input === 'duration' && value !== undefined ? durationText(Number(value)) : String(value ?? '')}
       />

@@ -12,7 +12,7 @@ export interface FormField {
   /** The name of the option in refusals of a member. */
   readonly key: string | null;
   /** The choices of a list, or the kind of input. */
-  readonly input: readonly string[] | 'switch' | 'integer' | 'duration' | 'text';
+  readonly input: readonly string[] | 'switch' | 'integer' | 'duration' | 'mirror' | 'text';
   /** What an empty field means. Empty if the option is required. */
   readonly byDefault: string;
   /** Whether the form shows it at once. */
@@ -46,6 +46,7 @@ function defaultOf({ default: value, defaultText, argument }: TargetOption): str
 
 function inputOf({ flag, choices, argument }: TargetOption): FormField['input'] {
   if (!flag.includes('<')) return 'switch';
+  if (flag.endsWith('<mirror>')) return 'mirror';
   return choices ?? (argument === undefined || argument === 'path' ? 'text' : argument);
 }
 
