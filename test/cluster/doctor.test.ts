@@ -33,7 +33,7 @@ afterAll(() => regions.close());
 test('each command that doctor can propose parses, and the manual lists each finding', () => {
   const files = globSync([
     'apps/cli/src/verbs/doctor/client-checks.ts',
-    'libs/editing/src/doctor/*.ts',
+    'libs/editing/src/doctor/!(facts|*.test).ts',
     'apps/server/src/features/cluster/health/warnings.ts',
   ]);
   const source = files.map((file) => readFileSync(file, 'utf8')).join('');
