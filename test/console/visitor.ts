@@ -85,7 +85,9 @@ export class Visitor {
   }
 
   async fill(label: string, value: string): Promise<void> {
-    await this.reach(this.page.getByRole('textbox', { name: label, exact: true }).last());
+    const named = { name: label, exact: true };
+    // A field that completes names is a combobox.
+    await this.reach(this.page.getByRole('textbox', named).or(this.page.getByRole('combobox', named)).last());
     await this.press('Control+a');
     await this.page.keyboard.insertText(value);
   }

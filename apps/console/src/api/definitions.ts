@@ -31,7 +31,7 @@ export function typeOf(update: Update): VariableType {
   return VariableType[type.toUpperCase() as keyof typeof VariableType];
 }
 
-/** For the operations of a rename. */
+/** For the operations that change variables and link grants. */
 export function operationOf(operation: PlannedOperation): OperationInit {
   const { environment } = operation;
   if (operation.kind === 'unset') return { environment, action: { case: 'unset', value: { names: [...operation.names] } } };
@@ -39,7 +39,7 @@ export function operationOf(operation: PlannedOperation): OperationInit {
     const give = operation.give.map(({ scope, variables }) => ({ scope, variables: [...variables] }));
     return { environment, action: { case: 'linkGrants', value: { give } } };
   }
-  if (operation.kind !== 'set') throw new Error(`A rename has no operation ${operation.kind}.`);
+  if (operation.kind !== 'set') throw new Error(`The operation ${operation.kind} changes more than variables and link grants.`);
   const variables = Object.entries(operation.variables).map(([name, update]) => ({
     name,
     ...update,

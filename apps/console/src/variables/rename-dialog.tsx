@@ -48,7 +48,7 @@ export function RenameDialog({
       ({ name, environment }) => [from, to].includes(name) && roots.includes(environment),
     );
     if (edited) throw new Error(`${edited.name} in ${edited.environment} has a pending change. Save or undo it first.`);
-    setPrepared({ ...(await prepareRename({ roots, from, to }, chosen[0]!.home, missing)), input, key: `rename ${++lastPlan}` });
+    setPrepared({ ...(await prepareRename({ roots, from, to }, chosen[0]!, missing)), input, key: `rename ${++lastPlan}` });
     return staysOpen;
   };
   const rename = async (fields: FormFields): Promise<void> => {

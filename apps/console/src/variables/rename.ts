@@ -1,6 +1,6 @@
 import {
-  type DefinedEnvironment,
   familyOf,
+  notesOfWriters,
   planRename,
   readRename,
   type Rename,
@@ -10,17 +10,17 @@ import {
 import { type Use, UseState } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
-import { definedOf, definedVariableOf, operationOf } from '../api/definitions.ts';
-import { readEnvironments, type Shown } from '../api/environments.ts';
+import type { Shown } from '../api/environments.ts';
 import { readPolicies } from '../api/findings.ts';
 import type { RightCheck } from '../api/identity.ts';
 import { FieldError } from '../api/problem.ts';
 import { read } from '../api/read.ts';
-import { readAllRevealed } from '../api/revealed.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
 import type { Write } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
+import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from '../environments/definitions.ts';
+import { unchanged } from '../environments/plan-dialog.tsx';
 
 /** A write has at most 500 conditions, and each environment needs one. */
 const dependentsMax = 400;
@@ -33,14 +33,15 @@ export interface PreparedRename {
   readonly notes: readonly string[];
 }
 
+const frozen = (name: string): string => `${name} is frozen. Its tab Checks names the cause, which you must remove first.`;
+
 function refuse(obstacle: string | null | false): void {
   if (obstacle) throw new Error(obstacle);
 }
 
 /** Reads each environment once, so that the write can depend on its revision. */
-class Reader implements RenameReader<DefinedEnvironment, Use> {
-  readonly seen = new Map<string, Shown>();
-  readonly defined = new Map<string, DefinedEnvironment>();
+class Reader implements RenameReader<Definition, Use> {
+  readonly defined = new Map<string, Definition>();
   readonly #home: string;
   readonly #missing: RightCheck;
 
@@ -49,17 +50,15 @@ class Reader implements RenameReader<DefinedEnvironment, Use> {
     this.#missing = missing;
   }
 
-  async read(name: string): Promise<DefinedEnvironment> {
-    if (!this.seen.has(name)) {
-      const [seen] = (await readEnvironments([name])) as [Shown];
-      refuse(seen.home !== this.#home && `${name} has another home region. Rename the variable there separately.`);
-      this.seen.set(name, seen);
-      this.defined.set(name, definedOf(seen));
-    }
-    return this.defined.get(name)!;
+  async read(name: string): Promise<Definition> {
+    const definition = this.defined.get(name) ?? (await readDefinition(name));
+    refuse(definition.home !== this.#home && `${name} has another home region. Rename the variable there separately.`);
+    refuse(definition.isFrozen && frozen(name));
+    this.defined.set(name, definition);
+    return definition;
   }
 
-  async readIfAllowed(name: string): Promise<DefinedEnvironment | null> {
+  async readIfAllowed(name: string): Promise<Definition | null> {
     return this.#missing('read', name) === null ? await this.read(name) : null;
   }
 
@@ -80,7 +79,7 @@ class Reader implements RenameReader<DefinedEnvironment, Use> {
       pageToken = page.nextPageToken;
     } while (pageToken !== '');
     for (const { environment, state } of uses) {
-      refuse(state === UseState.FROZEN && `${environment} is frozen. First remove the cause, which its checks name.`);
+      refuse(state === UseState.FROZEN && frozen(environment));
       refuse(state === UseState.PENDING && `The last change of ${name} has not reached all dependents. Try again in a moment.`);
     }
     return uses;
@@ -88,20 +87,10 @@ class Reader implements RenameReader<DefinedEnvironment, Use> {
 
   async reveal(name: string, variables: readonly string[]): Promise<void> {
     const masked = await this.read(name);
-    const wanted = masked.variables.filter((each) => each.value === null && !each.origin && variables.includes(each.name));
-    if (wanted.length === 0) return;
-    refuse(this.#missing('reveal', name));
-    const past = { home: this.#home, revision: 0n };
-    // If the environment has changed since its read, the condition refuses the write.
-    const revealed = (
-      await readAllRevealed(
-        name,
-        wanted.map((each) => each.name),
-        past,
-      )
-    ).map(definedVariableOf);
-    const all = masked.variables.map((each) => revealed.find((other) => other.name === each.name) ?? each);
-    this.defined.set(name, { ...masked, variables: all });
+    const isNeeded = (each: Definition['variables'][number]): boolean =>
+      each.value === null && isOwn(each) && variables.includes(each.name);
+    refuse(masked.variables.some(isNeeded) && this.#missing('reveal', name));
+    this.defined.set(name, await withRevealed(masked, isNeeded));
   }
 }
 
@@ -124,9 +113,17 @@ function errorOf(obstacle: RenameObstacle, { from, to }: Rename): Error {
   }
 }
 
-/** Plans the write that `env-cli rename` would send. It reveals the secrets that the write repeats. */
-export async function prepareRename(rename: Rename, home: string, missing: RightCheck): Promise<PreparedRename> {
-  const { roots, from, to } = rename;
+/** The numbers of the open requests that change a variable. Only the home region lists them. */
+async function requestsFor(scope: string, variable: string): Promise<string[]> {
+  const { requests } = await api.requests.list({ namespace, scope }).catch(() => ({ requests: [] }));
+  return requests
+    .filter(({ targets }) => targets.some(({ environment, variables }) => environment === scope && variables.includes(variable)))
+    .map(({ number }) => String(number));
+}
+
+/** Plans the write that `env-cli rename` would send, in the home of `first`. It reveals the secrets that the write repeats. */
+export async function prepareRename(rename: Rename, first: Shown, missing: RightCheck): Promise<PreparedRename> {
+  const [{ roots, from, to }, { home }] = [rename, first];
   const reader = new Reader(home, missing);
   for (const name of roots)
     refuse(!(await reader.read(name)).variables.some((each) => each.name === from) && `${name} no longer has ${from}.`);
@@ -136,7 +133,7 @@ export async function prepareRename(rename: Rename, home: string, missing: Right
     return [parts[0]!.origin, ...parts[0]!.overrides];
   });
   if (found.kind !== 'read') throw errorOf(found, rename);
-  const [seen, defined] = [[...reader.seen.values()], [...reader.defined.values()]];
+  const defined = [...reader.defined.values()];
   // The cluster keeps the definition that returns after a temporary value, and no write can change it.
   for (const { name } of defined.filter(({ variables }) => variables.some(({ expireTime, origin }) => expireTime && !origin)))
     for (const { variable } of await readTemporaryValues(name))
@@ -148,25 +145,26 @@ export async function prepareRename(rename: Rename, home: string, missing: Right
     refuse(hasTemplate && missing('reveal', operation.environment));
   }
   const family = familyOf(roots, defined).map(({ name }) => name);
-  const policies = (await Promise.all(family.map((name) => readPolicies(reader.seen.get(name)!)))).flat();
+  const policies = (await Promise.all(family.map((name) => readPolicies({ ...first, name })))).flat();
+  const writers = await Promise.all(
+    family.map(async (name) => notesOfWriters(reader.defined.get(name)!, await requestsFor(name, from))),
+  );
   const notes = [
     ...policies
       .filter(({ kind }) => kind.value?.variables.some(({ name }) => name === from))
       .map(({ name }) => `The schema ${name} has a rule for ${from}, which no longer applies to the value.`),
+    ...writers.flat(),
     ...found.uses
       .flatMap(({ environment, mirrors }) => (family.includes(environment) ? mirrors : []))
       .map(({ mirror }) => `The mirror ${mirror} replaces ${from} by ${to} at its target.`),
   ];
   return {
     write: {
-      operations: planned.map(operationOf),
-      conditions: seen.map(({ name, modifyRevision }) => ({
-        environment: name,
-        demand: { case: 'modifyRevision', value: modifyRevision },
-      })),
+      operations: operationsOf(planned),
+      conditions: defined.map(unchanged),
       home,
       // The cluster would freeze a new dependent that does not fit into the revision, and not refuse the write.
-      ...(seen.some(({ grants }) => grants.length > 0) && { atomic: true }),
+      ...(defined.some(({ links }) => links?.grants.length) && { atomic: true }),
     },
     written: [...new Set(planned.map(({ environment }) => environment))],
     notes: [...new Set(notes)],

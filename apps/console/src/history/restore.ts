@@ -1,0 +1,35 @@
+import { type Edit, keyOf, planVariableRollback, startOf, type Update } from '@env-cli/editing';
+import type { Variable } from '@env-cli/wire/messages';
+
+import { definedOf, definedVariableOf, typeOf } from '../api/definitions.ts';
+import type { Shown } from '../api/environments.ts';
+import { readRevealed } from '../api/revealed.ts';
+import { announce } from '../controls/notice.tsx';
+import { discard, pending, saving, stage } from '../editing/pending.ts';
+
+/** An update keeps the mark that it omits, but a pending change would make a new variable a secret. */
+function editOf(update: Update, now: Variable | undefined): Edit {
+  const { secret = now?.secret ?? false, comment, expireTime } = update;
+  return {
+    ...('template' in update ? { template: update.template } : { value: update.value, type: typeOf(update) }),
+    ...(expireTime !== undefined && { expireSeconds: BigInt(Math.floor(Number(expireTime) / 1000)) }),
+    secret,
+    comment,
+  };
+}
+
+/** Adds the pending change that `env-cli rollback` would write for one variable. `masked` is its state at the revision. */
+export async function restore(present: Shown, name: string, masked: Variable | undefined, revision: bigint): Promise<void> {
+  const isHidden = masked !== undefined && masked.origin === undefined && masked.value === undefined;
+  const past = isHidden ? await readRevealed(present.name, name, { home: present.home, revision }) : masked;
+  const [set] = planVariableRollback([name], definedOf(present), past ? [definedVariableOf(past)] : []);
+  const [update] = set?.kind === 'set' ? Object.values(set.variables) : [];
+  const [start, now] = [startOf(present, name), present.variables.get(name)];
+  const earlier = pending.get().get(keyOf(start));
+  if (earlier && saving.get().has(earlier)) throw new Error(`${name} is being saved.`);
+  discard(earlier ? [earlier] : []);
+  stage([{ ...start, edit: update ? editOf(update, now) : null }]);
+  if (!pending.get().has(keyOf(start))) announce(`${name} already has this definition.`);
+  else if (isHidden && past!.secret && past!.valueHash === '')
+    announce(`${name} was plain then, and stays a secret. Earlier readers may know this value.`);
+}
