@@ -30,7 +30,7 @@ function placed(error: unknown, drafts: readonly Draft[]): unknown {
   const [, key, property] = /variables\[(.*)\]\.?(\w*)$/.exec(field) ?? [];
   const draft = drafts.find(({ name }) => name === key) ?? drafts[Number(key)];
   if (draft === undefined) return error;
-  return new FieldError(fieldOfRule(draft, property || (/^Min /.test(atField) ? 'min' : 'allowed')), atField);
+  return new FieldError(fieldOfRule(draft, property || (atField.startsWith('Min ') ? 'min' : 'allowed')), atField);
 }
 
 function rulesOf(drafts: readonly Draft[]): Schema['variables'] {

@@ -23,6 +23,8 @@ const findingsShownMax = 3;
 
 type Row = DoctorFinding & { readonly subject: string };
 
+const subjectsOf = (all: readonly { subject: string }[]): string => [...new Set(all.map(({ subject }) => subject))].join(', ');
+
 /** The findings of `env-cli doctor`, except those about the connection of the command line. */
 export function DoctorFindings({ status }: { readonly status: UseQueryResult<TimedStatus> }): ReactNode {
   const [missing, { principal, mode, hasLeader }] = [useMissingRight(), useIdentity().data!];
@@ -40,7 +42,7 @@ export function DoctorFindings({ status }: { readonly status: UseQueryResult<Tim
       ...scans.data,
       members,
       namespace,
-      now: new Date(),
+      now: new Date(scans.dataUpdatedAt),
       identity: { value: { principal: principal || null, mode: wordOf(AccessMode, mode) } },
       readsAll: hasLeader
         ? { value: missing('read', '*') === null }
@@ -68,7 +70,6 @@ function Report({ facts }: { readonly facts: DoctorFacts }): ReactNode {
   const rows = results.flatMap(({ subject, findings }) => findings.map((finding): Row => ({ ...finding, subject })));
   const inState = (wanted: Row['state']): Row[] => rows.filter(({ state }) => state === wanted);
   const [problems, warnings] = [inState('problem'), inState('warning')];
-  const subjectsOf = (all: readonly { subject: string }[]): string => [...new Set(all.map(({ subject }) => subject))].join(', ');
   const clean = results.filter(({ findings }) => findings.length === 0);
   return (
     <>
