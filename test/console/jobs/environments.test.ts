@@ -138,44 +138,44 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
   });
 
   test('a clone keeps definitions or takes values, needs the right reveal for secrets, and can be a request', async () => {
-    await family('twin');
-    await stage.admin.protections.put([{ scope: 'twin/flat', selfApproval: true }]);
-    const visitor = await stage.holder('maintainer', 'twin/');
-    await visitor.visit('/environments/twin/prod');
+    await family('copy');
+    await stage.admin.protections.put([{ scope: 'copy/flat', selfApproval: true }]);
+    const visitor = await stage.holder('maintainer', 'copy/');
+    await visitor.visit('/environments/copy/prod');
     await choose(visitor, 'Clone environment');
-    await fillName(visitor, 'Name of the clone', 'twin/test');
+    await fillName(visitor, 'Name of the clone', 'copy/test');
     await visitor.push('Clone');
-    await visitor.sees('twin/base will grant all variables to twin/test');
+    await visitor.sees('copy/base will grant all variables to copy/test');
     await visitor.inspect('clone');
     await visitor.push('Clone');
-    await visitor.page.getByRole('heading', { name: 'twin / test' }).waitFor();
-    expect(await stage.defined('twin/test')).toEqual(own);
-    const { environment } = await stage.admin.environments.get('twin/test');
-    expect(environment).toMatchObject({ labels: { tier: '1' }, description: 'Live', links: { parents: ['twin/base'] } });
+    await visitor.page.getByRole('heading', { name: 'copy / test' }).waitFor();
+    expect(await stage.defined('copy/test')).toEqual(own);
+    const { environment } = await stage.admin.environments.get('copy/test');
+    expect(environment).toMatchObject({ labels: { tier: '1' }, description: 'Live', links: { parents: ['copy/base'] } });
     expect(environment.variables.find(({ name }) => name === 'POOL')).toMatchObject({ type: 'number', comment: 'Connections' });
 
     await choose(visitor, 'Clone environment');
-    await fillName(visitor, 'Name of the clone', 'twin/flat');
+    await fillName(visitor, 'Name of the clone', 'copy/flat');
     await visitor.tick('Copy values');
     const approve = await request(stage, visitor);
-    expect(await exists('twin/flat')).toBe(false);
+    expect(await exists('copy/flat')).toBe(false);
     await approve();
-    expect(await stage.defined('twin/flat')).toEqual(await stage.stored('twin/prod'));
+    expect(await stage.defined('copy/flat')).toEqual(await stage.stored('copy/prod'));
 
-    await stage.admin.environments.create('twin/plain', { variables: { PORT: '80' } });
-    const editor = await stage.holder('editor', 'twin/');
-    await editor.visit('/environments/twin/prod');
+    await stage.admin.environments.create('copy/plain', { variables: { PORT: '80' } });
+    const editor = await stage.holder('editor', 'copy/');
+    await editor.visit('/environments/copy/prod');
     await editor.push('More actions');
-    await editor.page.getByRole('menuitem', { name: /Clone.*right reveal for twin\/prod/ }).waitFor();
-    await editor.page.getByRole('menuitem', { name: /Rename.*right reveal for twin\/prod/ }).waitFor();
+    await editor.page.getByRole('menuitem', { name: /Clone.*right reveal for copy\/prod/ }).waitFor();
+    await editor.page.getByRole('menuitem', { name: /Rename.*right reveal for copy\/prod/ }).waitFor();
     await editor.inspect('environment-menu');
     await editor.press('Escape');
-    await editor.visit('/environments/twin/plain');
+    await editor.visit('/environments/copy/plain');
     await choose(editor, 'Clone environment');
-    await fillName(editor, 'Name of the clone', 'twin/second');
+    await fillName(editor, 'Name of the clone', 'copy/second');
     await editor.push('Clone');
-    await editor.page.getByRole('heading', { name: 'twin / second' }).waitFor();
-    expect(await stage.stored('twin/second')).toEqual({ PORT: '80' });
+    await editor.page.getByRole('heading', { name: 'copy / second' }).waitFor();
+    expect(await stage.stored('copy/second')).toEqual({ PORT: '80' });
   });
 
   test('a move redirects dependents, and first names the grants, schemas and mirrors that no longer match', async () => {

@@ -1,7 +1,7 @@
 import { Code, ConnectError } from '@connectrpc/connect';
 import { ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/messages';
 
-import { capitalized } from '../base/wording.ts';
+import { wordingOf } from './refusal-wording.ts';
 
 /** An error as the console shows it and reacts to it. */
 export interface Problem {
@@ -27,27 +27,6 @@ export class FieldError extends Error {
   }
 }
 
-const fieldReasons: ReadonlySet<Reason> = new Set(['INVALID_FIELD', 'TOO_LARGE']);
-const fieldStart = /^((?:\w+(?:\[[^\]]*\])?\.)*\w+(?:\[[^\]]*\])?): (.*)$/s;
-const indexedPath = /\b(?:\w+\.)*\w+\[\d+\](?:\.\w+(?:\[\d+\])?)*/g;
-const option = /\s--[a-z][a-z-]*/;
-
-/** The names in the path of a field, the innermost first. */
-export const namesOfPath = (path: string): string[] =>
-  path
-    .replaceAll(/\[.*?\]/g, '')
-    .split('.')
-    .toReversed();
-
-/** A user knows the label of a field, and not its place in the request. */
-const labelOf = (path: string): string => namesOfPath(path.replace(/s\[\d+\]$/, ''))[0]!.replaceAll('_', ' ');
-
-/** Removes the advice for the command line. The first sentence is the problem itself, and stays. */
-function withoutOptions(message: string): string {
-  const [problem, ...advice] = message.replaceAll(/ \(--[a-z][^)]*\)/g, '').split(/(?<=\.) (?=[A-Z])/);
-  return [problem, ...advice.filter((sentence) => !option.test(sentence))].join(' ');
-}
-
 export function problemOf(error: unknown): Problem {
   if (!(error instanceof ConnectError)) {
     const { message } = error as Error;
@@ -59,12 +38,7 @@ export function problemOf(error: unknown): Problem {
   }
   const reason = info !== undefined && Object.hasOwn(reasonTable, info.reason) ? (info.reason as Reason) : 'OTHER';
   const metadata = info?.metadata ?? {};
-  const message = withoutOptions(error.rawMessage);
-  if (!fieldReasons.has(reason)) return { message, reason, metadata };
-  const [, field, rest = message] = fieldStart.exec(message) ?? [];
-  const text = rest.replaceAll(indexedPath, labelOf);
-  if (field === undefined) return { message: text, reason, metadata };
-  return { message: `${capitalized(labelOf(field))}: ${text}`, reason, metadata, field, atField: capitalized(text) };
+  return { reason, metadata, ...wordingOf(reason, error.rawMessage) };
 }
 
 /** Whether the same call can succeed later. */
