@@ -2,7 +2,6 @@ import { join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 
-import { fillName } from './name-field.ts';
 import type { Stage } from './stage.ts';
 
 const secret = { value: 'first-not-real', secret: true };
@@ -106,7 +105,9 @@ export function linkJourneys(stage: Stage): void {
     await visitor.inspect('import-links');
     await visitor.push('Continue');
     await visitor.select('SITE');
-    await visitor.press('d', 'Tab', 'Space', 'Control+Enter');
+    await visitor.press('d');
+    await visitor.tick('Secret');
+    await visitor.press('Control+Enter');
     await visitor.sees('3 pending changes');
     await environments.set('keep/base', { HOST: 'two' });
     await visitor.sees('Resolve 2 conflicts');
@@ -172,7 +173,7 @@ export function linkJourneys(stage: Stage): void {
       ['team/pasted', 'team/pasted will grant all variables to team/prod'],
       ['team/base', 'Inherited from team/base'],
     ] as const) {
-      await fillName(visitor, 'Parents', parent);
+      await visitor.fill('Parents', parent);
       await visitor.sees(result);
     }
     await visitor.inspect('parents');
@@ -181,8 +182,8 @@ export function linkJourneys(stage: Stage): void {
 
     await visitor.visit('/environments/team/');
     await visitor.push('New environment');
-    await fillName(visitor, 'Name', 'team/dev');
-    await fillName(visitor, 'Parents', 'team/base');
+    await visitor.fill('Name', 'team/dev');
+    await visitor.fill('Parents', 'team/base');
     await visitor.press('Enter');
     await visitor.sees('inherits team/base');
     await visitor.select('KEY');

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 
 import { person } from '../http/login-cluster.ts';
-import { fillName } from './name-field.ts';
 import type { Stage } from './stage.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -35,7 +34,7 @@ export function requestJourneys(stage: Stage): void {
     await submit(visitor);
     await visitor.inspect('request-submitted');
     await visitor.push('New environment');
-    await fillName(visitor, 'Name', 'shop/test');
+    await visitor.fill('Name', 'shop/test');
     await submit(visitor);
     await visitor.visit('/environments/shop/prod?tab=history');
     await visitor.push(`Restore all to here: revision ${revision}`);

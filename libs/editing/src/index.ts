@@ -19,10 +19,9 @@ export {
 export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
-export { expiryLabel, expiryLabelValue, expiryOf } from './expiry-label.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
 export { listNote, type MatchFinders, notesOfMatches, notesOfWriters } from './move-notes.ts';
-export { copiedLabels, isDeclaredByOperator, setLabel } from './owner-labels.ts';
+export { copiedLabels, expiryLabel, isDeclaredByOperator, setLabel } from './owner-labels.ts';
 export {
   contentOf,
   type Edit,

@@ -3,7 +3,6 @@ import { expect, test } from '@jest/globals';
 import { run } from '../../../apps/cli/src/testing/run-program.ts';
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
-import { fillName } from '../name-field.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
 import { output, proposalsOf, request, secret, seesAtField } from './environment-steps.ts';
@@ -89,17 +88,19 @@ describeWhere('tokens, grants and proposals in the console', chromiumMissing, ()
     const admin = await stage.person('/access');
     await admin.push('Grant a role');
     await proposalsOf(admin, 'corp:bob@example.com');
-    await fillName(admin, 'Subject', 'no subject');
-    await fillName(admin, 'Scope', 'team');
+    await admin.fill('Subject', 'no subject');
+    await admin.fill('Scope', 'team');
     await admin.sees('team is a folder');
     await admin.press('Enter');
     await seesAtField(admin, 'Subject', /^Must be the name in a certificate/);
     await admin.inspect('grant-refused');
-    await fillName(admin, 'Subject', 'corp:new@example.com');
+    await admin.fill('Subject', 'corp:new@example.com');
     await admin.push('Use team/');
     await proposalsOf(admin, 'team/dev');
     await admin.push('Grant');
     await newcomer.row('PORT').waitFor();
+    const grants = (await stage.admin.access.show().pages().next()).value!.items;
+    expect(grants).toContainEqual(expect.objectContaining({ subject: 'corp:new@example.com', environments: 'team/' }));
   });
 
   test('a viewer of a protected environment learns the role for a proposal, and an editor proposes a change', async () => {

@@ -6,7 +6,6 @@ import { expect, test } from '@jest/globals';
 
 import { describeWhere } from '../../support/capability.ts';
 import { chromiumMissing } from '../browser.ts';
-import { fillName } from '../name-field.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
 import { choose, output, proposalsOf, request, secret, seesAtField } from './environment-steps.ts';
@@ -49,7 +48,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     await visitor.page.getByRole('link', { name: 'Links' }).click();
     await visitor.push('Change parents');
     await proposalsOf(visitor, 'app/base');
-    await fillName(visitor, 'Parents', 'app/base');
+    await visitor.fill('Parents', 'app/base');
     await visitor.sees('Inherited from app/base');
     await visitor.inspect('first-parent');
     await visitor.push('Save');
@@ -66,12 +65,12 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
       ['app/test', 'app/none', 'Parents', 'app/none does not exist.'],
       ['app/test', 'app/base, app/No', 'Parents', /./],
     ] as const) {
-      await fillName(visitor, 'Name', name);
-      await fillName(visitor, 'Parents', parents);
+      await visitor.fill('Name', name);
+      await visitor.fill('Parents', parents);
       await visitor.press('Enter');
       await seesAtField(visitor, label, message);
     }
-    await fillName(visitor, 'Parents', 'app/dev');
+    await visitor.fill('Parents', 'app/dev');
     await visitor.fill('Labels', 'no label!');
     await visitor.press('Enter');
     await seesAtField(visitor, 'Labels', /./);
@@ -95,7 +94,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     for (const visitor of [developer, maintainer]) {
       await visitor.visit('/environments/lab/dev?tab=links');
       await visitor.push('Change parents');
-      await fillName(visitor, 'Parents', 'lab/base');
+      await visitor.fill('Parents', 'lab/base');
     }
     await developer.sees('Ask a maintainer of lab/base');
     await developer.inspect('parent-refused');
@@ -143,7 +142,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     const visitor = await stage.holder('maintainer', 'copy/');
     await visitor.visit('/environments/copy/prod');
     await choose(visitor, 'Clone environment');
-    await fillName(visitor, 'Name of the clone', 'copy/test');
+    await visitor.fill('Name of the clone', 'copy/test');
     await visitor.push('Clone');
     await visitor.sees('copy/base will grant all variables to copy/test');
     await visitor.inspect('clone');
@@ -155,7 +154,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     expect(environment.variables.find(({ name }) => name === 'POOL')).toMatchObject({ type: 'number', comment: 'Connections' });
 
     await choose(visitor, 'Clone environment');
-    await fillName(visitor, 'Name of the clone', 'copy/flat');
+    await visitor.fill('Name of the clone', 'copy/flat');
     await visitor.tick('Copy values');
     const approve = await request(stage, visitor);
     expect(await exists('copy/flat')).toBe(false);
@@ -172,7 +171,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     await editor.press('Escape');
     await editor.visit('/environments/copy/plain');
     await choose(editor, 'Clone environment');
-    await fillName(editor, 'Name of the clone', 'copy/second');
+    await editor.fill('Name of the clone', 'copy/second');
     await editor.push('Clone');
     await editor.page.getByRole('heading', { name: 'copy / second' }).waitFor();
     expect(await stage.stored('copy/second')).toEqual({ PORT: '80' });
@@ -189,7 +188,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     const before = await stage.stored('old/prod');
     const visitor = await stage.person('/environments/old/base');
     await choose(visitor, 'Rename or move');
-    await fillName(visitor, 'New name', 'common/base');
+    await visitor.fill('New name', 'common/base');
     await visitor.push('Review');
     await visitor.sees('These get the new name in their links: old/prod.');
     await visitor.sees('but not common/base: the grant of viewer to carol for old/, the schema hosts, the mirror files.');
@@ -228,7 +227,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
       await visitor.press('Escape');
       await visitor.visit(`/environments/safe/${name}`);
       await choose(visitor, 'Rename or move');
-      await fillName(visitor, 'New name', 'safe/live');
+      await visitor.fill('New name', 'safe/live');
       await visitor.push('Review');
       await visitor.sees(result);
     }

@@ -3,6 +3,8 @@ import { ErrorInfoSchema, type Reason, reasonTable } from '@env-cli/wire/message
 
 import { wordingOf } from './refusal-wording.ts';
 
+export { namesOfPath } from './refusal-wording.ts';
+
 /** An error as the console shows it and reacts to it. */
 export interface Problem {
   readonly message: string;

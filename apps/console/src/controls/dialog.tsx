@@ -2,8 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import { Fragment, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 
-import { problemOf } from '../api/problem.ts';
-import { namesOfPath } from '../api/refusal-wording.ts';
+import { namesOfPath, problemOf } from '../api/problem.ts';
 import { hasCommandKey } from '../base/browser-state.ts';
 import { Store, useStore } from '../base/store.ts';
 import { Button } from './button.tsx';

@@ -1,4 +1,5 @@
 import type { DefinedEnvironment, DefinedVariable, PlannedOperation } from '@env-cli/editing';
+import { unreachable } from '@env-cli/support';
 import { type Environment, type SetOperation, View } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -80,5 +81,7 @@ function actionOf(operation: PlannedOperation): ActionInit {
     }
     case 'delete':
       return { case: 'delete', value: {} };
+    default:
+      return unreachable(operation);
   }
 }

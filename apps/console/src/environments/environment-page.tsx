@@ -78,6 +78,12 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
                 icon={Ellipsis}
                 label="More actions"
                 actions={[
+                  {
+                    title: 'Labels and description',
+                    icon: Tags,
+                    blocked: missing('write', name),
+                    run: () => openDialog(<LabelsDialog seen={shown} />),
+                  },
                   { title: 'Download', icon: Download, run: () => openDialog(<DownloadDialog seen={shown} />) },
                   {
                     title: 'Clone environment',
@@ -86,12 +92,6 @@ export function EnvironmentPage({ name }: { readonly name: string }): ReactNode 
                     run: () => openDialog(<CloneDialog seen={shown} />),
                   },
                   { title: 'Rename or move', icon: Pencil, blocked: noMove, run: () => openDialog(<MoveDialog seen={shown} />) },
-                  {
-                    title: 'Labels and description',
-                    icon: Tags,
-                    blocked: missing('write', name),
-                    run: () => openDialog(<LabelsDialog seen={shown} />),
-                  },
                   {
                     title: 'Delete environment',
                     icon: Trash2,

@@ -1,4 +1,4 @@
-import { expiryOf, listNote, notesOfMatches, notesOfWriters, planMove } from '@env-cli/editing';
+import { expiryLabel, listNote, notesOfMatches, notesOfWriters, planMove } from '@env-cli/editing';
 import { matchesLabels, parseLabelSelector } from '@env-cli/mirroring';
 import { UseState } from '@env-cli/wire/messages';
 
@@ -11,7 +11,7 @@ import { allPages } from '../api/queries.ts';
 import { read } from '../api/read.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
 import { namespace } from '../base/place.ts';
-import { counted, formatTime } from '../base/wording.ts';
+import { counted } from '../base/wording.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from './definitions.ts';
 import { type Plan, unchanged } from './plan-dialog.tsx';
 
@@ -58,8 +58,7 @@ export async function planOfMove(seen: Shown, to: string, missing: RightCheck): 
 }
 
 export function expiryNotes(labels: Shown['labels']): string[] {
-  const time = expiryOf(labels);
-  return time instanceof Date ? [`It keeps its label expiry/time, and can be deleted from ${formatTime(time)} on.`] : [];
+  return expiryLabel in labels ? [`It keeps its label ${expiryLabel}, and can be deleted from that time on.`] : [];
 }
 
 async function readDependents({ name, home }: Definition, missing: RightCheck): Promise<Definition[]> {
@@ -95,13 +94,14 @@ async function readSources(moved: Definition, missing: RightCheck): Promise<Defi
   return [...found.values()].slice(1);
 }
 
+const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
+
 function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<string[]> {
   const labels = Object.entries(seen.labels).map(([key, value]) => ({ key, value }));
   const selects = (selector: string): boolean => {
     const parsed = parseLabelSelector(selector);
     return parsed.kind === 'selector' && matchesLabels(parsed.selector, labels);
   };
-  const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
   return notesOfMatches(
     { from: seen.name, to },
     {

@@ -1,9 +1,10 @@
 import type { Client, EnvCliError } from '@env-cli/client';
-import { deletionOrder, expiryLabel, expiryOf } from '@env-cli/editing';
+import { deletionOrder, expiryLabel } from '@env-cli/editing';
 
 import { confirm, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
+import { expiryOf } from '../../formats/expiry-label.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';

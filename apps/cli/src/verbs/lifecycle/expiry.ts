@@ -1,8 +1,9 @@
 import type { Client, EnvCliError, Environment } from '@env-cli/client';
-import { expiryLabel, expiryLabelValue, expiryOf } from '@env-cli/editing';
+import { expiryLabel } from '@env-cli/editing';
 
 import { refusedError, usageError } from '../../errors/cli-error.ts';
 import { proposedCommand } from '../../errors/link-advice.ts';
+import { expiryLabelValue, expiryOf } from '../../formats/expiry-label.ts';
 import type { Invocation } from '../../invocation.ts';
 import { formatTime } from '../../output/text.ts';
 

@@ -4,6 +4,9 @@ import { coversName, listNote, notesOfMatches, notesOfWriters, stateIn, stateLab
 import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 
+/** An earlier version has no rules of a kind that it does not know. */
+const ifListed = (error: EnvCliError): [] | null => (error.reason === 'EARLIER_VERSION' ? [] : null);
+
 /** The rules and targets that select only one of the two names of a moved environment. */
 export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
   const { name: from } = moved;
@@ -30,7 +33,6 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
             .filter((placement) => inNamespace(placement) && name.startsWith(placement.prefix))
             .map(({ prefix }) => `the placement ${prefix}`),
   };
-  const ifListed = (error: EnvCliError): [] | null => (error.reason === 'EARLIER_VERSION' ? [] : null);
   const guarded = Object.entries(finders).map(([kind, find]) => [kind, (name: string) => find(name).catch(ifListed)] as const);
   return [
     ...(await notesOfMatches({ from, to }, Object.fromEntries(guarded))),

@@ -1,5 +1,4 @@
-/** The label with the time from which `delete --expired` deletes an environment. */
-export const expiryLabel = 'expiry/time';
+import { expiryLabel } from '@env-cli/editing';
 
 /** The basic format of ISO 8601, such as `20270109T030000Z`, because the value of a label cannot contain a colon. */
 export function expiryLabelValue(time: Date): string {
