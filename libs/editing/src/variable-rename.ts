@@ -16,7 +16,8 @@ export interface Rename {
 
 /** Why a rename would replace a variable, change a value, or show it to further environments. */
 export type RenameObstacle = { readonly environment: string } & (
-  | { readonly kind: 'unreadable' | 'name-taken' }
+  | { readonly kind: 'unreadable' }
+  | { readonly kind: 'name-taken' }
   | { readonly kind: 'other-parent'; readonly parent: string }
   | { readonly kind: 'name-granted'; readonly scope: string }
 );

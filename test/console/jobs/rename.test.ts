@@ -76,10 +76,12 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await review(developer, 'HOST', 'DB_HOST');
     await developer.sees('app/prod also has HOST from its parent app/base');
 
+    await stage.admin.schemas.put({ name: 'app', scope: 'app/', variables: { HOST: { local: true } } });
     await protections.put([{ scope: 'jobs', selfApproval: true }]);
     const visitor = await stage.person('/environments/app/base');
     await review(visitor, 'HOST', 'DB_HOST');
     await visitor.sees('The mirror files replaces HOST by DB_HOST');
+    await visitor.sees('The schema app has a rule for HOST');
     await visitor.push('Request approval');
     await visitor.sees(/^Submitted request/);
     expect(await stage.defined('app/prod')).toEqual({ HOST: 'prod' });
@@ -101,6 +103,8 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await visitor.press('Escape');
     await visitor.edit('LEVEL', 'warn');
     await review(visitor, 'LEVEL', 'LOG');
-    await visitor.sees('LEVEL in short has a pending change');
+    expect(await visitor.page.getByRole('dialog').getByRole('alert').textContent()).toContain(
+      'LEVEL in short has a pending change',
+    );
   });
 });

@@ -164,6 +164,6 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
     await visitor.sees('Uses of KEY of asked');
     await visitor.press('Escape');
     await visitor.choose('Who read this');
-    await visitor.sees('Who read KEY of asked');
+    expect(await visitor.page.getByRole('dialog').getAttribute('aria-label')).toBe('Who read KEY of asked');
   });
 });

@@ -7,6 +7,7 @@ import {
   type RenameObstacle,
   type RenameReader,
 } from '@env-cli/editing';
+import { unreachable } from '@env-cli/support';
 import { type Use, UseState } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -110,6 +111,8 @@ function errorOf(obstacle: RenameObstacle, { from, to }: Rename): Error {
         'to',
         `${environment} grants ${to} to ${obstacle.scope || 'all environments'}, which would get the value of ${from}. First change that link grant.`,
       );
+    default:
+      return unreachable(obstacle);
   }
 }
 

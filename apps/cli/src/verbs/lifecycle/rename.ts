@@ -1,6 +1,6 @@
 import type { Client } from '@env-cli/client';
 import { familyOf, listNote, planRename, readRename, type RenameObstacle } from '@env-cli/editing';
-import { shellWord } from '@env-cli/support';
+import { shellWord, unreachable } from '@env-cli/support';
 
 import { CliError, exitCodes, refusedError, usageError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
@@ -83,6 +83,8 @@ function errorOf(obstacle: RenameObstacle, { environment, from, to }: Rename): C
       return refusedError(
         `${name} grants ${to} to ${formatLinkScope(obstacle.scope)}, which would get the value of ${from}. Nothing was changed. First change that link grant.`,
       );
+    default:
+      return unreachable(obstacle);
   }
 }
 
