@@ -135,10 +135,11 @@ export function VariableDialog({
       <div className="line">
         <div className="grow">
           <Checkbox
-            label="Generate"
-            hint={environments.length > 1 ? 'Another random value for each environment' : 'A random value that is not shown'}
-            checked={isGenerated}
-            onChange={({ target }) => setGenerated(target.checked)}
+            label="Secret"
+            hint={isTemplate ? 'A result with a secret part is always secret' : 'Masked, and each reveal is audited'}
+            disabled={isGenerated}
+            checked={isSecretAfter(total)}
+            onChange={({ target }) => touch({ secret: target.checked })}
           />
         </div>
         {!isGenerated && (
@@ -148,11 +149,10 @@ export function VariableDialog({
         )}
       </div>
       <Checkbox
-        label="Secret"
-        hint={isTemplate ? 'A result with a secret part is always secret' : 'Masked, and each reveal is audited'}
-        disabled={isGenerated}
-        checked={isSecretAfter(total)}
-        onChange={({ target }) => touch({ secret: target.checked })}
+        label="Generate"
+        hint={environments.length > 1 ? 'Another random value for each environment' : 'A random value that is not shown'}
+        checked={isGenerated}
+        onChange={({ target }) => setGenerated(target.checked)}
       />
       <div className="line">
         <div className="grow">
