@@ -42,7 +42,7 @@ export function editingJourneys(stage: Stage): void {
       PORT: '80',
     });
     await visitor.push('More actions');
-    await visitor.press('ArrowDown', 'Enter');
+    await visitor.press('End', 'Enter');
     await visitor.sees('Type the name first.');
     await visitor.page.keyboard.type('new/dev\n');
     await visitor.sees('new/dev does not exist');

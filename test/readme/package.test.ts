@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 
@@ -166,7 +166,8 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     });
 
     test('all files of the console together are smaller than 450 KB', () => {
-      expect(allocatedBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(450e3);
+      const folder = join(user, 'node_modules/env-cli/dist/console');
+      expect(readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)).toBeLessThan(450e3);
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {

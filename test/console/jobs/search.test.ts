@@ -52,6 +52,7 @@ describeWhere('the search of the console', chromiumMissing, () => {
     await visitor.inspect('search');
     await rowsOf(visitor, 'Variables').getByRole('link').last().click();
     await visitor.row('STRIPE_KEY').waitFor();
+    expect(await visitor.page.getByRole('rowheader').count()).toBe(1);
     expect(await visitor.revealingCalls()).toEqual([]);
   });
 

@@ -37,11 +37,7 @@ export function FolderPage({ prefix }: { readonly prefix: string }): ReactNode {
   const list = {
     Environments: (
       <Allowed missing={missing('list', prefix)}>
-        <FolderList
-          prefix={prefix}
-          folder={folder}
-          variables={query.data?.flatMap(({ variables }) => [...variables.keys()]) ?? []}
-        />
+        <FolderList prefix={prefix} folder={folder} />
       </Allowed>
     ),
   };

@@ -100,7 +100,7 @@ export function RollbackDialog({
   };
   return (
     <Dialog
-      title={`Roll back to revision ${formatNumber(revision)}`}
+      title={`Roll back all variables to revision ${formatNumber(revision)}`}
       isWide
       action={isRequest ? requestAction : 'Roll back'}
       blocked={query.isSuccess ? obstacleOf(preview) : 'The differences are not loaded.'}

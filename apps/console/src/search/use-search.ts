@@ -56,8 +56,8 @@ export function useSearch(kind: 'environments' | 'variables', wanted: Wanted | n
   const key = JSON.stringify(listing);
   const [resumed, setResumed] = useState({ key, matches: 0, calls: 0 });
   const start = resumed.key === key ? resumed : { matches: 0, calls: 0 };
-  const hasRoom = matches.length - start.matches < limits.matchesMax && pages.length - start.calls < limits.callsMax;
-  const continues = hasNextPage && hasRoom && error === null;
+  const isWithinLimits = matches.length - start.matches < limits.matchesMax && pages.length - start.calls < limits.callsMax;
+  const continues = hasNextPage && isWithinLimits && error === null;
   useEffect(() => {
     if (continues && !isFetching) void fetchNextPage();
   }, [continues, isFetching, fetchNextPage, pages.length]);

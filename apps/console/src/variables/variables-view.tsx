@@ -42,7 +42,10 @@ export function VariablesView({
   readonly isMatrix?: boolean;
 }): ReactNode {
   const [changes, sent, first] = [useStore(pending), useStore(saving), environments[0]!];
-  const [filter, setFilter] = useState('');
+  const [asked] = useParameter('variable');
+  const [filter, setFilter] = useState(asked);
+  // A match of the search can lead to the page that is already open.
+  useEffect(() => setFilter(asked), [asked]);
   const [selection, select] = useState('All');
   const [edited, setEdited] = useState<Cell | null>(null);
   const grid = useRef<HTMLDivElement>(null);
