@@ -1,6 +1,6 @@
 import { type ComparedRow, compareLinkedRow, keyOf } from '@env-cli/editing';
 import { FilePlus, Plus, SearchX, ShieldCheck, TriangleAlert } from 'lucide-react';
-import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from 'react';
+import { type ReactNode, useDeferredValue, useEffect, useMemo, useRef, useState } from 'react';
 import { Link } from 'wouter';
 
 import { type Shown, useOtherParents, useRecentChanges } from '../api/environments.ts';
