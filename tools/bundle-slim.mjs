@@ -7,17 +7,7 @@ import { build } from 'esbuild';
 import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
 import { bundleConsole } from './bundle-console.mjs';
 import { compactOptions, packagesOfTools } from './bundle-programs.mjs';
-import { licencesOf, moduleOptions, packageFoldersOf } from './bundling.mjs';
-
-/** The command line reads only the options of providers. Only members load their adapters, which contain the SDKs of clouds. */
-const withoutAdapters = {
-  name: 'without-adapters',
-  setup({ onResolve }) {
-    onResolve({ filter: /./ }, ({ kind, importer }) =>
-      kind === 'dynamic-import' && /[/\\]libs[/\\]providers[/\\]/.test(importer) ? { external: true } : undefined,
-    );
-  },
-};
+import { licencesOf, moduleOptions, packageFoldersOf, withoutAdapters } from './bundling.mjs';
 
 function write(path, content) {
   mkdirSync(dirname(path), { recursive: true });

@@ -59,3 +59,13 @@ export function licencesOf(inputs) {
   }
   return [...packagesByText].map(([text, names]) => `${names.join('\n')}\n\n${text}\n`).join(`\n${'-'.repeat(80)}\n\n`);
 }
+
+/** For programs that read only the options of providers. Only members load the adapters, which contain the SDKs of clouds. */
+export const withoutAdapters = {
+  name: 'without-adapters',
+  setup({ onResolve }) {
+    onResolve({ filter: /./ }, ({ kind, importer }) =>
+      kind === 'dynamic-import' && /[/\\]libs[/\\]providers[/\\]/.test(importer) ? { external: true } : undefined,
+    );
+  },
+};

@@ -1,17 +1,33 @@
 /** Puts data into the console that is derived from code which is too large for a browser, or cannot run there. */
-import { execFileSync } from 'node:child_process';
-import { pathToFileURL } from 'node:url';
+import { createRequire } from 'node:module';
+import { compileFunction } from 'node:vm';
+
+import { build } from 'esbuild';
+
+import { moduleOptions, withoutAdapters } from './bundling.mjs';
 
 const filter = /[/\\]src[/\\](?:provider-forms|reason-remedies)\.ts$/;
-const printExports = 'console.log(JSON.stringify({ ...(await import(process.argv[1])) }))';
+
+/** The module is bundled first, because the build can run on a version of Node.js that does not run TypeScript. */
+async function exportsOf(path) {
+  const { outputFiles } = await build({
+    entryPoints: [path],
+    bundle: true,
+    platform: 'node',
+    target: 'node20',
+    conditions: ['@env-cli/source'],
+    plugins: [...moduleOptions.plugins, withoutAdapters],
+    write: false,
+  });
+  const module = { exports: {} };
+  compileFunction(outputFiles[0].text, ['module', 'require'])(module, createRequire(path));
+  return module.exports;
+}
 
 /** A plugin of esbuild. It runs such a module in Node.js, and bundles only its exports, which must be JSON. */
 export const evaluatedModules = {
   name: 'evaluated-modules',
-  setup(build) {
-    build.onLoad({ filter }, ({ path }) => {
-      const flags = ['--conditions=@env-cli/source', '--input-type=module', '--eval', printExports, pathToFileURL(path).href];
-      return { contents: execFileSync(process.execPath, flags), loader: 'json' };
-    });
+  setup({ onLoad }) {
+    onLoad({ filter }, async ({ path }) => ({ contents: JSON.stringify(await exportsOf(path)), loader: 'json' }));
   },
 };

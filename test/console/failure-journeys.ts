@@ -99,6 +99,11 @@ export function failureJourneys(stage: Stage): void {
     await visitor.button('The cluster has no leader').waitFor();
     await visitor.visit('/environments/checkout/dev');
     await visitor.sees('Eventual read');
+    await visitor.push('More actions');
+    await visitor.page.getByRole('menuitem', { name: 'Clone environment' }).click();
+    await visitor.page.keyboard.type('copy\n');
+    await visitor.sees('The leader or the home region of checkout/dev does not respond.');
+    await visitor.press('Escape');
     await visitor.visit('/cluster');
     await visitor.sees('Unreachable');
     await visitor.inspect('no-leader');

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -163,6 +164,12 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
           await browser.close();
         }
       });
+    });
+
+    test('this Node.js can bundle the console, as the first start of a clone does', () => {
+      const code =
+        "const { bundleConsole } = await import('./tools/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
+      expect(execFileSync(packed.node!, ['--input-type=module', '--eval', code], { encoding: 'utf8' })).toBe('true\n');
     });
 
     test('all files of the console together are smaller than 450 KB', () => {

@@ -20,7 +20,7 @@ export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
-export { listNote, type MatchFinders, notesOfMatches, notesOfWriters } from './move-notes.ts';
+export { listNote, type MatchFinders, notesOfMatches, notesOfRotations, notesOfWriters } from './move-notes.ts';
 export { copiedLabels, expiryLabel, isDeclaredByOperator, setLabel } from './owner-labels.ts';
 export {
   contentOf,
@@ -41,7 +41,7 @@ export {
 } from './pending-change.ts';
 export { isOneValue } from './pasted-text.ts';
 export { planWrite } from './planned-write.ts';
-export { promotedState, promotionRecord } from './promotion-record.ts';
+export { promotedFrom, promotedState, promotionRecord } from './promotion-record.ts';
 export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';

@@ -1,4 +1,5 @@
 import { isDeclaredByOperator, type Labelled, setLabel } from './owner-labels.ts';
+import { type StateEnvironment, stateIn } from './rotation-state.ts';
 
 /** Names in one note. */
 const namesMax = 20;
@@ -43,4 +44,15 @@ export function notesOfWriters(environment: Labelled & { readonly name: string }
     ...listNote(`These open requests for ${name} use the old name, and become outdated`, requests),
     ...(declarer ? [`${declarer} declares ${name}. Change the name there too, and seal its secrets again.`] : []),
   ];
+}
+
+/** The file of a rotation is outside of the cluster, so only its state shows that it exists. */
+export function notesOfRotations(
+  states: readonly (StateEnvironment & { readonly name: string })[],
+  name: string,
+  advice: string,
+): string[] {
+  return states
+    .filter((each) => stateIn(each)?.environment === name)
+    .map((each) => `The rotation with the state ${each.name} writes to ${name}. ${advice}.`);
 }

@@ -14,7 +14,20 @@ test.each([
   ['A=\nB=', false],
   ['{"A": "1"}', false],
   ['a: 1\nb: 2', false],
+  ['STRIPE_KEY=', false],
   ['', false],
 ])('the pasted text %j is one value: %s', (text, isValue) => {
   expect(isOneValue(text)).toBe(isValue);
+});
+
+test.each([
+  ['Xk9mPq2=vL7', true],
+  ['XK9MPQ2=vL7', true],
+  ['Server=db;User Id=sa;Password=x', true],
+  ['{\n  "type": "service_account"\n}', true],
+  ['PORT=80', false],
+  ['S3_BUCKET=files', false],
+  ['a=1\nb=2', false],
+])('a cell takes the pasted text %j as its value: %s', (text, isValue) => {
+  expect(isOneValue(text, { isForCell: true })).toBe(isValue);
 });

@@ -69,6 +69,13 @@ test.each([
   'ID=1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed',
   'ACCOUNT=123456789012',
   'OTHER=Tr0ub4dor&3',
+  'REDIS_CACHE_PASSWORD=redis',
+  'PRIMARY_DB_PASSWORD=correct-horse-battery',
+  'SITE_PASSWORD=Summer-2024',
+  'DBPASS=swordfish',
+  'MYSQL_URL=root:changeme@db:3306/shop',
+  'RECOVERY_PHRASE=lamp',
+  'RECOVERY=lamp river stone paper',
 ])('an import proposes a secret mark for %s', (line) => {
   expect(proposesSecret(line.split('=')[0]!, line.slice(line.indexOf('=') + 1))).toBe(true);
 });

@@ -25,6 +25,7 @@ const secretForms = [
   /^(?:Bearer )?eyJ[\w-]+\.eyJ[\w-]+\.[\w-]/,
 ];
 
+const reference = /\$\{[\w.:/|-]*\}/g;
 const ordinaryCharactersMax = 120;
 
 /** Only this start of a value is searched, in characters. */
@@ -39,6 +40,12 @@ export function looksLikeSecret(name: string, value: string): boolean {
 
 /** Words that make a secret likely, but are too common for a warning. */
 const doubtfulWord = /_(?:AUTH|DSN|PRIVATE|SIGNING|SIGNATURE|PIN|PW|SEED|MNEMONIC|WEBHOOK|LICENSE|OTP|CVV|HMAC|BEARER)_/;
+
+/** No other word of a name, except a last one that describes it, makes a value with one of these words harmless. */
+const certainWord = /(?:PASSWORDS?|PASSWD|(?<!BY|PROXY_)PASS|PHRASE|SECRETS?|TOKEN)_/;
+
+/** A login without a scheme, such as `root:changeme@db`, and a phrase of several words. */
+const doubtfulValue = /:[^\s/:@]+@|(?: +\S+){3}/;
 
 /** Values that are too simple for a generated secret. */
 const ordinaryValues = [
@@ -55,10 +62,14 @@ export function proposesSecret(name: string, value: string): boolean {
   const words = wordsOf(name);
   if (looksLikeSecret(name, value) || value.length > ordinaryCharactersMax) return true;
   const isSwitch = /^(?:true|false|yes|no|on|off)$/i.test(value);
-  if (!isSwitch && (isNameOfSecret(words) || (doubtfulWord.test(words) && !descriptionWord.test(words)))) return true;
+  if (
+    !isSwitch &&
+    (isNameOfSecret(words) || ([doubtfulWord, certainWord].some((word) => word.test(words)) && !descriptionWord.test(words)))
+  )
+    return true;
   // A reference is resolved later, and passes its own mark on.
-  const text = value.replaceAll(/\$\{[\w.:/|-]*\}/g, 'name');
-  return !ordinaryValues.some((form) => form.test(text));
+  const text = value.replaceAll(reference, 'name');
+  return doubtfulValue.test(value.replaceAll(reference, '/')) || !ordinaryValues.some((form) => form.test(text));
 }
 
 function isNameOfSecret(words: string): boolean {

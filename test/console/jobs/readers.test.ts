@@ -8,8 +8,8 @@ import type { Visitor } from '../visitor.ts';
 
 async function showReaders(visitor: Visitor): Promise<void> {
   await visitor.visit('/environments/shop/db');
-  await visitor.row('PASSWORD').getByRole('gridcell').first().click({ button: 'right' });
-  await visitor.page.getByRole('menuitem', { name: /^Who read this/ }).click();
+  await visitor.select('PASSWORD');
+  await visitor.choose('Who read this');
 }
 
 describeWhere('the readers of a secret in the console', chromiumMissing, () => {
@@ -26,7 +26,7 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
       { give: { subject: `service:default/${service}`, role, namespace: 'default', environments } },
     ]);
     const { token } = await stage.admin.identities.createToken(service);
-    const client = await connect(stage.site.cluster.addresses.slice(-1), {
+    const client = await connect(stage.site.cluster.addresses.split(',').at(-1)!, {
       tls: { caFile: stage.site.adminEnv['ENV_CLI_CA']! },
       credentials: async () => token,
     });

@@ -97,7 +97,7 @@ describeWhere('schemas in the console', chromiumMissing, () => {
     await visitor.button('Save schema').waitFor();
     await stage.admin.schemas.put({ name: 'shop', scope: 'shop/', variables: { OTHER: {} } });
     await visitor.push('Save schema');
-    await visitor.sees('The schema was changed meanwhile.');
+    await visitor.sees('The schema was changed or deleted meanwhile.');
     await visitor.press('Escape');
     await visitor.push('Delete shop');
     await visitor.push('Delete schema');

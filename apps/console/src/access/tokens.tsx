@@ -24,7 +24,7 @@ export function Tokens(): ReactNode {
     <>
       <div className="toolbar">
         <span className="grow muted">
-          A token proves the identity of a service. For logins of people and workloads, see <code>env-cli issuer --help</code>.
+          A token proves the identity of a service. People and workloads can instead log in through an issuer.
         </span>
         <NewTokenButton />
       </div>

@@ -31,15 +31,11 @@ export function typeOf(update: Update): VariableType {
   return VariableType[type.toUpperCase() as keyof typeof VariableType];
 }
 
-/** For the operations that change variables and link grants. */
+/** For the operations that change variables. */
 export function operationOf(operation: PlannedOperation): OperationInit {
   const { environment } = operation;
   if (operation.kind === 'unset') return { environment, action: { case: 'unset', value: { names: [...operation.names] } } };
-  if (operation.kind === 'link-grants') {
-    const give = operation.give.map(({ scope, variables }) => ({ scope, variables: [...variables] }));
-    return { environment, action: { case: 'linkGrants', value: { give } } };
-  }
-  if (operation.kind !== 'set') throw new Error(`The operation ${operation.kind} changes more than variables and link grants.`);
+  if (operation.kind !== 'set') throw new Error(`The operation ${operation.kind} changes more than variables.`);
   const variables = Object.entries(operation.variables).map(([name, update]) => ({
     name,
     ...update,

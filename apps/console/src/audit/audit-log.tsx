@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { ScrollText, Search } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 
+import { SubjectInput } from '../access/grant-dialogs.tsx';
 import { useMissingRight } from '../api/identity.ts';
 import { namespace } from '../base/place.ts';
 import { authorOf, capitalized, counted, enumName, formatNumber } from '../base/wording.ts';
@@ -81,7 +82,7 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
           });
         }}
       >
-        <Input label="Caller" name="principal" placeholder="All" />
+        <SubjectInput label="Caller" name="principal" placeholder="All" />
         <Select label="Right" name="verb" choices={[['', 'All'], ...verbs]} />
         <NameInput kind="scope" label="Environment or folder" name="environment" placeholder="All" defaultValue={scope} />
         <Select label="Range" name="hours" choices={ranges} defaultValue={filters.hours} />

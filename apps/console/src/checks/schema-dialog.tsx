@@ -48,10 +48,10 @@ function rulesOf(drafts: readonly Draft[]): Schema['variables'] {
 /** `Put` replaces any schema with the same name. `before` is the one that the user means to replace. */
 async function requireUnchanged(name: string, before: Policy | null): Promise<void> {
   const [stored] = (await read((options, call) => api.policies.list({ namespace, name, options }, call))).policies;
-  if (stored === undefined) return;
+  if (stored === undefined && before === null) return;
   if (before === null) throw new FieldError('name', 'A schema with this name exists.');
-  if (!equals(PolicySchema, stored, before))
-    throw new Error('The schema was changed meanwhile. Close this dialog, and start again.');
+  if (stored === undefined || !equals(PolicySchema, stored, before))
+    throw new Error('The schema was changed or deleted meanwhile. Close this dialog, and start again.');
 }
 
 export function SchemaDialog({ policy, isNew }: { readonly policy: Policy; readonly isNew: boolean }): ReactNode {

@@ -1,11 +1,11 @@
 import { type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
+import { promotedFrom } from '@env-cli/editing';
 import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
 
 import { useNow } from '../base/browser-state.ts';
 import { folderOf, nameIn } from '../base/place.ts';
 import { formatRelative } from '../base/wording.ts';
-import { promotedFrom } from '../promotion/promoted-from.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'neutral';
 

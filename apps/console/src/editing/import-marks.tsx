@@ -39,7 +39,10 @@ export function ImportMarks({ marks, fixed, onChange }: ImportMarksProps): React
           Mark all
         </Button>
       </div>
-      <small>Check this proposal: all readers see the values that are not marked. Existing variables keep their marks.</small>
+      <small>
+        Check this proposal: all readers see the values that are not marked. Existing secrets and unchanged values keep their
+        marks.
+      </small>
       <div className="marks mono" translate="no">
         {names.slice(0, count).map((name) => (
           <Checkbox

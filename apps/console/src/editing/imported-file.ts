@@ -55,7 +55,11 @@ export async function changesOfImport(
     .map(({ start, value }) => ({ name: start.name, content: { case: 'value', value } as const }));
   const results = candidates.length === 0 ? [] : (await api.environments.compareSecrets({ namespace, name, candidates })).results;
   const equal = new Set(results.filter(({ match }) => match === SecretMatch.EQUAL).map((result) => result.name));
-  const secrets = Object.keys(values).filter((each) => present!.variables.get(each)?.secret ?? marks.get(each) !== false);
+  const isSecret = (variable: string): boolean => {
+    const now = present!.variables.get(variable);
+    return now?.secret === true || (marks.get(variable) !== false && now?.value !== values[variable]);
+  };
+  const secrets = Object.keys(values).filter(isSecret);
   // A resolved reference is a copy, which the mark of its source does not reach.
   const containers = withContainers(secrets, resolved);
   return all.flatMap(({ start, value }) => {
@@ -65,9 +69,10 @@ export async function changesOfImport(
     const template = Object.hasOwn(templates, start.name) ? templates[start.name] : undefined;
     const isEqual = template === undefined ? equal.has(start.name) || base?.value === value : base?.template?.text === template;
     if (!getsMark && !getsType && isEqual) return [];
+    const isMarked = getsMark || marks.get(start.name) !== false;
     const edit: Edit = {
       ...(template === undefined ? { value } : { template }),
-      ...((getsMark || base === undefined) && { secret: getsMark || marks.get(start.name) !== false }),
+      ...((base === undefined || (isMarked && !base.secret && (getsMark || !isEqual))) && { secret: isMarked }),
       ...(getsType && { type: VariableType.JSON }),
     };
     return [{ ...start, edit }];

@@ -63,7 +63,9 @@ export function CloneDialog({ seen }: { readonly seen: Shown }): ReactNode {
       (copied.some(({ value }) => value === undefined) ? missing('reveal', seen.name) : null) ??
       (hasLinks && !isFlat ? missing('reveal', name) : null);
     if (lack !== null) throw new Error(`${lack} The clone would have secrets or links.`);
-    const source = await withRevealed(await readDefinition(seen.name), isCopied);
+    const masked = await readDefinition(seen.name);
+    if (masked.isEventual) throw new Error(`The leader or the home region of ${seen.name} does not respond. Try again later.`);
+    const source = await withRevealed(masked, isCopied);
     const origins = new Set(copied.filter(({ expireTime }) => expireTime).map(({ origin = seen.name }) => origin));
     const temporary = await Promise.all([...origins].map((origin) => readTemporaryValues(origin).catch(() => [])));
     return {

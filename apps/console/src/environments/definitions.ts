@@ -16,6 +16,8 @@ export interface Definition extends DefinedEnvironment {
   readonly modifyRevision: bigint;
   readonly home: string;
   readonly isFrozen: boolean;
+  /** Whether it can be out of date, because the leader or the home region did not respond. */
+  readonly isEventual: boolean;
   /** The parents, and the environments that templates refer to. */
   readonly sources: readonly string[];
 }
@@ -29,13 +31,16 @@ interface Reading {
 
 /** With the full view, the read is audited. */
 export async function readDefinition(name: string, { variables = [], ...asked }: Reading = {}): Promise<Definition> {
-  const { environment, home } = await read((options, call) =>
+  const { environment, home, isEventual } = await read((options, call) =>
     api.environments.get({ namespace, name, variables, options: { ...options, ...asked } }, call),
   );
-  return definitionOf(environment!, home);
+  return { ...definitionOf(environment!, home), isEventual };
 }
 
-function definitionOf({ name, labels, description, modifyRevision, links, variables }: Environment, home: string): Definition {
+function definitionOf(
+  { name, labels, description, modifyRevision, links, variables }: Environment,
+  home: string,
+): Omit<Definition, 'isEventual'> {
   return {
     name,
     labels,

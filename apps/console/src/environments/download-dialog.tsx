@@ -51,6 +51,7 @@ export function DownloadDialog({ seen: { name, variables } }: { readonly seen: S
         'The file lacks these variables',
         unnamed.map((each) => each.name),
       ),
+      ...(found.isEventual ? ['The leader or the home region did not respond, so the file can lack recent changes.'] : []),
       ...(found.isFrozen ? [`${name} is frozen, so the file can lack later changes of its sources.`] : []),
     ];
     setWarnings(notes.length === 0 ? [] : [`Downloaded ${file}.`, ...notes]);

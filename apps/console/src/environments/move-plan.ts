@@ -1,22 +1,17 @@
 import { expiryLabel, listNote, notesOfMatches, notesOfWriters, planMove } from '@env-cli/editing';
-import { matchesLabels, parseLabelSelector } from '@env-cli/mirroring';
-import { UseState } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
 import { readPolicies } from '../api/findings.ts';
 import { concerns, readGrants, type RightCheck } from '../api/identity.ts';
 import { readProtections } from '../api/protections.ts';
-import { allPages } from '../api/queries.ts';
-import { read } from '../api/read.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
 import { namespace } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
+import { selects } from '../mirrors/mirror-queries.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from './definitions.ts';
+import { frozenError, readAllUses, readRotationNotes } from './name-changes.ts';
 import { type Plan, unchanged } from './plan-dialog.tsx';
-
-/** A write has at most 500 conditions, and each environment needs one. */
-const dependentsMax = 400;
 
 /** The write of a move, with the same operations and notes as on the command line. */
 export async function planOfMove(seen: Shown, to: string, missing: RightCheck): Promise<Plan> {
@@ -52,6 +47,7 @@ export async function planOfMove(seen: Shown, to: string, missing: RightCheck): 
         requests.map(({ number }) => String(number)),
       ),
       ...listNote(`These keep their link grant for ${from}, because you cannot change it`, kept),
+      ...(await readRotationNotes(from, `Set its field environment to ${to}`)),
       ...expiryNotes(moved.labels),
     ],
   };
@@ -62,24 +58,16 @@ export function expiryNotes(labels: Shown['labels']): string[] {
 }
 
 async function readDependents({ name, home }: Definition, missing: RightCheck): Promise<Definition[]> {
-  const pages = await allPages((pageToken) =>
-    read((options, call) => api.environments.uses({ namespace, name, pageSize: dependentsMax, pageToken, options }, call), home),
-  );
-  const uses = pages.flatMap((page) => page.uses).filter(({ environment }) => environment !== name);
-  const unread = uses.filter(({ environment }) => missing('read', environment) !== null).length;
-  const hidden = pages.reduce((sum, page) => sum + page.hidden, unread);
-  if (hidden > 0)
-    throw new Error(`${name} has ${counted(hidden, 'dependent')} that you cannot read. Ask a maintainer of all of them.`);
-  if (uses.length > dependentsMax)
-    throw new Error(`${name} and its dependents do not fit into one write. Clone it, and change the dependents in steps.`);
-  if (uses.some(({ state }) => state === UseState.PENDING))
-    throw new Error(`The last change of ${name} has not reached all dependents. Try again in a moment.`);
+  const uses = (await readAllUses(name, '', home)).filter(({ environment }) => environment !== name);
+  const { length } = uses.filter(({ environment }) => missing('read', environment) !== null);
+  if (length > 0)
+    throw new Error(`${name} has ${counted(length, 'dependent')} that you cannot read. Ask a maintainer of all of them.`);
   return await Promise.all(uses.map(({ environment }) => readDefinition(environment)));
 }
 
 /** The cluster keeps the definition that returns after a temporary value, and no write can move it. */
 async function assertMovable({ name, isFrozen, variables }: Definition): Promise<void> {
-  if (isFrozen) throw new Error(`${name} is frozen. Its tab Checks names the cause, which you must remove first.`);
+  if (isFrozen) throw frozenError(name);
   const [temporary] = variables.some((each) => isOwn(each) && each.expireTime) ? await readTemporaryValues(name) : [];
   if (temporary) throw new Error(`${temporary.variable} in ${name} is temporary. Wait for its end, or save a permanent value.`);
 }
@@ -97,11 +85,6 @@ async function readSources(moved: Definition, missing: RightCheck): Promise<Defi
 const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
 
 function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<string[]> {
-  const labels = Object.entries(seen.labels).map(([key, value]) => ({ key, value }));
-  const selects = (selector: string): boolean => {
-    const parsed = parseLabelSelector(selector);
-    return parsed.kind === 'selector' && matchesLabels(parsed.selector, labels);
-  };
   return notesOfMatches(
     { from: seen.name, to },
     {
@@ -116,7 +99,7 @@ function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<str
       protections: ifListed(async (name) => (await readProtections(name)).map(({ scope }) => `the protection of ${scope}`)),
       mirrors: ifListed(async (name) =>
         (await api.mirrors.list({ namespace })).mirrors
-          .filter(({ prefix, selector }) => name.startsWith(prefix) && selects(selector))
+          .filter((mirror) => selects(mirror, { ...seen, name }))
           .map((mirror) => `the mirror ${mirror.name}`),
       ),
     },

@@ -5,7 +5,7 @@ import { definedOf, definedVariableOf, typeOf } from '../api/definitions.ts';
 import type { Shown } from '../api/environments.ts';
 import { readRevealed } from '../api/revealed.ts';
 import { announce } from '../controls/notice.tsx';
-import { discard, pending, saving, stage } from '../editing/pending.ts';
+import { pending, stage } from '../editing/pending.ts';
 
 /** An update keeps the mark that it omits, but a pending change would make a new variable a secret. */
 function editOf(update: Update, now: Variable | undefined): Edit {
@@ -20,14 +20,13 @@ function editOf(update: Update, now: Variable | undefined): Edit {
 
 /** Adds the pending change that `env-cli rollback` would write for one variable. `masked` is its state at the revision. */
 export async function restore(present: Shown, name: string, masked: Variable | undefined, revision: bigint): Promise<void> {
+  if (pending.get().has(keyOf(startOf(present, name))))
+    throw new Error(`${name} has a pending change. Save or discard it first.`);
   const isHidden = masked !== undefined && masked.origin === undefined && masked.value === undefined;
   const past = isHidden ? await readRevealed(present.name, name, { home: present.home, revision }) : masked;
   const [set] = planVariableRollback([name], definedOf(present), past ? [definedVariableOf(past)] : []);
   const [update] = set?.kind === 'set' ? Object.values(set.variables) : [];
   const [start, now] = [startOf(present, name), present.variables.get(name)];
-  const earlier = pending.get().get(keyOf(start));
-  if (earlier && saving.get().has(earlier)) throw new Error(`${name} is being saved.`);
-  discard(earlier ? [earlier] : []);
   stage([{ ...start, edit: update ? editOf(update, now) : null }]);
   if (!pending.get().has(keyOf(start))) announce(`${name} already has this definition.`);
   else if (isHidden && past!.secret && past!.valueHash === '')

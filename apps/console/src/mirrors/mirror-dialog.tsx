@@ -1,4 +1,4 @@
-import { create } from '@bufbuild/protobuf';
+import { create, toJsonString } from '@bufbuild/protobuf';
 import { type FormField, providerForms } from '@env-cli/provider-registry/forms';
 import { DriftPolicy, type Mirror, MirrorSchema, RegionPolicy, WithdrawalPolicy } from '@env-cli/wire/messages';
 import { Plus } from 'lucide-react';
@@ -48,6 +48,16 @@ function placed(error: unknown, fields: readonly FormField[], isNew: boolean): u
     : new FieldError('provider', `You need the role maintainer for these environments, with the target ${target}. ${advice}`);
 }
 
+/** The revision of a mirror rises only with writes to environments, so it does not show each change. */
+function definitionOf(mirror: Mirror | undefined): string {
+  if (mirror === undefined) return '';
+  const { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions } = mirror;
+  return toJsonString(
+    MirrorSchema,
+    create(MirrorSchema, { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions }),
+  );
+}
+
 /** Creates a mirror, or changes `current`. Nothing is stored before the review. */
 export function MirrorDialog({ prefix = '', current }: { readonly prefix?: string; readonly current?: Mirror }): ReactNode {
   const [provider, setProvider] = useState(current ? providerOf(current) : providerForms[0]!.name);
@@ -69,11 +79,12 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
       regions: Number(form('regions')) as RegionPolicy,
       ...(fields.length > 0 && { target: targetOf(provider, fields, form, values) }),
     });
+    // The save repeats this check, because an update replaces the whole definition.
+    const preview = await api.mirrors.preview({ mirror });
+    if (preview.current && !current) throw nameTaken();
+    if (definitionOf(preview.current) !== definitionOf(current))
+      throw new Error('The mirror was changed or deleted meanwhile. Close this dialog, and start again.');
     if (reviewed === undefined) {
-      const preview = await api.mirrors.preview({ mirror });
-      if (preview.current && !current) throw nameTaken();
-      if (preview.current?.modifyRevision !== current?.modifyRevision)
-        throw new Error('The mirror was changed or deleted meanwhile. Close this dialog, and start again.');
       setReviewed(preview.mirror);
       return staysOpen;
     }

@@ -31,6 +31,9 @@ export function CellEditor({ cell, row, revealed, onEnd }: CellEditorProps): Rea
   // The screen can close without a blur, for example by the back button.
   const onRemoval = useEffectEvent(() => end(true, false));
   useEffect(() => () => onRemoval(), []);
+  const [startsRevealed] = useState(revealed !== undefined && initial === revealed);
+  const onMasking = useEffectEvent(() => value === initial && end(false, true));
+  useEffect(() => void (startsRevealed && revealed === undefined && onMasking()), [startsRevealed, revealed]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const confirms = (event.key === 'Enter' && !event.shiftKey) || (event.key === 's' && hasCommandKey(event));
     if (event.nativeEvent.isComposing || (!confirms && event.key !== 'Escape')) return;

@@ -8,7 +8,7 @@ import {
   type RenameReader,
 } from '@env-cli/editing';
 import { unreachable } from '@env-cli/support';
-import { type Use, UseState } from '@env-cli/wire/messages';
+import type { Use } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
@@ -19,12 +19,9 @@ import { read } from '../api/read.ts';
 import { readTemporaryValues } from '../api/temporary-values.ts';
 import type { Write } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
-import { counted } from '../base/wording.ts';
 import { type Definition, isOwn, operationsOf, readDefinition, withRevealed } from '../environments/definitions.ts';
+import { frozenError, readAllUses, readRotationNotes } from '../environments/name-changes.ts';
 import { unchanged } from '../environments/plan-dialog.tsx';
-
-/** A write has at most 500 conditions, and each environment needs one. */
-const dependentsMax = 400;
 
 /** It contains revealed secrets, and must enter no cache. */
 export interface PreparedRename {
@@ -33,8 +30,6 @@ export interface PreparedRename {
   readonly written: readonly string[];
   readonly notes: readonly string[];
 }
-
-const frozen = (name: string): string => `${name} is frozen. Its tab Checks names the cause, which you must remove first.`;
 
 function refuse(obstacle: string | null | false): void {
   if (obstacle) throw new Error(obstacle);
@@ -54,7 +49,7 @@ class Reader implements RenameReader<Definition, Use> {
   async read(name: string): Promise<Definition> {
     const definition = this.defined.get(name) ?? (await readDefinition(name));
     refuse(definition.home !== this.#home && `${name} has another home region. Rename the variable there separately.`);
-    refuse(definition.isFrozen && frozen(name));
+    if (definition.isFrozen) throw frozenError(name);
     this.defined.set(name, definition);
     return definition;
   }
@@ -63,27 +58,8 @@ class Reader implements RenameReader<Definition, Use> {
     return this.#missing('read', name) === null ? await this.read(name) : null;
   }
 
-  async uses(name: string, variable = ''): Promise<readonly Use[]> {
-    const uses: Use[] = [];
-    let pageToken = '';
-    do {
-      const request = { namespace, name, variable, pageToken, pageSize: dependentsMax };
-      const page = await read((options, call) => api.environments.uses({ ...request, options }, call), this.#home);
-      refuse(
-        page.hidden > 0 &&
-          `${name} has ${counted(page.hidden, 'dependent')} that you cannot see. Ask a maintainer of all of them.`,
-      );
-      refuse(
-        uses.push(...page.uses) > dependentsMax &&
-          `${name} has more than ${dependentsMax} dependents, which do not fit into one write.`,
-      );
-      pageToken = page.nextPageToken;
-    } while (pageToken !== '');
-    for (const { environment, state } of uses) {
-      refuse(state === UseState.FROZEN && frozen(environment));
-      refuse(state === UseState.PENDING && `The last change of ${name} has not reached all dependents. Try again in a moment.`);
-    }
-    return uses;
+  uses(name: string, variable = ''): Promise<readonly Use[]> {
+    return readAllUses(name, variable, this.#home);
   }
 
   async reveal(name: string, variables: readonly string[]): Promise<void> {
@@ -157,6 +133,9 @@ export async function prepareRename(rename: Rename, first: Shown, missing: Right
       .filter(({ kind }) => kind.value?.variables.some(({ name }) => name === from))
       .map(({ name }) => `The schema ${name} has a rule for ${from}, which no longer applies to the value.`),
     ...writers.flat(),
+    ...(
+      await Promise.all(roots.map((name) => readRotationNotes(name, `If it writes ${from}, name ${to} in its field variables`)))
+    ).flat(),
     ...found.uses
       .flatMap(({ environment, mirrors }) => (family.includes(environment) ? mirrors : []))
       .map(({ mirror }) => `The mirror ${mirror} replaces ${from} by ${to} at its target.`),

@@ -1,5 +1,5 @@
 import type { Client, EnvCliError, Environment, Use } from '@env-cli/client';
-import { coversName, listNote, notesOfMatches, notesOfWriters, stateIn, stateLabel } from '@env-cli/editing';
+import { coversName, listNote, notesOfMatches, notesOfRotations, notesOfWriters, stateLabel } from '@env-cli/editing';
 
 import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
@@ -75,12 +75,9 @@ async function notesOfOldName({ requests }: Client, environment: Environment, va
   );
 }
 
-/** The file of a rotation is outside of the cluster, so only its state shows that it exists. */
 async function notesOfRotation({ environments }: Client, name: string, advice: string): Promise<string[]> {
   const states = await allOf(environments.list({ selector: stateLabel, home: false })).catch(() => []);
-  return states
-    .filter((each) => stateIn(each)?.environment === name)
-    .map((each) => `The rotation with the state ${each.name} writes to ${name}. ${advice}.`);
+  return notesOfRotations(states, name, advice);
 }
 
 /** Lets the cluster evaluate the selector. The environment is the first one with its name as a prefix. */
