@@ -82,4 +82,19 @@ describeWhere('the space for the variables in the console', chromiumMissing, () 
       });
     }
   });
+
+  test('on a phone, a protection and its requests do not push the table down', async () => {
+    await stage.admin.protections.put([{ scope: 'checkout/qa', selfApproval: true }]);
+    const visitor = await stage.holder('developer', 'checkout/qa');
+    await visitor.sees('Changes need an approval');
+    await visitor.edit('CART_TTL', '1d');
+    await visitor.push('Request approval');
+    const request = visitor.page.getByRole('group', { name: 'Protection and requests' }).getByRole('link');
+    await request.waitFor();
+    await visitor.onPhone(async () => {
+      const { y } = (await visitor.page.getByRole('grid').boundingBox())!;
+      expect(y).toBeLessThanOrEqual(visitor.page.viewportSize()!.height / 4);
+      expect(await overhangOf(request, visitor.page.locator('main'))).toBe(0);
+    });
+  });
 });

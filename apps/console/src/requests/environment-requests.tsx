@@ -22,7 +22,7 @@ export function EnvironmentRequests({ name }: { readonly name: string }): ReactN
   return (
     <div className="protection stack tight" role="group" aria-label="Protection and requests">
       {isProtected && (
-        <p className="line">
+        <p className={reason !== 'NOT_HOME' && canWrite && isRequest ? 'line usual' : 'line'}>
           <ShieldCheck />
           <span className="grow">
             <strong>Protected.</strong>{' '}

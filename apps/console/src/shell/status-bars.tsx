@@ -20,7 +20,7 @@ export function StatusBars(): ReactNode {
       {loginState.get()?.tls === false && (
         <p className="bar neutral">
           <ShieldOff />
-          This cluster has no TLS, so every client can read and write everything.
+          No TLS: every client can read and write everything.
         </p>
       )}
       {isError && (
