@@ -94,6 +94,18 @@ describeWhere('the rename of a variable in the console', chromiumMissing, () => 
     await until(() => readFileSync(join(directory, 'app/prod.env'), 'utf8').includes('DB_HOST=prod'), 30_000);
   });
 
+  test('the review of a rename shows a masked template that keeps its result, and a refusal starts as a sentence', async () => {
+    const variables = { HOST: 'db', KEY: secret('key'), PORT: '1', URL: { template: '${KEY}@${HOST}' } };
+    await stage.admin.environments.create('masked', { variables });
+    await stage.admin.schemas.put({ name: 'masked', scope: 'masked', variables: { PORT: { required: true } } });
+    const visitor = await stage.holder('developer', 'masked');
+    await review(visitor, 'HOST', 'DB_HOST');
+    await visitor.sees('same value');
+    await visitor.press('Escape');
+    await review(visitor, 'PORT', 'HTTP_PORT');
+    expect(await visitor.page.getByRole('dialog').getByRole('alert').textContent()).toMatch(/^The schema masked rejects/);
+  });
+
   test('a temporary value and a pending change prevent a rename', async () => {
     await stage.admin.environments.create('short', { variables: { LEVEL: 'info' } });
     await stage.admin.environments.set('short', { LEVEL: 'debug' }, { temporaryMs: 3_600_000 });

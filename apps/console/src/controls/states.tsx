@@ -45,7 +45,8 @@ export function Failure({ error, retry }: { readonly error: unknown; readonly re
         )
       }
     >
-      <p role="alert">{message}</p>
+      {/* Other first words can be names, whose case matters. */}
+      <p role="alert">{message.replace(/^the /, 'The ')}</p>
       {reason !== null && reason !== 'OTHER' && <code className="note">{reason}</code>}
     </Callout>
   );

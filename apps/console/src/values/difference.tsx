@@ -138,6 +138,13 @@ export function Difference({ before, after, keepsValue = false }: Sides & { read
   return (
     <div>
       {!keepsValue && !isEqualSecret && values}
+      {!keepsValue && isEqualSecret && (
+        <Side side="equal">
+          <span>
+            <MaskedValue variable={after} /> <small>same value</small>
+          </span>
+        </Side>
+      )}
       <PropertyChanges before={before} after={after} />
     </div>
   );
