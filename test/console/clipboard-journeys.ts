@@ -66,13 +66,13 @@ export function clipboardJourneys(stage: Stage): void {
       const visitor = await stage.holder('developer', mode);
       await visitor.sees('No variables yet');
       await visitor.paste(lines);
-      await visitor.sees('Choose under “References”');
+      await visitor.sees('stay text in URL, LOGIN.');
       expect(await visitor.page.getByRole('dialog').textContent()).not.toContain('--');
       await visitor.sees('Secrets: 1 of 6 names');
       await visitor.inspect('import-marks');
       await visitor.tick('TEAM');
       await visitor.page.getByLabel('References').selectOption(mode);
-      await visitor.page.getByText('Choose under “References”').first().waitFor({ state: 'detached' });
+      await visitor.page.getByText('stay text in').waitFor({ state: 'detached' });
       await visitor.push('Review changes');
       await visitor.save();
     }

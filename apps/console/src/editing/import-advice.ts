@@ -9,7 +9,8 @@ const translations: readonly (readonly [RegExp, string])[] = [
   [/\bAdd --select with /, 'Under “Part of the file”, enter '],
   [/\bRemove --select/, 'Clear “Part of the file”'],
   [/(?<!ENVIRONMENT )--select\b/g, '“Part of the file”'],
-  [/--(?:templates|resolve-references)\b/g, 'this choice of “References”'],
+  [/--templates\b/g, '“Link them” under “References”'],
+  [/--resolve-references\b/g, '“Replace them” under “References”'],
 ];
 
 export function inDialogWords(message: string): string {

@@ -1,4 +1,4 @@
-import { isDerived, isOneValue } from '@env-cli/editing';
+import { isDerived, isOneValue, type PendingChange } from '@env-cli/editing';
 import type { ImportFormat } from '@env-cli/formats';
 import { useMutation } from '@tanstack/react-query';
 import { FileText, Upload } from 'lucide-react';
@@ -6,6 +6,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { useLocation } from 'wouter';
 
 import { useMissingRight } from '../api/identity.ts';
+import { FieldError, problemOf } from '../api/problem.ts';
 import { isInField, useWindowEvent } from '../base/browser-state.ts';
 import { folderOf, isFolder, nameIn, routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
@@ -25,6 +26,7 @@ import { pending, stage } from './pending.ts';
 
 const filesMax = 8;
 const warningsShownMax = 10;
+const namesShownMax = 3;
 const formats = [['', 'By the name of the file'], 'dotenv', 'json', 'yaml', 'env-file', 'properties', 'systemd'] as const;
 const nestedModes = [
   ['', 'Refuse them'],
@@ -37,6 +39,12 @@ const referenceModes = [
   ['templates', 'Link them: they follow their variables'],
   ['values', 'Replace them by their present values'],
 ] as const;
+
+/** One sentence at the field “References” replaces these warnings. */
+const isAboutReference = ({ problem }: { readonly problem: string }): boolean => problem.includes('--templates');
+
+const listed = (names: readonly string[]): string =>
+  names.slice(0, namesShownMax).join(', ') + (names.length > namesShownMax ? ` and ${names.length - namesShownMax} more` : '');
 
 export function ImportButton({
   place,
@@ -114,21 +122,26 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
   // These fields appear when a refusal names their option.
   const offers = (option: 'nested' | 'select'): boolean => option in options || error?.message.includes(`--${option}`) === true;
 
-  const hasReferences =
-    options.references !== undefined ||
-    parsed.some(({ warnings }) => warnings.some(({ problem }) => problem.includes('--templates')));
+  const referring = [...new Set(parsed.flatMap((file) => file.warnings.filter(isAboutReference).map(({ name }) => name)))];
+  const warnings = parsed.map((file) => file.warnings.filter((warning) => !isAboutReference(warning)));
   const fixed = new Set(parsed.flatMap(({ secretNames = [] }) => [...secretNames]));
   const marks = new Map(
     [...proposedMarks(parsed)].map(([name, mark]) => [name, fixed.has(name) || (chosenMarks.get(name) ?? mark)]),
   );
   const submit = async (fields: FormFields): Promise<void> => {
     const names = files.map((_, at) => fields(`environment-${at}`).trim());
-    const lack = names
-      .map((name) => missing('write', name) ?? (options.references === 'templates' ? missing('reveal', name) : null))
-      .find(Boolean);
-    if (lack) throw new Error(lack);
-    if (new Set(names).size < names.length) throw new Error('Choose a different environment for each file.');
-    const changes = (await Promise.all(names.map((name, at) => changesOfImport(name, parsed[at]!, marks)))).flat();
+    const changesAt = async (name: string, at: number): Promise<PendingChange[]> => {
+      const lack =
+        (isFolder(name) ? 'Add a name after the slash.' : missing('write', name)) ??
+        (options.references === 'templates' ? missing('reveal', name) : null) ??
+        (names.indexOf(name) < at ? 'Choose a different environment for each file.' : null);
+      if (lack !== null) throw new FieldError(`environment-${at}`, lack);
+      return await changesOfImport(name, parsed[at]!, marks).catch((refusal: unknown) => {
+        const { field, atField } = problemOf(refusal);
+        throw field !== undefined && /^names?\b/.test(field) ? new FieldError(`environment-${at}`, atField!) : refusal;
+      });
+    };
+    const changes = (await Promise.all(names.map(changesAt))).flat();
     const edited = [...pending.get().values()].find(({ environment, name }) =>
       Object.hasOwn(parsed[names.indexOf(environment)]?.values ?? {}, name),
     );
@@ -144,6 +157,7 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
   return (
     <Dialog
       title="Import variables"
+      isWide={files.length > 1}
       action="Review changes"
       blocked={parsed.length === 0 ? 'Choose a file with variables.' : null}
       onSubmit={submit}
@@ -154,67 +168,74 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
           Choose files
         </FileButton>
       </div>
-      {files.slice(0, filesMax).map((file, at) => (
-        <div key={at} className="card stack tight">
-          <p className="line">
-            <FileText />
-            <strong className="grow">{file.name}</strong>
-            {parsed[at] && <small>{counted(Object.keys(parsed[at].values).length, 'variable')}</small>}
-          </p>
-          <NameInput
-            kind="environment"
-            label="Into the environment"
-            name={`environment-${at}`}
-            required
-            defaultValue={
-              (files.length === 1 ? column : undefined) ?? proposedName(files.length > 1 ? folderOf(place) : place, file.name)
-            }
-          />
-          {parsed[at]?.warnings.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (
-            <Callout key={index} tone="warn">
-              Line {line}, {name}: {inDialogWords(problem)}
-            </Callout>
+      {files.length > 0 && (
+        <div className="import-fields">
+          {files.slice(0, filesMax).map((file, at) => (
+            <div key={at} className="card stack tight">
+              <p className="line">
+                <FileText />
+                <strong className="grow">{file.name}</strong>
+                {parsed[at] && <small>{counted(Object.keys(parsed[at].values).length, 'variable')}</small>}
+              </p>
+              <NameInput
+                kind="environment"
+                label="Into the environment"
+                name={`environment-${at}`}
+                required
+                defaultValue={
+                  (files.length === 1 ? column : undefined) ?? proposedName(files.length > 1 ? folderOf(place) : place, file.name)
+                }
+              />
+              {warnings[at]?.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (
+                <Callout key={index} tone="warn">
+                  Line {line}, {name}: {inDialogWords(problem)}
+                </Callout>
+              ))}
+              {warnings[at] && warnings[at].length > warningsShownMax && (
+                <small>{counted(warnings[at].length - warningsShownMax, 'more warning')}</small>
+              )}
+            </div>
           ))}
-          {parsed[at] && parsed[at].warnings.length > warningsShownMax && (
-            <small>{counted(parsed[at].warnings.length - warningsShownMax, 'more warning')}</small>
-          )}
         </div>
-      ))}
+      )}
       <Failure error={error && new Error(inDialogWords(error.message))} />
       {files.length > 0 && (
         <>
-          <Select
-            label="Format"
-            choices={formats}
-            value={options.format ?? ''}
-            onChange={({ target }) => setOptions({ ...options, format: (target.value as ImportFormat | '') || null })}
-          />
-          {offers('nested') && (
+          <div className="import-fields">
+            {(options.references !== undefined || referring.length > 0) && (
+              <Select
+                label="References"
+                advice={referring.length > 0 && `References such as \${NAME} stay text in ${listed(referring)}.`}
+                choices={referenceModes}
+                value={options.references ?? 'text'}
+                onChange={({ target }) => setOptions({ ...options, references: target.value as 'text' | 'templates' | 'values' })}
+              />
+            )}
             <Select
-              label="Lists and objects"
-              choices={nestedModes}
-              value={options.nested ?? ''}
-              onChange={({ target }) =>
-                setOptions({ ...options, nested: (target.value as 'flatten' | 'json' | '') || undefined })
-              }
+              label="Format"
+              choices={formats}
+              value={options.format ?? ''}
+              onChange={({ target }) => setOptions({ ...options, format: (target.value as ImportFormat | '') || null })}
             />
-          )}
-          {offers('select') && (
-            <Input
-              label="Part of the file"
-              className="mono"
-              value={options.select ?? ''}
-              onChange={({ target }) => setOptions({ ...options, select: target.value || undefined })}
-            />
-          )}
-          {hasReferences && (
-            <Select
-              label="References"
-              choices={referenceModes}
-              value={options.references ?? 'text'}
-              onChange={({ target }) => setOptions({ ...options, references: target.value as 'text' | 'templates' | 'values' })}
-            />
-          )}
+            {offers('nested') && (
+              <Select
+                label="Lists and objects"
+                choices={nestedModes}
+                value={options.nested ?? ''}
+                onChange={({ target }) =>
+                  setOptions({ ...options, nested: (target.value as 'flatten' | 'json' | '') || undefined })
+                }
+              />
+            )}
+            {offers('select') && (
+              <Input
+                label="Part of the file"
+                className="mono"
+                value={options.select ?? ''}
+                onChange={({ target }) => setOptions({ ...options, select: target.value || undefined })}
+              />
+            )}
+          </div>
           {marks.size > 0 && (
             <ImportMarks
               marks={marks}
