@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 
-import { createProgram } from '../../apps/cli/src/program.ts';
+import { loadProgram } from '../../apps/cli/src/program.ts';
 import { optionKeys, optionOf } from '../../apps/server/src/base/options/table.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
@@ -11,6 +11,7 @@ const rows = read('docs/capabilities.md')
   .map((line) => line.split(/ *\| */).slice(1, -1));
 const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
 const sink = { write: () => true };
+const createProgram = await loadProgram();
 const cli = createProgram({ io: { stdout: sink, stderr: sink, env: {} }, color: 'never' } as never);
 
 /** The verbs, flags, scripts and files of a command that do not exist. */

@@ -1,22 +1,9 @@
 import { Command, CommanderError } from 'commander';
 
 import { exitCodes } from './errors/cli-error.ts';
-import { addAccessVerbs } from './verbs/access/access-commands.ts';
-import { addAuditVerbs } from './verbs/audit/audit-commands.ts';
-import { addBackupVerbs } from './verbs/backup/backup-commands.ts';
-import { addCloudVerbs } from './verbs/clouds/cloud-commands.ts';
-import { addClusterVerbs } from './verbs/cluster/cluster-commands.ts';
-import { addDoctorVerb } from './verbs/doctor/doctor-command.ts';
-import { addMemberVerbs } from './verbs/members/member-commands.ts';
 import { addEnvironmentVerbs } from './verbs/environments/environment-commands.ts';
 import { failureOf } from './errors/failure.ts';
 import { printMessage, type Io } from './output/io.ts';
-import { addIdentityVerbs } from './verbs/identities/identity-commands.ts';
-import { addMirrorVerbs } from './verbs/mirrors/mirror-commands.ts';
-import { addProgramVerbs } from './verbs/program/program-commands.ts';
-import { addFederationVerbs } from './verbs/regions/region-commands.ts';
-import { addRequestVerbs } from './verbs/requests/request-commands.ts';
-import { addRotateVerb } from './verbs/rotate/rotate-command.ts';
 import { completeRunArguments } from './verbs/run/run-arguments.ts';
 import { styleFor } from './output/style.ts';
 import { overviewOf } from './help/overview.ts';
@@ -31,8 +18,8 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
   const state: ProgramState = { io, words: args, invocation: null, verb: '', exitCode: exitCodes.ok, color: 'auto' };
   let hint: string | null = null;
   try {
-    const program = createProgram(state);
     const [first, ...others] = args;
+    const program = await programFor(first, state);
     // Most programs have this option. It does the same as the verb.
     const words = first === '--version' ? ['version', ...others] : [...args];
     const completed = completeRunArguments(program, words, io.env);
@@ -56,8 +43,24 @@ export async function runProgram(args: readonly string[], io: Io): Promise<numbe
 /** Output of commander is short, so nothing waits for it. The stream reports errors. */
 function ignoreResult(): void {}
 
-/** Creates the tree of all verbs. */
-export function createProgram(state: ProgramState): Command {
+/** Resolves to a function that creates the tree of all verbs. */
+export async function loadProgram(): Promise<(state: ProgramState) => Command> {
+  const { addOtherVerbs } = await import('./other-verbs.ts');
+  return (state) => {
+    const program = withEnvironmentVerbs(state);
+    addOtherVerbs(program, state);
+    return finished(program, state);
+  };
+}
+
+/** Programs wait for verbs such as `run` and `export`, so these start without the modules of all others. */
+async function programFor(verb: string | undefined, state: ProgramState): Promise<Command> {
+  const program = withEnvironmentVerbs(state);
+  if (!program.commands.some((each) => each.name() === verb)) (await import('./other-verbs.ts')).addOtherVerbs(program, state);
+  return finished(program, state);
+}
+
+function withEnvironmentVerbs(state: ProgramState): Command {
   const { io } = state;
   const program = new Command('env-cli')
     .exitOverride()
@@ -74,19 +77,10 @@ export function createProgram(state: ProgramState): Command {
     .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : optionsHint));
   addGlobalOptions(program);
   addEnvironmentVerbs(program, state);
-  addRequestVerbs(program, state);
-  addRotateVerb(program, state);
-  addMirrorVerbs(program, state);
-  addCloudVerbs(program, state);
-  addMemberVerbs(program, state);
-  addClusterVerbs(program, state);
-  addDoctorVerb(program, state);
-  addFederationVerbs(program, state);
-  addBackupVerbs(program, state);
-  addAccessVerbs(program, state);
-  addAuditVerbs(program, state);
-  addIdentityVerbs(program, state);
-  addProgramVerbs(program, state);
+  return program;
+}
+
+function finished(program: Command, { io }: ProgramState): Command {
   // Verbs inherit the settings that exist when they are added.
   program.configureHelp({ ...program.configureHelp(), formatHelp: overviewOf });
   addHelpHints(program, program.name());

@@ -3,7 +3,7 @@ import type { Command, Option } from 'commander';
 import { exitCodeMeanings, exitCodes } from '../errors/cli-error.ts';
 import type { Io } from '../output/io.ts';
 import { contextOptionNames, globalOptions, optionNames } from '../settings/global-options.ts';
-import { createProgram } from '../program.ts';
+import { loadProgram } from '../program.ts';
 import { targetHeading } from '../verbs/mirrors/target-options.ts';
 import { conventions, topics } from './topics.ts';
 import { verbGroupsOf, visibleVerbs, wordsOf } from './verb-groups.ts';
@@ -19,6 +19,8 @@ const io: Io = {
   now: () => new Date(0),
   interrupted: new AbortController().signal,
 };
+
+const createProgram = await loadProgram();
 
 /** An option that is equal in this many verbs is described once. */
 const sharingVerbsMin = 4;

@@ -3,8 +3,9 @@ import { Readable } from 'node:stream';
 import type { Command } from 'commander';
 
 import { wordsOf } from '../help/verb-groups.ts';
-import { createProgram } from '../program.ts';
+import { loadProgram } from '../program.ts';
 
+const createProgram = await loadProgram();
 const withVerbs = (command: Command): Command[] => [command, ...command.commands.flatMap(withVerbs)];
 
 /** A new program, followed by all its verbs. `messages` collects their output. */
