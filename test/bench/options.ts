@@ -59,7 +59,7 @@ export interface BenchOptions {
 
 export const helpText = `npm run bench -- [options]
 
-Measures env-cli, Vault (P1, P2) and etcd on this machine in turn, with three members each. Prints the ratios of the results.
+Measures env-cli, Vault (P1 to P5) and etcd on this machine in turn, with three members each. Prints the ratios of the results.
 Saves bench.txt, bench.json and headline.svg in .results after each line. Needs Go, and micromamba for Vault.
 
   --only W1,W3   only these workloads: ${workloadNames.join(', ')}

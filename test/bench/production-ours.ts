@@ -1,5 +1,5 @@
 import { globSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 import type { Client } from '@env-cli/client';
 import { Consistency, View } from '@env-cli/wire';
@@ -8,9 +8,10 @@ import { LocalCluster } from '../support/cluster.ts';
 import { tlsOf } from './access-cost.ts';
 import { adminName, callerName } from './access-rules.ts';
 import { type Build, sdkOf } from './build.ts';
+import { commandLoad } from './command-load.ts';
 import type { System } from './load.ts';
 import type { OurCluster } from './our-cluster.ts';
-import { checkAudit, createCertificates, newSecrets, type Secret, secretWrites } from './production.ts';
+import { checkAudit, checkedValue, createCertificates, type Secrets, secretWrites, seeder } from './production.ts';
 import { environmentsMethod, type HttpsRequests, httpsRequest, withLength } from './requests.ts';
 import { type UnaryGenerator, unaryLoad } from './unary-load.ts';
 import { isWrite, type OurRun } from './workloads.ts';
@@ -33,15 +34,22 @@ export async function startProduction(
     }
   };
   try {
-    const secrets = newSecrets();
-    const token = await asAdmin((admin) => prepare(admin, secrets));
+    const token = await asAdmin(prepare);
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/grpc', te: 'trailers' };
     const revision = async (): Promise<number> =>
-      (await asAdmin((admin) => admin.environments.get(secrets[0]!.name))).header.revision;
+      (await asAdmin((admin) => admin.environments.batchGet(['none']))).header.revision;
     const leaderId = async (): Promise<number> => (await asAdmin((admin) => admin.cluster.status())).leaderId;
     const firstRevision = await revision();
     const pids = cluster.members.flatMap((member) => member.process?.pid ?? []);
     const calls = { reads: 0, writes: 0 };
+    const seed = seeder(async (environments) => {
+      await asAdmin((admin) =>
+        Promise.all(
+          environments.map(({ name, values }) => admin.environments.set(name, markedOf(values), { createIfAbsent: true })),
+        ),
+      );
+      calls.writes += environments.length;
+    });
     return {
       cluster,
       pids,
@@ -49,9 +57,27 @@ export async function startProduction(
       async open(run) {
         const kind = isWrite(run.operation) ? 'writes' : 'reads';
         const onCalls = (count: number): void => void (calls[kind] += count);
-        const target = { leaderAddress: cluster.member(await leaderId()).apiAddress, pids, onCalls };
-        const requests = kind === 'writes' ? writeRequests() : readRequests(secrets);
-        return unaryLoad(target, { ca, method: 'POST', headers, requests }, run, { generator, directory });
+        const environments = await seed(run);
+        const leaderAddress = cluster.member(await leaderId()).apiAddress;
+        if (run.verb !== undefined) {
+          const argumentsFor = (name: string): string[] => [
+            join(build.directory, 'apps/cli/bin/env-cli.js'),
+            ...(run.verb === 'run' ? ['run', name, '--', 'env'] : ['export', name, '--reveal']),
+          ];
+          const env = {
+            HOME: resolve(directory),
+            ENV_CLI_ENDPOINT: leaderAddress,
+            ENV_CLI_CA: join(certs, 'ca.pem'),
+            ENV_CLI_TOKEN: token,
+          };
+          return commandLoad({ program: process.execPath, argumentsFor, env, onCalls }, environments);
+        }
+        const requests = kind === 'writes' ? writeRequests(run) : readRequests(environments);
+        const connectsTo = { leader: [leaderAddress], all: cluster.addresses.split(','), none: [] }[run.connectsTo ?? 'none'];
+        return unaryLoad({ leaderAddress, pids, onCalls }, { ca, method: 'POST', headers, requests, connectsTo }, run, {
+          generator,
+          directory,
+        });
       },
       async check() {
         const revisions = (await revision()) - firstRevision;
@@ -86,31 +112,32 @@ export function startWithTls(
 }
 
 /** Returns the token. */
-async function prepare(admin: Client, secrets: readonly Secret[]): Promise<string> {
+async function prepare(admin: Client): Promise<string> {
   await admin.access.change([
     { give: { subject: adminName, role: 'admin', namespace: '*', environments: '' } },
     { give: { subject: `service:default/${callerName}`, role: 'maintainer', namespace: 'default', environments: 'bench/' } },
     { setMode: 'on' },
   ]);
-  await Promise.all(
-    secrets.map(({ name, value }) => admin.environments.set(name, { VALUE: { value, secret: true } }, { createIfAbsent: true })),
-  );
   return (await admin.identities.createToken(callerName)).token;
 }
 
-function writeRequests(): HttpsRequests['requests'] {
+const markedOf = (values: Secrets['values']) =>
+  Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value, secret: true }]));
+
+function writeRequests(run: OurRun): HttpsRequests['requests'] {
   const { path, requestSerialize } = environmentsMethod('Write');
-  return secretWrites().map(({ name, value }) => {
-    const operations = [{ environment: name, set: { variables: [{ name: 'VALUE', value, secret: true }] } }];
+  return secretWrites(run).map(({ name: environment, values }) => {
+    const variables = Object.entries(values).map(([name, value]) => ({ name, value, secret: true }));
+    const operations = [{ environment, set: { variables } }];
     return httpsRequest({ path, body: frameOf(requestSerialize({ operations })) });
   });
 }
 
-function readRequests(secrets: readonly Secret[]): HttpsRequests['requests'] {
+function readRequests(environments: readonly Secrets[]): HttpsRequests['requests'] {
   const { path, requestSerialize } = environmentsMethod('Get');
   const options = { consistency: Consistency.STRONG, view: View.FULL };
-  return secrets.map(({ name, value }) =>
-    httpsRequest({ path, body: frameOf(requestSerialize({ name, options })), expected: value }),
+  return environments.map((each, n) =>
+    httpsRequest({ path, body: frameOf(requestSerialize({ name: each.name, options })), expected: checkedValue(each, n) }),
   );
 }
 

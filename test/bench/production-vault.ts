@@ -1,7 +1,9 @@
 import { resolve } from 'node:path';
 
+import { offlineVault } from '../support/offline-vault.ts';
+import { commandLoad } from './command-load.ts';
 import type { System } from './load.ts';
-import { checkAudit, newSecrets, type Secret, secretWrites } from './production.ts';
+import { checkAudit, checkedValue, secretWrites, seeder } from './production.ts';
 import { httpsRequest } from './requests.ts';
 import { type UnaryGenerator, unaryLoad } from './unary-load.ts';
 import { retried, VaultCluster } from './vault-cluster.ts';
@@ -15,26 +17,44 @@ export async function startVaultSystem(program: string, how: UnaryGenerator): Pr
   const vault = await VaultCluster.start(program, how.directory);
   try {
     const auditFile = resolve(how.directory, 'audit.jsonl');
-    const secrets = newSecrets();
-    const headers = { 'x-vault-token': await prepare(vault, secrets, auditFile) };
+    const token = await prepare(vault, auditFile);
+    const headers = { 'x-vault-token': token };
     const { ca, pids, leaderAddress } = vault;
     let reads = 0;
     const onCalls = (count: number): void => void (reads += count);
+    const seed = seeder(async (environments) => {
+      for (let at = 0; at < environments.length; at += seedInFlight) {
+        const some = environments.slice(at, at + seedInFlight);
+        await Promise.all(some.map(({ name, values }) => vault.call(`${dataPath}${name}`, { data: values })));
+      }
+    });
     return {
       pids,
       async open(run) {
-        if (isWrite(run.operation)) {
-          const requests = secretWrites().map(({ name, value }) =>
-            httpsRequest({
-              path: `/v1/${dataPath}${name}`,
-              body: JSON.stringify({ data: { VALUE: value } }),
-              expected: '"version":',
-            }),
-          );
-          return unaryLoad(vault, { ca, method: 'POST', headers, requests }, run, how);
+        const environments = await seed(run);
+        if (run.verb !== undefined) {
+          const argumentsFor = (name: string): string[] => ['kv', 'get', '-mount=secret', '-format=json', name];
+          const env = {
+            ...offlineVault,
+            HOME: resolve(how.directory),
+            VAULT_ADDR: `https://${leaderAddress}`,
+            VAULT_CACERT_BYTES: ca,
+            VAULT_TOKEN: token,
+          };
+          return commandLoad({ program, argumentsFor, env, onCalls }, environments);
         }
-        const requests = secrets.map(({ name, value }) => httpsRequest({ path: `/v1/${dataPath}${name}`, expected: value }));
-        return unaryLoad({ leaderAddress, pids, onCalls }, { ca, method: 'GET', headers, requests }, run, how);
+        if (isWrite(run.operation)) {
+          const requests = secretWrites(run).map(({ name, values }) =>
+            httpsRequest({ path: `/v1/${dataPath}${name}`, body: JSON.stringify({ data: values }), expected: '"version":' }),
+          );
+          const patch = { method: 'PATCH', headers: { ...headers, 'content-type': 'application/merge-patch+json' } } as const;
+          return unaryLoad(vault, { ca, method: 'POST', headers, requests, ...(run.changesOne && patch) }, run, how);
+        }
+        const requests = environments.map((each, n) =>
+          httpsRequest({ path: `/v1/${dataPath}${each.name}`, expected: checkedValue(each, n) }),
+        );
+        const connectsTo = { leader: [leaderAddress], all: vault.addresses, none: [] }[run.connectsTo ?? 'none'];
+        return unaryLoad({ leaderAddress, pids, onCalls }, { ca, method: 'GET', headers, requests, connectsTo }, run, how);
       },
       async check() {
         // A standby would have forwarded the calls, which costs more.
@@ -50,17 +70,13 @@ export async function startVaultSystem(program: string, how: UnaryGenerator): Pr
 }
 
 /** Returns the token. */
-async function prepare(vault: VaultCluster, secrets: readonly Secret[], auditFile: string): Promise<string> {
+async function prepare(vault: VaultCluster, auditFile: string): Promise<string> {
   await vault.call('sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   // A new mount refuses the first calls.
   await retried(() => vault.call('secret/config'));
-  for (let at = 0; at < secrets.length; at += seedInFlight) {
-    const some = secrets.slice(at, at + seedInFlight);
-    await Promise.all(some.map(({ name, value }) => vault.call(`${dataPath}${name}`, { data: { VALUE: value } })));
-  }
   await vault.call('sys/audit/file', { type: 'file', options: { file_path: auditFile } });
   await vault.call('sys/policies/acl/bench', {
-    policy: `path "${dataPath}bench/*" { capabilities = ["create", "read", "update"] }`,
+    policy: `path "${dataPath}bench/*" { capabilities = ["create", "read", "update", "patch"] }`,
   });
   // Vault would evaluate the default policy in each call too.
   const { auth } = await vault.call<{ auth: { client_token: string } }>('auth/token/create', {

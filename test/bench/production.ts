@@ -7,26 +7,47 @@ import { promisify } from 'node:util';
 import { adminName } from './access-rules.ts';
 import { ownBuild } from './build.ts';
 import { randomValues } from './payload.ts';
+import type { OurRun } from './workloads.ts';
 
-const secretsCount = 1000;
+const environmentsCount = 1000;
 const secretBytes = 64;
 /** Number of successive values of a secret. With only two, a late write could repeat the current value. */
 const versionsCount = 8;
 
-/** An environment of env-cli, or a path of Vault, with one value. */
-export interface Secret {
+/** An environment of env-cli, or a path of Vault. */
+export interface Secrets {
   readonly name: string;
-  readonly value: string;
+  readonly values: Readonly<Record<string, string>>;
 }
 
-/** A new value for each secret of the production lines. */
-export function newSecrets(): Secret[] {
-  return randomValues(secretsCount, secretBytes).map((value, n) => ({ name: `bench/${String(n).padStart(4, '0')}`, value }));
+/** New values for each environment of a size. */
+export function newSecrets(count = 1): Secrets[] {
+  const values = randomValues(environmentsCount * count, secretBytes);
+  return Array.from({ length: environmentsCount }, (_, n) => ({
+    name: `bench/${count}/${String(n).padStart(4, '0')}`,
+    values: Object.fromEntries(values.slice(n * count, (n + 1) * count).map((value, at) => [`SECRET_${at}`, value])),
+  }));
 }
 
-/** The writes of a load, which repeats them. Each one changes its secret. */
-export function secretWrites(): Secret[] {
-  return Array.from({ length: versionsCount }, newSecrets).flat();
+/** The value that a read checks. Each environment has it at another position. */
+export function checkedValue({ values }: Secrets, n: number): string {
+  const all = Object.values(values);
+  return all[n % all.length]!;
+}
+
+/** The writes of a load, which repeats them. Each one changes all its secrets. */
+export function secretWrites({ secrets: count = 1, changesOne }: OurRun): Secrets[] {
+  const writes = Array.from({ length: versionsCount }, () => newSecrets(count)).flat();
+  return changesOne ? writes.map(({ name, values }) => ({ name, values: { SECRET_0: values['SECRET_0']! } })) : writes;
+}
+
+/** Returns a function that creates the environments of a line once, with `create`. */
+export function seeder(create: (environments: readonly Secrets[]) => Promise<unknown>): (run: OurRun) => Promise<Secrets[]> {
+  const bySize = new Map<number, Secrets[]>();
+  return async ({ secrets: count = 1 }) => {
+    if (!bySize.has(count)) await create(bySize.set(count, newSecrets(count)).get(count)!);
+    return bySize.get(count)!;
+  };
 }
 
 /** Creates certificates for three members and the administrator. Returns their directory and the certificate of the CA. */

@@ -15,7 +15,9 @@ export interface UnaryRequests {
 /** Calls over HTTP/2 with TLS, as etcd/unary/https.go reads them. */
 export interface HttpsRequests {
   readonly ca: string;
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'PATCH';
+  /** If it has addresses, each call opens a new connection to the next one. */
+  readonly connectsTo?: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
   readonly requests: readonly HttpsRequest[];
 }

@@ -68,6 +68,7 @@ export async function measureLine<Run extends Line>(
  */
 function sliceMsOf(run: Line): number | null {
   if (!('operation' in run)) return null;
+  if (run.verb !== undefined) return 1000;
   if (run.inFlight === 1) return 500;
   return isWrite(run.operation) ? null : 1000;
 }

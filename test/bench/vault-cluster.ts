@@ -44,6 +44,10 @@ export class VaultCluster {
     return this.#members.flatMap((member) => member.process.pid ?? []);
   }
 
+  get addresses(): readonly string[] {
+    return this.#members.map(({ address }) => address);
+  }
+
   get leaderAddress(): string {
     return this.#members[0]!.address;
   }

@@ -1,5 +1,5 @@
 /** The measured workloads of the performance goals. */
-export const workloadNames = ['P1', 'P2', 'W1', 'W2', 'W3', 'W4', 'R1', 'R2', 'R3', 'C1', 'F1', 'M1'] as const;
+export const workloadNames = ['P1', 'P2', 'P3', 'P4', 'P5', 'W1', 'W2', 'W3', 'W4', 'R1', 'R2', 'R3', 'C1', 'F1', 'M1'] as const;
 
 export type WorkloadName = (typeof workloadNames)[number];
 
@@ -80,7 +80,18 @@ export interface OurRun extends ComparedRun {
   readonly way: 'unary' | 'sdk';
   /** True if `--profile` includes this run. */
   readonly profiled: boolean;
+  /** In the production lines, the secrets of each environment. Defaults to 1. */
+  readonly secrets?: number;
+  /** Whether a write changes only one of the secrets. */
+  readonly changesOne?: true;
+  /** The members to which each call opens a new connection. */
+  readonly connectsTo?: 'leader' | 'all';
+  /** Each call starts the command line with this verb, and `vault kv get` for Vault. */
+  readonly verb?: 'export' | 'run';
 }
+
+/** The secrets in an environment of a real size. */
+const realSecretsCount = 50;
 
 /** Writes to watched environments. Its rate counts the delivered events, and its latencies begin with the acknowledgement of a write. */
 export interface WatchRun extends ComparedRun {
@@ -129,12 +140,25 @@ const piped = { way: 'sdk', inFlight: 2048, connections: 2, compares: 'rate', pr
 const secretRead = { work: 'P2', operation: 'reveal', way: 'unary', against: 'vault', compares: 'rate', profiled: true } as const;
 const secretWrite = { ...secretRead, work: 'P1', operation: 'write-secret' } as const;
 
+const realRead = { ...secretRead, work: 'P3', secrets: realSecretsCount, inFlight: 128, connections: 8 } as const;
+const realWrite = { ...realRead, operation: 'write-secret' } as const;
+const connecting = { ...realRead, work: 'P4', inFlight: 32, connections: 32, goal: 1.2 } as const;
+const starting = { ...realRead, work: 'P5', inFlight: 1, connections: 1, goal: 1, profiled: false } as const;
+
 export const vaultVersion = '2.0.1';
 
 /** The reads are first, because they expect the initial values. */
 export const productionRuns: readonly OurRun[] = [
   { id: 'P2 128', ...secretRead, inFlight: 128, connections: 8, goal: 7 },
   { id: 'P2 one', ...secretRead, inFlight: 1, connections: 1, goal: 1.5 },
+  { id: 'P3 reads 128', ...realRead, goal: 4 },
+  { id: 'P3 reads one', ...realRead, inFlight: 1, connections: 1, goal: 2 },
+  { id: 'P4 leader', ...connecting, connectsTo: 'leader' },
+  { id: 'P4 spread', ...connecting, connectsTo: 'all' },
+  { id: 'P5 export', ...starting, verb: 'export' },
+  { id: 'P5 run', ...starting, verb: 'run' },
+  { id: 'P3 writes 128', ...realWrite, goal: 4 },
+  { id: 'P3 changes 128', ...realWrite, changesOne: true, goal: null },
   { id: 'P1 128', ...secretWrite, inFlight: 128, connections: 8, goal: 10 },
   { id: 'P1 one', ...secretWrite, inFlight: 1, connections: 1, goal: 3 },
 ];

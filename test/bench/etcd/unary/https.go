@@ -14,10 +14,12 @@ import (
 
 // httpsPlan is the file of requests for -https. It contains the token, which must not be an argument.
 type httpsPlan struct {
-	CA       string
-	Method   string
-	Headers  map[string]string
-	Requests []struct {
+	CA      string
+	Method  string
+	Headers map[string]string
+	// If it has addresses, each call opens a new connection to the next one, with a full handshake.
+	ConnectsTo []string
+	Requests   []struct {
 		Path string
 		Body []byte
 		// The body of the response must contain these bytes.
@@ -47,11 +49,16 @@ func httpsCall(address string, file []byte, conns int) call {
 			Protocols:          &protocols,
 			MaxConnsPerHost:    1,
 			DisableCompression: true,
+			DisableKeepAlives:  len(plan.ConnectsTo) > 0,
 		}
 	}
 	return func(ctx context.Context, client, n int) error {
 		planned := plan.Requests[n%len(plan.Requests)]
-		request, err := http.NewRequestWithContext(ctx, plan.Method, "https://"+address+planned.Path, bytes.NewReader(planned.Body))
+		target := address
+		if len(plan.ConnectsTo) > 0 {
+			target = plan.ConnectsTo[n%len(plan.ConnectsTo)]
+		}
+		request, err := http.NewRequestWithContext(ctx, plan.Method, "https://"+target+planned.Path, bytes.NewReader(planned.Body))
 		if err != nil {
 			return err
 		}
