@@ -72,15 +72,16 @@ async function measureSearches(client: Client, browser: Browser, url: string): P
   const lines: string[] = [];
   let created = 0;
   for (const count of [10_000, 100_000]) {
-    while (created < count) {
-      const indexes = Array.from({ length: createdAtOnce }, () => created++);
+    for (; created < count; created += createdAtOnce) {
+      const first = created;
+      const indexes = Array.from({ length: createdAtOnce }, (_, at) => first + at);
       await Promise.all(indexes.map((at) => client.environments.create(environmentName(at), { variables: variablesOf(at) })));
     }
     await page.goto(url);
     await page.getByRole('grid').waitFor();
     for (const [what, text, shown] of [
       ['a part of many names', '0000', environmentName(0)],
-      ['a part of many variables', 'database', `${variablesOf(0)['DATABASE_URL']}`],
+      ['a part of many variables', 'database', variablesOf(0)['DATABASE_URL']!],
       ['a part of only the last name', environmentName(count - 1).slice(-9), environmentName(count - 1)],
     ] as const) {
       const timesMs: number[] = [];

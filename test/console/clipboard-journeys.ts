@@ -6,6 +6,8 @@ import type { Visitor } from './visitor.ts';
 const clipboardOf = ({ page }: Visitor): Promise<string> => page.evaluate('navigator.clipboard.readText()');
 
 /** Values that enter or leave the console through the clipboard, and the import of a user's own lines. */
+const right = (selector: string): string => `document.querySelector('${selector}').getBoundingClientRect().right`;
+
 export function clipboardJourneys(stage: Stage): void {
   test('Ctrl C copies the true value: of a cell, of a selected key with line breaks, and of a value that is cut on screen', async () => {
     const [key, long] = ['-----BEGIN KEY-----\r\nnot-real\n-----END KEY-----\n', `${'x'.repeat(320)} end `];
@@ -137,7 +139,6 @@ export function clipboardJourneys(stage: Stage): void {
     await visitor.page.locator('[role=grid]:focus').waitFor();
     await visitor.press('ArrowRight', 'ArrowRight', 'ArrowRight', 'ArrowRight', 'Enter', '7', 'd', 'Enter');
     await visitor.sees('1 pending change');
-    const right = (selector: string): string => `document.querySelector('${selector}').getBoundingClientRect().right`;
     await visitor.page.waitForFunction(`${right('#active-cell')} <= ${right('[role=grid]')} + 1`);
     expect(await visitor.page.locator('#active-cell').textContent()).toContain('7d');
     await visitor.inspect('edited-cell');

@@ -173,8 +173,8 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     });
 
     test('all files of the console together are smaller than 450 KB', () => {
-      const folder = join(user, 'node_modules/env-cli/dist/console');
-      expect(readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)).toBeLessThan(450e3);
+      const files = join(user, 'node_modules/env-cli/dist/console');
+      expect(readdirSync(files).reduce((sum, name) => sum + statSync(join(files, name)).size, 0)).toBeLessThan(450e3);
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {

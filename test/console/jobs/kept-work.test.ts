@@ -66,6 +66,24 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     await visitor.sees('The schema was changed or deleted meanwhile.');
   });
 
+  test('a missing reference stands at its change, and the restore of a moved name warns of a second environment', async () => {
+    const { environments } = stage.admin;
+    await environments.create('notes/app', { variables: { HOST: 'db', URL: { template: 'pg://${HOST}' } } });
+    await environments.create('notes/old');
+    await environments.delete('notes/old', { reason: 'moved from notes/old' });
+    const visitor = await stage.person('/environments/notes/app');
+    await visitor.select('URL');
+    await visitor.press('Enter');
+    await visitor.fill('Template', 'pg://${HOTS}');
+    await visitor.press('Control+Enter');
+    const card = visitor.page.getByLabel('Pending changes').getByRole('listitem');
+    await card.filter({ hasText: /refers to/ }).waitFor();
+    expect(await card.count()).toBe(1);
+    await visitor.visit('/environments/notes/?tab=recently deleted');
+    await visitor.push('Restore notes/old');
+    await visitor.sees('It was moved to another name.');
+  });
+
   test('a rename names the rotation that writes to the environment', async () => {
     const { environments } = stage.admin;
     await environments.create('db', { variables: { LOGIN: 'a' } });

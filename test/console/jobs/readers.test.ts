@@ -6,6 +6,8 @@ import { chromiumMissing } from '../browser.ts';
 import { Stage } from '../stage.ts';
 import type { Visitor } from '../visitor.ts';
 
+const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
+
 async function showReaders(visitor: Visitor): Promise<void> {
   await visitor.visit('/environments/shop/db');
   await visitor.select('PASSWORD');
@@ -14,7 +16,6 @@ async function showReaders(visitor: Visitor): Promise<void> {
 
 describeWhere('the readers of a secret in the console', chromiumMissing, () => {
   const stage = new Stage(3);
-  const secret = (value: string) => ({ value: `${value}-not-real`, secret: true });
 
   async function asService<Result>(
     service: string,
@@ -30,7 +31,11 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
       tls: { caFile: stage.site.adminEnv['ENV_CLI_CA']! },
       credentials: async () => token,
     });
-    return await use(client).finally(() => client.close());
+    try {
+      return await use(client);
+    } finally {
+      await client.close();
+    }
   }
 
   beforeAll(async () => {
@@ -65,6 +70,7 @@ describeWhere('the readers of a secret in the console', chromiumMissing, () => {
     for (const visitor of [administrator, developer]) await showReaders(visitor);
     await administrator.sees('through hidden/app');
     await developer.sees('You need the role maintainer for shop/db, or the role auditor.');
+    expect(await developer.page.getByRole('group', { name: 'Readers' }).count()).toBe(0);
   });
 
   test('a maintainer gets no other records, and none of another environment or a folder', async () => {

@@ -34,7 +34,8 @@ describeWhere('the search of the console', chromiumMissing, () => {
     await option(visitor, 'billing/prod').waitFor();
     await visitor.press('Escape');
     await find(visitor, 'p/de\n');
-    await visitor.page.waitForURL(/shop\/dev$/);
+    await visitor.row('DB_URL').waitFor();
+    expect(visitor.page.url()).toMatch(/shop\/dev$/);
   });
 
   test('a part of a variable shows plain values, masks secrets, and leads to the variable', async () => {
@@ -80,5 +81,6 @@ describeWhere('the search of the console', chromiumMissing, () => {
     await visitor.push('Use shop/');
     await visitor.push('Search');
     await rowsOf(visitor, 'Audit records').filter({ hasText: 'reveal' }).filter({ hasText: 'shop/dev' }).waitFor();
+    expect(await visitor.page.getByLabel('Environment or folder').inputValue()).toBe('shop/');
   });
 });

@@ -44,6 +44,8 @@ function violationsIn(error: Error | null, operations: () => readonly OperationI
   const name = wrong?.action?.case === 'set' ? wrong.action.value.variables?.[Number(variable)]?.name : undefined;
   if (name !== undefined) return new Map([[keyOf({ environment: wrong!.environment!, name }), message]]);
   const { environment = '', violations } = metadata;
+  if (violations === undefined && metadata['variable'])
+    return new Map([[keyOf({ environment, name: metadata['variable'] }), message]]);
   const byKey = Map.groupBy(violations?.split('\n') ?? [], (line) => keyOf({ environment, name: line.split(' ')[0]! }));
   return new Map([...byKey].map(([key, lines]) => [key, lines.join('; ')]));
 }

@@ -109,7 +109,8 @@ function RestoreDialog({ name }: { readonly name: string }): ReactNode {
     navigate(routeOf(name));
     announce(`Restored ${name}.`);
   };
-  const notesOf = ({ linksBefore, labelsBefore }: Change): string[] => [
+  const notesOf = ({ linksBefore, labelsBefore, reason }: Change): string[] => [
+    ...(reason.includes(`moved from ${name}`) ? ['It was moved to another name. A restore makes a second environment.'] : []),
     ...listNote('These variables are redacted, and do not return', partial?.omitted ?? []),
     ...listNote('These link grants do not return', linksBefore?.grants.map(({ scope }) => scope || 'all environments') ?? []),
     ...expiryNotes(labelsBefore),

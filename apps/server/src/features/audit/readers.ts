@@ -6,7 +6,7 @@ const through = 'through ';
 
 /** The successful reveals of one environment, without the names that a maintainer of it need not know. */
 export function readsAmong(records: readonly AuditRecord[], environment: string, rights: CallerRights): AuditRecord[] {
-  const objectOf = ({ namespace, object = '' }: AuditRecord): string => {
+  const objectOf = ({ namespace, object }: AuditRecord): string => {
     // Another member has already removed the name.
     if (object === through.trim()) return object;
     if (!object.startsWith(through)) return '';
