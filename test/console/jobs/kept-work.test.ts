@@ -77,7 +77,7 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     await visitor.fill('Template', 'pg://${HOTS}');
     await visitor.press('Control+Enter');
     const card = visitor.page.getByLabel('Pending changes').getByRole('listitem');
-    await card.filter({ hasText: /refers to/ }).waitFor();
+    await card.filter({ hasText: 'cannot be resolved without that variable' }).waitFor();
     expect(await card.count()).toBe(1);
     await visitor.visit('/environments/notes/?tab=recently deleted');
     await visitor.push('Restore notes/old');
