@@ -24,7 +24,7 @@ test.each([
   ['Xk9mPq2=vL7', true],
   ['XK9MPQ2=vL7', true],
   ['Server=db;User Id=sa;Password=x', true],
-  ['{\n  "type": "service_account"\n}', true],
+  ['{\n  "type": "service_account"\n}', false],
   ['PORT=80', false],
   ['S3_BUCKET=files', false],
   ['a=1\nb=2', false],

@@ -5,14 +5,13 @@ const usualName = /^_?[A-Z]+\d{0,4}(?:_[A-Z\d]+)*$/;
 
 /**
  * Whether pasted text is one value, and not the lines of a file. As a file, a value could become the name of a variable.
- * A cell also takes JSON, and one line with `=` that does not start with a usual name.
+ * A cell also takes one line with `=` that does not start with a usual name.
  */
 export function isOneValue(text: string, { isForCell = false } = {}): boolean {
   const trimmed = text.trim();
   const isLine = !trimmed.includes('\n');
   const name = assignment.exec(trimmed)?.[1];
   if (name !== undefined) return isForCell && isLine && !usualName.test(name);
-  if (trimmed === '' || /^[A-Z]+(?:_[A-Z\d]+)+=$/.test(trimmed)) return false;
-  if (trimmed.startsWith('{')) return isForCell;
+  if (trimmed === '' || trimmed.startsWith('{') || /^[A-Z]+(?:_[A-Z\d]+)+=$/.test(trimmed)) return false;
   return trimmed.startsWith('-----BEGIN ') || isLine || /^[\w+/\r\n-]+={0,2}$/.test(trimmed);
 }

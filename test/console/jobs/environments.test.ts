@@ -220,7 +220,7 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     await protections.put(['safe/base', 'safe/prod'].map((scope) => ({ scope, selfApproval: true })));
     const visitor = await stage.holder('maintainer', 'safe/');
     for (const [name, result] of [
-      ['base', '1 dependent that you cannot see'],
+      ['base', '1 dependent that you cannot read'],
       ['short', 'LEVEL in safe/short is temporary'],
       ['prod', 'the protection of safe/prod'],
     ] as const) {

@@ -21,6 +21,16 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     expect(await stage.stored('marks')).toEqual({ API_KEY: 'secret:not-real', OLD_KEY: 'same' });
   });
 
+  test('pasted JSON can become the value of the selected cell', async () => {
+    await stage.admin.environments.create('json', { variables: { ACCOUNT: { value: 'old', secret: true } } });
+    const visitor = await stage.person('/environments/json');
+    await visitor.select('ACCOUNT');
+    await visitor.paste('{"key": "not-real"}');
+    await visitor.push('Use as the value of ACCOUNT');
+    await visitor.save();
+    expect(await stage.stored('json')).toEqual({ ACCOUNT: 'secret:{"key": "not-real"}' });
+  });
+
   test('an undo keeps a pending edit, and an untouched editor ends with its reveal', async () => {
     const { environments } = stage.admin;
     await environments.create('edits', { variables: { PORT: '1', KEY: { value: 'not-real', secret: true } } });

@@ -11,7 +11,7 @@ import { isInField, useWindowEvent } from '../base/browser-state.ts';
 import { folderOf, isFolder, nameIn, routeOf } from '../base/place.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
-import { Dialog, openDialog } from '../controls/dialog.tsx';
+import { closeDialog, Dialog, openDialog } from '../controls/dialog.tsx';
 import { type FormFields, Input, Select } from '../controls/fields.tsx';
 import { FileButton } from '../controls/file-button.tsx';
 import { NameInput } from '../controls/name-input.tsx';
@@ -67,10 +67,17 @@ export function ImportButton({
   );
 }
 
-/** It never replaces another dialog, which can contain input. `column` is the environment that the user has selected. */
-export function openImport(files: readonly File[], place: string, column?: string): void {
+/** The cell that the user has selected. `take` makes the pasted text its value, if the cell can take it. */
+interface SelectedCell {
+  readonly environment: string;
+  readonly name: string;
+  readonly take: (() => void) | null;
+}
+
+/** It never replaces another dialog, which can contain input. */
+export function openImport(files: readonly File[], place: string, cell?: SelectedCell): void {
   if (files.length > 0 && document.querySelector('dialog:not(:has(.drop))') === null)
-    openDialog(<ImportDialog place={place} files={files} column={column} />);
+    openDialog(<ImportDialog place={place} files={files} cell={cell} />);
 }
 
 export function pastedFiles({ clipboardData }: ClipboardEvent): File[] {
@@ -100,10 +107,10 @@ export function useDroppedFiles(): void {
 interface ImportDialogProps {
   readonly place: string;
   readonly files: readonly File[];
-  readonly column?: string | undefined;
+  readonly cell?: SelectedCell | undefined;
 }
 
-function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
+function ImportDialog({ place, files, cell }: ImportDialogProps): ReactNode {
   const [chosenMarks, setMarks] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [options, setOptions] = useState<ReadingOptions>({ format: null });
   const [missing, [, navigate]] = [useMissingRight(), useLocation()];
@@ -162,6 +169,20 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
       blocked={parsed.length === 0 ? 'Choose a file with variables.' : null}
       onSubmit={submit}
     >
+      {cell?.take && (
+        <div className="line">
+          <span className="muted grow">Is the text one value?</span>
+          <Button
+            look="small"
+            onClick={() => {
+              cell.take!();
+              closeDialog();
+            }}
+          >
+            Use as the value of {cell.name}
+          </Button>
+        </div>
+      )}
       <div className={files.length === 0 ? 'drop large' : 'drop'}>
         <span className="muted">Drop .env, JSON or YAML files, or paste their lines</span>
         <FileButton icon={Upload} multiple onFiles={(chosen) => openDialog(<ImportDialog place={place} files={chosen} />)}>
@@ -183,7 +204,8 @@ function ImportDialog({ place, files, column }: ImportDialogProps): ReactNode {
                 name={`environment-${at}`}
                 required
                 defaultValue={
-                  (files.length === 1 ? column : undefined) ?? proposedName(files.length > 1 ? folderOf(place) : place, file.name)
+                  (files.length === 1 ? cell?.environment : undefined) ??
+                  proposedName(files.length > 1 ? folderOf(place) : place, file.name)
                 }
               />
               {warnings[at]?.slice(0, warningsShownMax).map(({ line, name, problem }, index) => (

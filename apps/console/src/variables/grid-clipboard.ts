@@ -31,7 +31,9 @@ export function useGridClipboard(grid: RefObject<HTMLElement | null>, { cell, ro
     event.preventDefault();
     const text = event.clipboardData!.files.length > 0 ? '' : event.clipboardData!.getData('text/plain');
     const { blocked } = actions[0]!;
-    if (!isOneValue(text, { isForCell: true })) openImport(pastedFiles(event), place, cell.environment.name);
+    const take = text === '' || blocked || cell.variable?.template ? null : () => stageValue(cell, row, text);
+    if (!isOneValue(text, { isForCell: true }))
+      openImport(pastedFiles(event), place, { environment: cell.environment.name, name: cell.name, take });
     else if (cell.variable?.template) announce(`${cell.name} is a template. Press Enter to edit it.`);
     else if (blocked) announce(blocked);
     else stageValue(cell, row, text);
