@@ -12,6 +12,8 @@ import { isWrite, type OurRun } from './workloads.ts';
 const dataPath = 'secret/data/';
 const seedInFlight = 20;
 
+const argumentsFor = (name: string): string[] => ['kv', 'get', '-mount=secret', '-format=json', name];
+
 /** Starts Vault with KV v2 and an audit file, both with their defaults. Loads use a token with one policy. */
 export async function startVaultSystem(program: string, how: UnaryGenerator): Promise<System<OurRun>> {
   const vault = await VaultCluster.start(program, how.directory);
@@ -33,7 +35,6 @@ export async function startVaultSystem(program: string, how: UnaryGenerator): Pr
       async open(run) {
         const environments = await seed(run);
         if (run.verb !== undefined) {
-          const argumentsFor = (name: string): string[] => ['kv', 'get', '-mount=secret', '-format=json', name];
           const env = {
             ...offlineVault,
             HOME: resolve(how.directory),

@@ -49,6 +49,8 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     await visitor.press('h');
     await visitor.button(`Undo this change: PORT, revision ${revision}`).click();
     await visitor.sees('PORT has a pending change. Save or discard it first.');
+    await visitor.save();
+    expect(await stage.stored('edits')).toMatchObject({ PORT: '3' });
   });
 
   test('a mirror or a schema that changes during the review is not overwritten', async () => {
@@ -115,5 +117,6 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     await visitor.press('F2');
     await visitor.page.keyboard.type('USER\n');
     await visitor.sees('The rotation with the state db-state writes to db. If it writes LOGIN, name USER');
+    expect(await stage.stored('db')).toEqual({ LOGIN: 'a' });
   });
 });
