@@ -11,9 +11,11 @@ const filter = /[/\\]src[/\\](?:provider-forms|reason-remedies)\.ts$/;
 /** The module is bundled first, because the build can run on a version of Node.js that does not run TypeScript. */
 async function exportsOf(path) {
   const { outputFiles } = await build({
+    ...moduleOptions,
     entryPoints: [path],
-    bundle: true,
-    platform: 'node',
+    format: 'cjs',
+    splitting: false,
+    banner: {},
     target: 'node20',
     conditions: ['@env-cli/source'],
     plugins: [...moduleOptions.plugins, withoutAdapters],

@@ -49,6 +49,7 @@ describeWhere('the console loses no work and shows no secret by accident', chrom
     await visitor.press('h');
     await visitor.button(`Undo this change: PORT, revision ${revision}`).click();
     await visitor.sees('PORT has a pending change. Save or discard it first.');
+    await visitor.press('Escape');
     await visitor.save();
     expect(await stage.stored('edits')).toMatchObject({ PORT: '3' });
   });
