@@ -1,4 +1,5 @@
 import { encodeCommand, type Limits, refusalOfCommand, type VariableInput, type WriteBody } from '@env-cli/environments';
+import { sessionIdBytes } from '@env-cli/keyspace';
 
 import type { Proposal } from '../../member/member.ts';
 import { Refused } from '../errors/refusal.ts';
@@ -22,7 +23,9 @@ function bytesOf(proposal: Proposal, limits: Limits): number {
     const bytesMax = bytesMaxOf(body);
     if (bytesMax <= limits.writeBytesMax) return bytesMax;
   }
-  return encodeCommand({ ...proposal, requestId: { member: 0, startNonce: 0, counter: 0 } }).length;
+  // A wrong id cannot be encoded. The rules for the command refuse it next.
+  const session = proposal.session?.session.length === sessionIdBytes ? proposal.session : null;
+  return encodeCommand({ ...proposal, session, requestId: { member: 0, startNonce: 0, counter: 0 } }).length;
 }
 
 /** Counts names and labels in characters. Names with non-ASCII characters are invalid anyway. */
