@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
-import type { Command, Option } from 'commander';
+import { Command, type Option } from 'commander';
 
 import { commandsOf } from '../testing/command-tree.ts';
+import { handleRepeatedOptions } from './repeated-options.ts';
 
 /** Each parser accepts one of these pairs. */
 const samples = [
@@ -58,4 +59,13 @@ test.each([
   command.parseOptions(args);
   expect(command.opts()).toMatchObject(options);
   expect(messages).toHaveLength(warnings);
+});
+
+test('a repeated time is named in a message, also if the clock advances between two parses', () => {
+  const messages: string[] = [];
+  let nowMs = 0;
+  const command = new Command().option('--at <time>', 'when', (text) => new Date(Number(text) + nowMs++));
+  handleRepeatedOptions(command, (message) => void messages.push(message));
+  command.parseOptions(['--at', '100', '--at', '200']);
+  expect(messages).toHaveLength(1);
 });

@@ -37,7 +37,9 @@ function repeatableParser(
     lastTexts.set(option.attributeName(), text);
     // False is the result of `--no-NAME`.
     if (earlierText === undefined || before === false) return value;
-    const isCollected = typeof value === 'object' && !isDeepStrictEqual(value, parse(text, undefined));
+    // A relative time differs between two parses.
+    const isCollected =
+      typeof value === 'object' && !(value instanceof Date) && !isDeepStrictEqual(value, parse(text, undefined));
     if (isCollected || overridable.has(name)) return value;
     if (earlierText === text) return before;
     if (Array.isArray(value)) return [...new Set([before, value].flat())];
