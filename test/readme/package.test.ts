@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 
@@ -173,8 +173,7 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
     });
 
     test('all files of the console together are smaller than 450 KB', () => {
-      const files = join(user, 'node_modules/env-cli/dist/console');
-      expect(readdirSync(files).reduce((sum, name) => sum + statSync(join(files, name)).size, 0)).toBeLessThan(450e3);
+      expect(allocatedBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(450e3);
     });
 
     test.each(tour)('the command of the first steps works: %s', (line) => {

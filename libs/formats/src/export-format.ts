@@ -26,7 +26,7 @@ export async function formatExport(variables: readonly RevealedVariable[], forma
       const values = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
       return format === 'json'
         ? `${escapeHidden(JSON.stringify(values, null, 2))}\n`
-        : (await import('./yaml.ts')).writeYaml(values);
+        : (await import('./lazy-yaml.ts')).writeYaml(values);
     }
     case 'shell':
       return variables.map(({ name, value }) => formatShellAssignment(name, value)).join('');

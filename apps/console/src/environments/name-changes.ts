@@ -37,7 +37,8 @@ export async function readAllUses(name: string, variable: string, home: string):
 export async function readRotationNotes(name: string, advice: string): Promise<string[]> {
   const pages = await allPages((pageToken) =>
     read((options, call) => api.environments.list({ namespace, selector: stateLabel, pageToken, options }, call)),
-  ).catch(() => []);
+  ).catch(() => null);
+  if (pages === null) return ['The rotations could not be read, so one can still write the old name.'];
   const states = pages
     .flatMap(({ environments }) => environments)
     .map((state) => ({

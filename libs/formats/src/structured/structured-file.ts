@@ -22,7 +22,7 @@ export async function parseStructured(
   format: 'json' | 'yaml',
   options: StructureOptions,
 ): Promise<FoundVariables | FlatVariables> {
-  const documents = format === 'json' ? [jsonTreeOf(withoutComments(text))] : (await import('./yaml-tree.ts')).yamlTreesOf(text);
+  const documents = format === 'json' ? [jsonTreeOf(withoutComments(text))] : (await import('../lazy-yaml.ts')).yamlTreesOf(text);
   const [root, second] = documents;
   const found = new FoundVariables(options);
   if (root === undefined) return found;
