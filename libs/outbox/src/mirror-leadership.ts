@@ -113,8 +113,7 @@ export class MirrorLeadership {
   changed(): void {
     if (this.#state !== 'open') return;
     this.#changed = true;
-    const mayHaveMirrors = this.#isFirstRead || this.#workers.size + this.#openFailures.size + this.#stopping.size > 0;
-    this.#scheduleRead(mayHaveMirrors ? 0 : firstMirrorDelayMs);
+    this.#scheduleRead(this.#mayHaveMirrors ? 0 : firstMirrorDelayMs);
     for (const worker of this.#workers.values()) worker.changed();
     this.#startDeliveries();
   }
@@ -155,12 +154,16 @@ export class MirrorLeadership {
     });
   }
 
+  get #mayHaveMirrors(): boolean {
+    return this.#isFirstRead || this.#workers.size + this.#openFailures.size + this.#stopping.size > 0;
+  }
+
   async #readMirrors(): Promise<void> {
     this.#isReading = true;
     this.#changed = false;
     let waitMs = mirrorsSpacingMs;
     try {
-      const mirrors = await this.#options.source.mirrors();
+      const mirrors = await this.#options.source.mirrors(this.#mayHaveMirrors ? undefined : 'none');
       if (this.#state === 'open') this.#updateWorkers(mirrors);
     } catch (error) {
       this.#observer.transientError({ mirror: null, doing: 'reading the mirrors', error });

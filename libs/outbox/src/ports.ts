@@ -8,8 +8,11 @@ import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.
  * the call (freshness `strong`). If a call rejects, the worker repeats it later.
  */
 export interface OutboxSource {
-  /** All mirrors of all namespaces, including paused and deleted ones, but not those that follow a home in another region. */
-  mirrors(): Promise<readonly MirrorRecord[]>;
+  /**
+   * All mirrors of all namespaces, including paused and deleted ones, but not those that follow a home in another region. If the
+   * caller expects `none`, an empty result may lack changes that it has not been notified of yet.
+   */
+  mirrors(expected?: 'none'): Promise<readonly MirrorRecord[]>;
   /**
    * At most `limit` outbox rows of a mirror, sorted by environment. Starts after the environment `after`; null: from the first
    * row.

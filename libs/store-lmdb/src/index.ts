@@ -18,4 +18,4 @@ export { newSpoolPath, spool, SpoolReader, SpoolReceiver } from './spool.ts';
 export { restoreDirectory, type RestoreOptions } from './restore-directory.ts';
 export { seal, unseal } from './sealed-bytes.ts';
 export { checkpointedPosition, openState } from './state-directory.ts';
-export { type Store, type StoreOptions } from './store.ts';
+export { type Store, type StagedWork, type StoreOptions } from './store.ts';

@@ -11,6 +11,12 @@ export type TableHandle = Database<Uint8Array, Uint8Array>;
 /** Address space for the file in bytes. Uses neither memory nor disk space: see {@link LmdbEnvironment}. */
 export const mapBytesDefault = 64 * 2 ** 30;
 
+/**
+ * Entries of the free list that LMDB searches for the adjacent pages of a large row, before it enlarges the file. The time grows with
+ * the square of this number. With 4,000 or less, the file grows steadily under large rows (docs/decisions/0045-threads-and-storage.md).
+ */
+const searchedFreeRangesMax = 10_000;
+
 export interface LmdbEnvironmentOptions {
   readonly mapBytes: number;
   /** Defaults to `separate`. */
@@ -46,6 +52,7 @@ export class LmdbEnvironment {
       permissionsMode: 0o600,
       // Counts the pages that transactions write (`pagesWritten`). A checkpoint must sync these pages.
       trackMetrics: true,
+      maxFreeSpaceToLoad: searchedFreeRangesMax,
       ...rowCodecs.separate,
     };
     this.root = open<Uint8Array, Uint8Array>(settings);

@@ -39,6 +39,12 @@ export interface StoreOptions {
   readonly writeBuffer?: WriteBufferOptions;
 }
 
+/** The rows that the open transaction has written or removed, and the size of their values. */
+export interface StagedWork {
+  readonly rows: number;
+  readonly bytes: number;
+}
+
 const checkpointMsDefault = 1_000;
 const checkpointBytesDefault = 64 * 2 ** 20;
 const unsyncedBytesMaxDefault = 512 * 2 ** 20;
@@ -85,6 +91,8 @@ export class Store implements StateStore {
   #inTransaction = false;
   /** Contains the staged work. */
   #open: OpenTransaction | null = null;
+  /** The work of all earlier transactions. */
+  #beforeOpen: StagedWork = { rows: 0, bytes: 0 };
 
   private constructor(path: string, options: StoreOptions, parts: StoreParts) {
     this.path = path;
@@ -150,6 +158,7 @@ export class Store implements StateStore {
     this.#inTransaction = true;
     this.#write.live = true;
     try {
+      if (!hasStagedWork) this.#beforeOpen = { rows: this.#write.rowsWritten, bytes: this.#write.bytesWritten };
       this.#open ??= new OpenTransaction(this.#environment);
       return this.#bufferedWrites.transact((tables) => {
         const result = work(tables);
@@ -184,6 +193,11 @@ export class Store implements StateStore {
 
   get hasStagedWork(): boolean {
     return this.#open !== null;
+  }
+
+  get staged(): StagedWork {
+    if (!this.hasStagedWork) return { rows: 0, bytes: 0 };
+    return { rows: this.#write.rowsWritten - this.#beforeOpen.rows, bytes: this.#write.bytesWritten - this.#beforeOpen.bytes };
   }
 
   /** Releases the write lock of LMDB before the thread ends. The store must not be used afterwards. */

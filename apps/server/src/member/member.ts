@@ -35,6 +35,11 @@ export interface ReadNeed {
   /** The lowest applied index that is sufficient, from a read token; or 0. */
   readonly appliedIndex: number;
   readonly deadline: MonotonicMs;
+  /**
+   * With `any`: the state may lack the staged batches after `appliedIndex`, which are up to a second old. Use it for reads that recur
+   * during writes, because each other read ends the transaction that the writes share (docs/decisions/0080-staged-batches.md).
+   */
+  readonly skipsStaged?: boolean;
 }
 
 /** Why a member could not execute a request. The API maps each code to a status and a reason in one table. */

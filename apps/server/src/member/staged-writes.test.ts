@@ -3,14 +3,13 @@ import { positionOf } from '@env-cli/environments';
 import { readProgress } from '@env-cli/keyspace';
 
 import { internalProposal } from '../calls/requests/internal-proposal.ts';
-import { batchesAfterRead } from './apply/publisher.ts';
 import type { Member } from './member.ts';
 import { readNeed, setProposal, testDeadline, TestMembers } from './testing/test-members.ts';
 
 /** The last write of a series is not always staged, so each test uses several series. */
 const seriesCount = 12;
 const seriesMax = 100;
-const writesInSeries = 2 * batchesAfterRead;
+const writesInSeries = 32;
 const largeValueBytes = 100 * 1024;
 
 let members: TestMembers;
@@ -26,10 +25,11 @@ beforeAll(async () => {
 afterAll(() => members.close());
 
 /** Writes without a read until the member stages its batches. */
-async function writeSeries(): Promise<void> {
+async function writeSeries(between: () => Promise<void> = () => Promise.resolve()): Promise<void> {
   for (let count = 0; count < writesInSeries; count++) {
     const { result } = await member.propose(setProposal('a', 'V', String(++revision)), testDeadline());
     expect(result).toEqual({ kind: 'applied', revision });
+    await between();
   }
 }
 
@@ -57,6 +57,16 @@ test('a read of any state contains the last write that the same member has ackno
   }
 });
 
+test('a read that skips staged batches contains the entry that it names', async () => {
+  for (let series = 0; series < seriesCount; series++) {
+    await writeSeries();
+    const value = String(revision++).padEnd(largeValueBytes, '.');
+    const { appliedIndex } = await member.propose(setProposal('b', 'V', value), testDeadline());
+    const need = { ...readNeed('any'), appliedIndex, skipsStaged: true };
+    expect(await member.read(need, (tables) => positionOf(tables).revision)).toBe(revision);
+  }
+});
+
 test('listeners learn the last revision of a series of writes, although no call reads the state', async () => {
   for (let series = 0; series < seriesCount; series++) {
     const last = revision + writesInSeries;
@@ -70,12 +80,18 @@ test('listeners learn the last revision of a series of writes, although no call 
   }
 });
 
-test('writes that follow each other share transactions', async () => {
+test.each([
+  ['writes that follow each other share transactions', () => Promise.resolve()],
+  [
+    'reads that skip staged batches do not end the transaction of writes',
+    () => member.read({ ...readNeed('any'), skipsStaged: true }, () => undefined),
+  ],
+])('%s', async (_rule, between) => {
   // On a busy machine, the writes of a series can be too far apart.
   let count = Infinity;
   for (let series = 0; series < seriesMax && count >= writesInSeries; series++) {
     const before = await transactions();
-    await writeSeries();
+    await writeSeries(between);
     count = (await transactions()) - before;
   }
   expect(count).toBeLessThan(writesInSeries);

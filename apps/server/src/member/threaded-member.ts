@@ -191,10 +191,11 @@ export class ThreadedMember implements Member {
     // Periodic checks of the member read any state. They must not cause a commit notice for each write.
     if (need.freshness.kind !== 'any' || need.appliedIndex > this.#view.appliedIndex) this.#setWaitingCalls(true);
     this.#startSweeper();
-    this.#staged.requestNewest();
-    const appliedIndex = Math.max(need.appliedIndex, this.#staged.appliedIndex);
+    const skipsStaged = need.skipsStaged === true && need.freshness.kind === 'any' && this.#staged.isPublished(need.appliedIndex);
+    if (!skipsStaged) this.#staged.requestNewest();
+    const appliedIndex = skipsStaged ? need.appliedIndex : Math.max(need.appliedIndex, this.#staged.appliedIndex);
     return this.#pendingReads.read(
-      { freshness: need.freshness, appliedIndex, deadline: need.deadline },
+      { freshness: need.freshness, appliedIndex, deadline: need.deadline, skipsStaged },
       need.deadline + processMsOffset,
       work,
     );
@@ -344,7 +345,7 @@ export class ThreadedMember implements Member {
     this.#pendingProposals.termApplied(head.term);
     this.#view = { ...this.#view, appliedIndex: Math.max(head.index, this.#view.appliedIndex) };
     if (head.isPublished) this.#published(head);
-    if (this.#pendingReads.size > 0 || this.#promptRequests > 0) this.#staged.requestNewest();
+    if (this.#pendingReads.needsNewest || this.#promptRequests > 0) this.#staged.requestNewest();
   }
 
   #published({ index, revision }: { readonly index: number; readonly revision: number }): void {

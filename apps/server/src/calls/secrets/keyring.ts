@@ -470,7 +470,7 @@ export class Keyring implements Secrets {
   #tick(): void {
     // The start is still unwrapping the data keys.
     if (this.#sealingId === 0) return;
-    this.refresh()
+    this.#follow()
       .then(() => this.#replaceOldKey())
       .catch((error: unknown) => {
         if (error instanceof MemberUnavailable) return;
@@ -486,11 +486,20 @@ export class Keyring implements Secrets {
       });
   }
 
+  /** Like {@link refresh}, but does not interrupt writes as long as the keys are the same. */
+  async #follow(): Promise<void> {
+    const row = await this.#member.read({ ...localReadNeed(), skipsStaged: true }, readHeldKeyring);
+    if (row?.version !== this.#row.version || this.#openProblem !== null) return await this.refresh();
+    this.#row = row;
+    this.#chooseKey();
+  }
+
   /** The leader replaces a data key that is too old or has few encryptions left. */
   async #replaceOldKey(): Promise<void> {
     if (this.#member.view().role !== 'leader') return;
     const { createdAtMs, sealsTaken } = this.#row.dataKeys.at(-1)!;
-    const nowMs = await this.#member.read(localReadNeed(), (tables) => Math.max(readProgress(tables).peopleTimeMs, Date.now()));
+    const need = { ...localReadNeed(), skipsStaged: true };
+    const nowMs = await this.#member.read(need, (tables) => Math.max(readProgress(tables).peopleTimeMs, Date.now()));
     const isOld = nowMs - createdAtMs > (this.#options.dataKeyAgeMaxMs ?? dataKeyAgeMaxMsDefault);
     if (isOld || sealsTaken > sealsUsedShareMax * sealsPerDataKeyMax) await this.#addDataKey();
   }

@@ -1,6 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 
 import {
+  type CommandBody,
   type Condition,
   keyedHashBytes,
   type Operation,
@@ -45,6 +46,15 @@ export function needsState(request: WriteRequest, applyDecides: boolean): boolea
 /** Whether a condition compares a value. This requires the newest state: on an older state, a condition that holds could fail. */
 export function comparesValue({ conditions }: WriteRequest): boolean {
   return conditions.some(({ demand }) => demand.case === 'variable' && demand.value.demand.case === 'value');
+}
+
+export function setsOnlyHashedValues(body: CommandBody): boolean {
+  return (
+    body.kind === 'write' &&
+    body.operations.every(
+      (each) => 'variables' in each && each.kind !== 'unset' && each.variables.every(({ hash }) => hash !== null),
+    )
+  );
 }
 
 /** An upper bound of the number of values that the writes encrypt. */

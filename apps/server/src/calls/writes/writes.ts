@@ -48,6 +48,7 @@ import {
   sealedBody,
   sealedValuesMax,
   sessionUseOf,
+  setsOnlyHashedValues,
   writeBodyOf,
 } from './write-body.ts';
 
@@ -72,6 +73,8 @@ export class Writes {
   readonly #services: CheckServices;
   readonly #secretHistory = new SecretHistory();
   #settings: ClusterSettings | undefined;
+  /** The entry of the last command of this object that can have stored a value without a hash. */
+  #plainIndex = 0;
 
   constructor(member: Member, secrets: Secrets, access: AccessControl) {
     this.#access = access;
@@ -113,18 +116,22 @@ export class Writes {
       return;
     }
     let started = 0;
-    this.#read(context, this.#freshnessFor(requests), (tables) => {
-      const settings = this.#settingsOf(tables);
-      const { featureLevel } = positionOf(tables);
-      for (; started < requests.length; started++) {
-        const request = requests[started]!;
-        const inputs = this.#inputsOf(request, tables, featureLevel, settings);
-        if (restores(request)) this.#startRestore(context, request, inputs, settings, callbacks, started, tables);
-        else this.#start(context, request, inputs, settings, callbacks, started);
-      }
-    }).catch((error: unknown) => {
-      for (let at = started; at < requests.length; at++) callbacks.failed(at, error);
-    });
+    const need = { freshness: this.#freshnessFor(requests), appliedIndex: this.#plainIndex, deadline: context.deadline };
+    // Apply compares values that have a hash, so only a plain value must be in the state of this read.
+    this.#member
+      .read({ ...need, skipsStaged: applyDecides }, (tables) => {
+        const settings = this.#settingsOf(tables);
+        const { featureLevel } = positionOf(tables);
+        for (; started < requests.length; started++) {
+          const request = requests[started]!;
+          const inputs = this.#inputsOf(request, tables, featureLevel, settings);
+          if (restores(request)) this.#startRestore(context, request, inputs, settings, callbacks, started, tables);
+          else this.#start(context, request, inputs, settings, callbacks, started);
+        }
+      })
+      .catch((error: unknown) => {
+        for (let at = started; at < requests.length; at++) callbacks.failed(at, error);
+      });
   }
 
   /**
@@ -286,6 +293,7 @@ export class Writes {
       checkAgain: (appliedIndex) => this.#checkAgain(context, demands, appliedIndex),
       resultOf: (applied) => {
         context.applied = applied;
+        if (!setsOnlyHashedValues(proposal.body)) this.#plainIndex = Math.max(this.#plainIndex, applied.appliedIndex);
         return proposalResultOf(applied, proposal.session?.sequence ?? 0, (refusal) =>
           shownRefusal(refusal, proposal, this.#access.rightsOf(context.identity), this.#access.mirrors),
         );
@@ -303,12 +311,8 @@ export class Writes {
     return rights.version;
   }
 
-  #read<T>(context: CallContext, freshness: ReadNeed['freshness'], work: (tables: ReadTables) => T): Promise<T> {
-    return this.#member.read({ freshness, appliedIndex: 0, deadline: context.deadline }, work);
-  }
-
-  #settingsFor(context: CallContext): Promise<ClusterSettings> {
-    return this.#read(context, { kind: 'any' }, (tables) => this.#settingsOf(tables));
+  #settingsFor({ deadline }: CallContext): Promise<ClusterSettings> {
+    return this.#member.read({ freshness: { kind: 'any' }, appliedIndex: 0, deadline }, (tables) => this.#settingsOf(tables));
   }
 
   #settingsOf(tables: ReadTables): ClusterSettings {

@@ -61,7 +61,12 @@ export class RequestWorker {
     try {
       const { member } = this.#parts;
       for (let appliedIndex = 0; !this.#isStopped && member.view().role === 'leader';) {
-        const need = { freshness: { kind: 'any' }, appliedIndex, deadline: performance.now() + readMsMax } as const;
+        const need = {
+          freshness: { kind: 'any' },
+          appliedIndex,
+          deadline: performance.now() + readMsMax,
+          skipsStaged: true,
+        } as const;
         const tasks = await member.read(need, (tables) => this.#batchIn(tables));
         if (tasks.length === 0) return;
         appliedIndex = Math.max(appliedIndex, ...(await Promise.all(tasks.map((task) => this.#execute(task)))));

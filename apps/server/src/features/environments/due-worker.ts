@@ -65,7 +65,12 @@ export class DueWorker {
     const { member } = this.#services;
     for (let [appliedIndex, skipped] = [0, 0]; skipped <= this.#refused.size; skipped++) {
       if (this.#isStopped || member.view().role !== 'leader') return;
-      const need = { freshness: { kind: 'any' }, appliedIndex, deadline: performance.now() + readMsMax } as const;
+      const need = {
+        freshness: { kind: 'any' },
+        appliedIndex,
+        deadline: performance.now() + readMsMax,
+        skipsStaged: true,
+      } as const;
       const due = await member.read(need, (tables) => nextDue(tables, this.#list));
       if (due === null) return;
       this.#list = due.list;

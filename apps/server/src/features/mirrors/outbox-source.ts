@@ -81,8 +81,9 @@ export class MemberOutboxSource implements OutboxSource {
     this.#secrets = secrets;
   }
 
-  mirrors(): Promise<readonly MirrorRecord[]> {
-    return this.#read((tables) => {
+  async mirrors(expected?: 'none'): Promise<readonly MirrorRecord[]> {
+    if (expected === 'none' && !(await this.#hasPublishedMirror())) return [];
+    return await this.#read((tables) => {
       const { accessVersion } = readProgress(tables);
       const federation = this.#federation.read(tables);
       const active = readMirrors(tables, null).filter((mirror) => !isStandby(mirror, federation));
@@ -184,6 +185,16 @@ export class MemberOutboxSource implements OutboxSource {
         deliveryVerdict(deliveryFactsOf(tables, this.#federation.read(tables)), other, environment, Infinity)
       ];
     });
+  }
+
+  #hasPublishedMirror(): Promise<boolean> {
+    const need = {
+      freshness: { kind: 'any' },
+      appliedIndex: 0,
+      deadline: performance.now() + readTimeoutMs,
+      skipsStaged: true,
+    } as const;
+    return this.#member.read(need, (tables) => readMirrors(tables, null).length > 0);
   }
 
   #read<T>(work: (tables: ReadTables) => T): Promise<T> {

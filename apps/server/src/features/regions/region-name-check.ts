@@ -16,7 +16,12 @@ export function regionNameCheck(member: Member, configured: string, onRefused: (
   const check = async (): Promise<void> => {
     const { appliedIndex } = member.view();
     if (appliedIndex === checkedIndex) return;
-    const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readMsMax } as const;
+    const need = {
+      freshness: { kind: 'any' },
+      appliedIndex: 0,
+      deadline: performance.now() + readMsMax,
+      skipsStaged: true,
+    } as const;
     const name = await member.read(need, (tables) => reader.read(tables)?.name ?? configured);
     checkedIndex = appliedIndex;
     if (name === configured) return;

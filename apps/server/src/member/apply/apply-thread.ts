@@ -84,7 +84,12 @@ export class ApplyThread implements ThreadService<StateReport> {
     this.#host = host;
     this.#storeOptions = storeOptions;
     this.#store = store;
-    this.#publisher = new Publisher(new ReadSignal(start.readSignal), () => this.#runOrFail(() => this.#publishStaged()));
+    this.#publisher = new Publisher({
+      reads: new ReadSignal(start.readSignal),
+      staged: () => this.#store.staged,
+      nowMs: processMs,
+      onDue: () => this.#runOrFail(() => this.#publishStaged()),
+    });
     const times = start.entryTimes === null ? null : new EntryTimes(start.entryTimes);
     let firstIndex = 0;
     let applyingMs = 0;
@@ -104,7 +109,11 @@ export class ApplyThread implements ThreadService<StateReport> {
           },
           isSlow: () => this.#store.isSlow(),
           checkpointDue: (nowMs) => this.#store.checkpointDue(nowMs),
-          checkpoint: (nowMs, done) => this.#store.checkpoint(nowMs, done),
+          checkpoint: (nowMs, done) => {
+            // A checkpoint commits the staged batches in any case.
+            this.#publisher.flush();
+            this.#store.checkpoint(nowMs, done);
+          },
         },
         machine: { begin: (tables) => this.#beginTransaction(tables) },
         observer: {

@@ -54,6 +54,8 @@ export class PendingReads {
   #isProbeScheduled = false;
   #probeId: number | null = null;
   #waitingCount = 0;
+  /** The waiting reads that skip staged batches. */
+  #skippingCount = 0;
 
   constructor(source: SnapshotRunner, options: PendingReadsOptions) {
     this.#source = source;
@@ -62,6 +64,11 @@ export class PendingReads {
 
   get size(): number {
     return this.#waitingCount;
+  }
+
+  /** Whether a waiting read can need a batch that is not published yet. */
+  get needsNewest(): boolean {
+    return this.#waitingCount > this.#skippingCount;
   }
 
   /** Sets a new source after the state was replaced. Null while there is no state. */
@@ -76,7 +83,7 @@ export class PendingReads {
       return Promise.reject(new MemberUnavailable('too-busy', `${waitingMax} reads are pending. Retry later.`));
     }
     if (deadlineMs <= nowMs) return Promise.reject(expired());
-    this.#waitingCount++;
+    this.#count(need, 1);
     return new Promise<T>((resolve, reject) => {
       let value: T;
       const read: Read = {
@@ -87,11 +94,11 @@ export class PendingReads {
           value = work(tables);
         },
         settle: () => {
-          this.#waitingCount--;
+          this.#count(need, -1);
           resolve(value);
         },
         reject: (error) => {
-          this.#waitingCount--;
+          this.#count(need, -1);
           reject(error);
         },
         index: need.freshness.kind === 'strong' ? null : need.appliedIndex,
@@ -150,6 +157,11 @@ export class PendingReads {
     this.#waiting = [];
     this.#indexRequests.clear();
     for (const read of reads) read.reject(error);
+  }
+
+  #count({ skipsStaged }: ReadNeed, change: 1 | -1): void {
+    this.#waitingCount += change;
+    if (skipsStaged === true) this.#skippingCount += change;
   }
 
   #scheduleTurn(): void {

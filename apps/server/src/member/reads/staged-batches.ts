@@ -27,6 +27,10 @@ export class StagedBatches {
     this.#publishedIndex = index;
   }
 
+  isPublished(index: number): boolean {
+    return index <= this.#publishedIndex;
+  }
+
   /** Called when a call needs the newest state. The apply thread then publishes the staged batches, and the next ones at once. */
   requestNewest(): void {
     this.#reads.set();

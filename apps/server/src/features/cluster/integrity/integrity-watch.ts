@@ -165,7 +165,7 @@ export class IntegrityWatch {
   #check(): void {
     void this.#ignoreUnavailable(async () => {
       const { memberId } = this.#member.identity;
-      const { integrity, fatal } = await this.#member.read(this.#need(), (tables) => ({
+      const { integrity, fatal } = await this.#member.read({ ...this.#need(), skipsStaged: true }, (tables) => ({
         integrity: readIntegrity(tables),
         fatal: alarmRequiringStop(tables, memberId, this.#repairedIndex),
       }));
