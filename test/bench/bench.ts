@@ -8,6 +8,7 @@ import { measureConsole } from './console.ts';
 import { measureCounters } from './counters.ts';
 import { measureCurves } from './curve.ts';
 import { curveChart } from './curve-chart.ts';
+import { measureFleet } from './fleet.ts';
 import { buildGoPrograms, type GoPrograms } from './go-programs.ts';
 import { measureHttp } from './http.ts';
 import { measureInstances } from './instances.ts';
@@ -131,6 +132,7 @@ if (options.help) {
     else if (options.instances) printLine(await measureInstances(data));
     else if (options.deliveries) await measureDeliveries(data, options.against, printLine);
     else if (options.watches) printLine(await measureManyWatches(data, options));
+    else if (options.fleet !== null) printLine(await measureFleet(data, options));
     else if (options.console) printLine(await measureConsole(data));
     else
       await (

@@ -18,13 +18,16 @@ import {
 /** Number of clients that connect and start their watches at the same time. */
 const startingMax = 16;
 const pollMs = 20;
+const lateMs = 1000;
 
-const { address, caFile } = JSON.parse(process.argv[2] ?? '') as ManyWatchesStart;
+const { addresses, caFile } = JSON.parse(process.argv[2] ?? '') as ManyWatchesStart;
 const notify = (event: ManyWatchesEvent): void => void process.send?.(event);
 
 let histogram = new LatencyHistogram();
 let interruptions = 0;
 const onInterrupted = (): void => void interruptions++;
+let caughtUpMs = 0;
+const onResumed = (): void => void (caughtUpMs = machineTimeMs());
 
 async function consume(watch: Watch, name: string): Promise<void> {
   let expected = 2;
@@ -37,16 +40,18 @@ async function consume(watch: Watch, name: string): Promise<void> {
       // The secret is the time at which its write was due.
       const dueMs = Number(variables[0]?.after?.value);
       if (!(dueMs > 0)) throw new Error(`version ${version} of ${name} lacks its secret`);
-      histogram.note(machineTimeMs() - dueMs);
+      const nowMs = machineTimeMs();
+      histogram.note(nowMs - dueMs);
+      if (nowMs - dueMs > lateMs) caughtUpMs = nowMs;
     }
   }
 }
 
 async function watchGroup(group: number, token: string): Promise<void> {
-  const client = await connect(address, { tls: { caFile }, credentials: () => Promise.resolve(token) });
+  const client = await connect(addresses, { tls: { caFile }, credentials: () => Promise.resolve(token) });
   const started = Array.from({ length: watchesPerConnection }, (_, n) => {
     const name = groupedEnvironmentName(group * watchesPerConnection + n);
-    const watch = client.environments.watch({ name, view: 'full', onInterrupted });
+    const watch = client.environments.watch({ name, view: 'full', onInterrupted, onResumed });
     void consume(watch, name);
     return watch.started;
   });
@@ -64,7 +69,7 @@ async function watchAll(tokens: readonly string[]): Promise<void> {
 
 async function collect(events: number): Promise<void> {
   while (histogram.total < events) await pause(pollMs);
-  notify({ kind: 'collected', counts: histogram.counts, interruptions });
+  notify({ kind: 'collected', counts: histogram.counts, interruptions, caughtUpMs });
   histogram = new LatencyHistogram();
 }
 

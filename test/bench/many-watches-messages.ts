@@ -8,7 +8,8 @@ export function groupedEnvironmentName(n: number): string {
 
 /** The start options of a process with many clients, as JSON in its only argument. */
 export interface ManyWatchesStart {
-  readonly address: string;
+  /** The clients connect to the first one. */
+  readonly addresses: readonly string[];
   readonly caFile: string;
 }
 
@@ -20,7 +21,13 @@ export type ManyWatchesEvent =
   | { readonly kind: 'ready' }
   | { readonly kind: 'watching' }
   /** `counts` are those of a `LatencyHistogram`. `interruptions` counts the watches that lost their connection, since the start. */
-  | { readonly kind: 'collected'; readonly counts: readonly number[]; readonly interruptions: number };
+  | {
+      readonly kind: 'collected';
+      readonly counts: readonly number[];
+      readonly interruptions: number;
+      /** The last time at which a watch resumed, or received an event that was more than a second late. */
+      readonly caughtUpMs: number;
+    };
 
 /** A monotonic time that all processes of the machine share. */
 export function machineTimeMs(): number {

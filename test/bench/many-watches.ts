@@ -2,12 +2,8 @@ import type { ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { type Client, connect } from '@env-cli/client';
+import type { Client } from '@env-cli/client';
 
-import type { LocalCluster } from '../support/cluster.ts';
-import { tlsOf } from './access-cost.ts';
-import { adminName } from './access-rules.ts';
-import { ownBuild } from './build.ts';
 import { ended, nextEvent, startClient } from './client-process.ts';
 import { type CpuShares, CpuWatch } from './cpu-watch.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
@@ -22,17 +18,17 @@ import {
 } from './many-watches-messages.ts';
 import { MembersWatch } from './members-watch.ts';
 import type { BenchOptions } from './options.ts';
-import { startWithTls } from './production-ours.ts';
-import { createCertificates } from './production.ts';
 import { anonymousBytes } from './scale-result.ts';
 import { figure, textTable } from './text-table.ts';
-import type { Times } from './workloads.ts';
+import { leaderTerm, replyMsMax, type WatchedCluster, withWatchedCluster } from './watchers.ts';
 
 const connections = 1000;
 const watchesPerChange = connections / groupsCount;
-const changesPerSecond = 100;
 const environmentsCount = groupsCount * watchesPerConnection;
-const replyMsMax = 120_000;
+/** The writes continue for this time after the loss of the member. */
+const lossMs = 45_000;
+
+type Load = Pick<BenchOptions, 'warmMs' | 'measureMs' | 'changesPerSecond'>;
 
 /** The result of line C2. */
 interface ManyWatches {
@@ -41,6 +37,8 @@ interface ManyWatches {
   /** For each event: from the time at which its write was due. */
   readonly latencies: LatencyHistogram;
   readonly interruptions: number;
+  /** After `kill -9` of the leader, which has all watches. One election is necessary. */
+  readonly loss: Readonly<Record<'seconds' | 'interruptions' | 'elections', number>>;
   readonly consensus: MembersWatch;
   readonly cpu: CpuShares | null;
   /** Each row has a moment and the anonymous memory of the members, the leader first. */
@@ -51,28 +49,12 @@ interface ManyWatches {
  * Changes secrets of random environments at a fixed rate, while many connections watch them, in the production configuration. Returns the
  * report. Rejects if an event is missing.
  */
-export async function measureManyWatches(
-  directory: string,
-  options: Pick<BenchOptions, 'warmMs' | 'measureMs' | 'heapMib'>,
-): Promise<string> {
-  const { certs } = await createCertificates(directory);
-  const tls = tlsOf(certs, adminName);
-  const nodeFlags = options.heapMib === null ? [] : [`--max-old-space-size=${options.heapMib}`];
-  const cluster = await startWithTls(ownBuild, { directory, certs }, () => nodeFlags);
-  try {
-    const admin = await connect(cluster.addresses, { tls, timeoutMs: replyMsMax });
-    try {
-      return format(await measure(cluster, admin, tls.caFile!, options));
-    } finally {
-      await admin.close();
-    }
-  } finally {
-    await cluster.close();
-  }
+export function measureManyWatches(directory: string, options: Load & Pick<BenchOptions, 'heapMib'>): Promise<string> {
+  const size = { services: connections, heapMib: options.heapMib };
+  return withWatchedCluster(directory, size, async (watched) => format(await measure(watched, options)));
 }
 
-async function measure(cluster: LocalCluster, admin: Client, caFile: string, times: Times): Promise<ManyWatches> {
-  const tokens = await createServices(admin);
+async function measure({ cluster, admin, caFile, tokens }: WatchedCluster, times: Load): Promise<ManyWatches> {
   await Promise.all(Array.from({ length: environmentsCount }, (_, n) => write(admin, n, 0)));
   // All connections go to the leader, like those of programs that also read.
   const { leaderId } = await admin.cluster.status();
@@ -83,7 +65,8 @@ async function measure(cluster: LocalCluster, admin: Client, caFile: string, tim
   const consensus = new MembersWatch({ cluster });
   await consensus.sample();
 
-  const child = startClient('./many-watches-child.ts', { address: members[0]!.apiAddress, caFile } satisfies ManyWatchesStart);
+  const addresses = members.map(({ apiAddress }) => apiAddress);
+  const child = startClient('./many-watches-child.ts', { addresses, caFile } satisfies ManyWatchesStart);
   try {
     await nextEvent(child, 'ready', replyMsMax);
     const beganMs = performance.now();
@@ -91,32 +74,27 @@ async function measure(cluster: LocalCluster, admin: Client, caFile: string, tim
     await nextEvent(child, 'watching', replyMsMax);
     const startSeconds = (performance.now() - beganMs) / 1000;
 
-    await deliver(admin, child, times.warmMs);
+    await deliver(admin, child, times.warmMs, times);
     memory.push(memoryAt('at the start'));
     const cpuWatch = new CpuWatch(pids, [child.pid!]);
-    const { counts, interruptions } = await deliver(admin, child, times.measureMs);
+    const { counts, interruptions } = await deliver(admin, child, times.measureMs, times);
     const cpu = cpuWatch.end();
     memory.push(memoryAt('at the end'));
     await consensus.sample();
-    return { startSeconds, latencies: new LatencyHistogram(counts), interruptions, consensus, cpu, memory };
+
+    const term = await leaderTerm(admin);
+    const lostMs = machineTimeMs();
+    await cluster.end(leaderId, 'SIGKILL');
+    const after = await deliver(admin, child, lossMs, times);
+    const loss = {
+      seconds: (after.caughtUpMs - lostMs) / 1000,
+      interruptions: after.interruptions - interruptions,
+      elections: (await leaderTerm(admin)) - term,
+    };
+    return { startSeconds, loss, latencies: new LatencyHistogram(counts), interruptions, consensus, cpu, memory };
   } finally {
     await ended(child);
   }
-}
-
-/** Turns access control on, and returns a token for each connection. With one identity for all connections, the audit log would merge most records. */
-async function createServices(admin: Client): Promise<string[]> {
-  await admin.access.change([
-    { give: { subject: adminName, role: 'admin', namespace: '*', environments: '' } },
-    { give: { subject: 'service:default/watcher/*', role: 'consumer', namespace: 'default', environments: 'watched/' } },
-    { setMode: 'on' },
-  ]);
-  const tokens: string[] = [];
-  while (tokens.length < connections) {
-    const created = Array.from({ length: groupsCount }, (_, n) => admin.identities.createToken(`watcher/${tokens.length + n}`));
-    tokens.push(...(await Promise.all(created)).map(({ token }) => token));
-  }
-  return tokens;
 }
 
 function write(writer: Client, environment: number, dueMs: number): Promise<unknown> {
@@ -129,6 +107,7 @@ async function deliver(
   writer: Client,
   child: ChildProcess,
   durationMs: number,
+  { changesPerSecond }: Load,
 ): Promise<Extract<ManyWatchesEvent, { readonly kind: 'collected' }>> {
   const writes = Array.from({ length: Math.ceil((durationMs * changesPerSecond) / 1000) }, async (_, n) => {
     const delayMs = (n * 1000) / changesPerSecond;
@@ -144,7 +123,7 @@ async function deliver(
   return collected;
 }
 
-function format({ startSeconds, latencies, interruptions, consensus, cpu, memory }: ManyWatches): string {
+function format({ startSeconds, latencies, interruptions, loss, consensus, cpu, memory }: ManyWatches): string {
   const [p50, p99, max] = [0.5, 0.99, 1].map((share) => figure(latencies.percentileMs(share)));
   return [
     `C2: ${figure(connections * watchesPerConnection)} watches on ${connections} connections, established in ${figure(startSeconds)} s`,
@@ -153,5 +132,7 @@ function format({ startSeconds, latencies, interruptions, consensus, cpu, memory
     consensus.format(),
     `Busy cores: members ${figure(cpu?.members)}, clients ${figure(cpu?.clients)}, others ${figure(cpu?.others)}`,
     textTable(['memory in MiB', 'leader', 'follower', 'follower'], memory),
+    `After kill -9 of their member, all watches caught up in ${figure(loss.seconds)} s (goal: 20 s), and missed no event: ` +
+      `${loss.interruptions} interruptions, ${loss.elections} election(s)`,
   ].join('\n');
 }

@@ -38,7 +38,11 @@ export interface BenchOptions {
   readonly deliveries: boolean;
   /** Measure 100,000 watches (C2) instead of comparing with etcd. */
   readonly watches: boolean;
-  /** The heap limit of the members with `watches`; null for the default of Node.js. */
+  /** The writes of `watches`. */
+  readonly changesPerSecond: number;
+  /** The number of clients of C3, which replaces the comparison with etcd; or null. */
+  readonly fleet: number | null;
+  /** The heap limit of the members with `watches` and `fleet`; null for the default of Node.js. */
   readonly heapMib: number | null;
   /** Measure the console in Chromium instead of comparing with etcd. */
   readonly console: boolean;
@@ -79,8 +83,11 @@ Saves bench.txt, bench.json and headline.svg in .results after each line. Needs 
   --links        measure writes to a base with up to 100,000 dependents, and reads of inherited secrets instead (two minutes)
   --instances    measure the cost of remembered reads, and a list of 20,000 instances instead (one minute)
   --deliveries   measure M2 instead: the processor time of a delivery, and 10,000 deliveries to a slow target (two minutes)
-  --watches      measure C2 instead: 100,000 watches on 1,000 connections in the production configuration (90 s; --seconds applies)
-  --heap 512     with --watches: limit the heaps of the members to this number of MiB
+  --watches      measure C2 instead: 100,000 watches on 1,000 connections in the production configuration, and the loss of their member
+                 (three minutes; --seconds applies)
+  --changes 100  with --watches: writes per second, each of which causes 100 events
+  --fleet 5000   measure C3 instead: this number of SDK clients start together, and lose their member together (three minutes)
+  --heap 512     with --watches or --fleet: limit the heaps of the members to this number of MiB
   --console      measure the first screen, typing and live updates of the console instead (two minutes); needs Chromium
   --counters     count the instructions and allocations of the state machine for a write instead; needs Valgrind
   --scale 100000 measure import, calls, memory, disk, restart, backup and compaction with this number of environments instead
@@ -118,6 +125,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
       instances: { type: 'boolean', default: false },
       deliveries: { type: 'boolean', default: false },
       watches: { type: 'boolean', default: false },
+      changes: { type: 'string', default: '100' },
+      fleet: { type: 'string' },
       heap: { type: 'string' },
       console: { type: 'boolean', default: false },
       counters: { type: 'boolean', default: false },
@@ -163,6 +172,8 @@ export function readBenchOptions(args: readonly string[]): BenchOptions {
     instances: values.instances,
     deliveries: values.deliveries,
     watches: values.watches,
+    changesPerSecond: within('--changes', Number(values.changes), 1000),
+    fleet: values.fleet === undefined ? null : within('--fleet', Number(values.fleet), 10_000),
     heapMib: values.heap === undefined ? null : within('--heap', Number(values.heap), 65_536),
     console: values.console,
     counters: values.counters,

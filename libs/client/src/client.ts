@@ -27,6 +27,7 @@ import { Mirrors } from './mirrors/mirrors.ts';
 import type { CallOptions, Consistency } from './calls/options.ts';
 import { Pipeline } from './pipeline/pipeline.ts';
 import { Session } from './pipeline/session.ts';
+import { queuedMsMax } from './connection/queued-attempts.ts';
 import { isLoopback, securityOf, type TlsOptions } from './connection/tls.ts';
 import { AccessTokens } from './credentials/access-tokens.ts';
 import type { Credentials } from './credentials/credentials.ts';
@@ -47,10 +48,13 @@ export interface ClientOptions {
   readonly consistency?: Consistency;
   /** Maximum duration of a call in milliseconds, including retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
-  /** Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000. */
+  /**
+   * Maximum time that a call waits for a connection to any member, in milliseconds. Defaults to 5,000. Without this option, `connect`
+   * and `ready` wait up to a minute for a member that has accepted the connection, but is busy with those of other clients.
+   */
   readonly connectTimeoutMs?: number;
   /**
-   * Whether the client connects to the leader when a response names it. False: the client uses only the given addresses. Defaults
+   * Whether the client connects to the leader after its first few calls. False: the client uses only the given addresses. Defaults
    * to true. In a cluster over several regions, the client prefers the nearest healthy member to a far leader.
    */
   readonly followLeader?: boolean;
@@ -145,6 +149,7 @@ export class Client {
   readonly #tokens: TokenStore;
   readonly #accessTokens: AccessTokens | null;
   readonly #connectTimeoutMs: number;
+  readonly #waitsInQueue: boolean;
   readonly #addresses: readonly string[];
   readonly #calls: Calls;
   readonly #backoff: BackoffOptions;
@@ -164,6 +169,7 @@ export class Client {
     // Reports invalid certificate files at once, and not with every connection attempt.
     securityOf(tls, addresses[0] ?? '');
     this.#connectTimeoutMs = connectTimeoutMs;
+    this.#waitsInQueue = options.connectTimeoutMs === undefined;
     this.#addresses = addresses;
     this.#backoff = backoff;
     this.#tokens = new TokenStore(token);
@@ -237,7 +243,17 @@ export class Client {
 
   /** Resolves when a member is connected. Rejects with UNREACHABLE if none is within `connectTimeoutMs`. */
   async ready(): Promise<void> {
-    await this.#members.channel(boundsFrom(this.#connectTimeoutMs, undefined));
+    for (let waitedMs = 0; ;) {
+      try {
+        await this.#members.channel(boundsFrom(this.#connectTimeoutMs, undefined));
+        return;
+      } catch (error) {
+        const { queuedIn } = this.#members;
+        if (queuedIn === 'member') waitedMs += this.#connectTimeoutMs;
+        const isQueued = (error as EnvCliError).reason === 'UNREACHABLE' && queuedIn !== null;
+        if (!this.#waitsInQueue || !isQueued || waitedMs >= queuedMsMax) throw error;
+      }
+    }
   }
 
   /**

@@ -1,6 +1,6 @@
 export { type AuditAnchor, readAuditAnchors } from './audit/audit-anchors.ts';
 export { versionOfOwnCommand } from './access/access-commands.ts';
-export { type ChangesResult, changesAfter } from './reads/changes-after.ts';
+export { type ChangesResult, allChangesOf, changesAfter } from './reads/changes-after.ts';
 export type {
   Command,
   CommandBody,

@@ -7,6 +7,9 @@ export const sharedMessagesKey = 'env-cli-shared-messages';
 /** Metadata key of a watch stream: the client accepts several messages in one (`WatchResponse.bundle`). Earlier members ignore it. */
 export const bundlesKey = 'env-cli-bundles';
 
+/** Maximum length of `WatchRequest.further_starts`. */
+export const furtherStartsMax = 100;
+
 /** Metadata key of a watch stream: the client can repeat a watch with `WatchStart.span_regions`. Earlier members ignore it. */
 export const spansRegionsKey = 'env-cli-spans-regions';
 

@@ -25,6 +25,7 @@ import { isExpired, expiredError, onExpired, type Bounds } from '../calls/bounds
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall } from '../errors/grpc-errors.ts';
 import type { AccessTokens } from '../credentials/access-tokens.ts';
+import { AcceptedConnections } from './accepted-connections.ts';
 import { memberCertificateCause, usesTls } from './member-certificate.ts';
 import { isLoopback, securityOf, type TlsOptions } from './tls.ts';
 
@@ -92,6 +93,7 @@ export class Channel {
   readonly #settings: ChannelSettings;
   #uses = 0;
   #retired = false;
+  #isQueued = false;
 
   /** Throws INVALID_FIELD if the files of `tls` cannot be used. */
   constructor(address: string, settings: ChannelSettings) {
@@ -113,25 +115,37 @@ export class Channel {
    * Connects. Rejects with CONNECTION_LOST if that fails or takes longer than `timeoutMs`. Rejects with CERTIFICATE_REFUSED if
    * the client or the member rejects the certificate of the other side.
    */
-  connect(timeoutMs: number): Promise<void> {
+  async connect(timeoutMs: number): Promise<void> {
+    const wasQueued = this.#isQueued;
+    const accepted = new AcceptedConnections(this.address);
+    try {
+      const outcome = await this.#settle(timeoutMs);
+      this.#isQueued = outcome === 'late' && (wasQueued || (await accepted.exist()));
+      if (outcome === 'connected') return;
+      if (outcome === 'late')
+        throw this.#connectError(pendingLookupOf(this.address) ?? `no connection within ${timeoutMs / 1000} s`);
+    } finally {
+      accepted.end();
+    }
+    if (this.#retired) throw this.#connectError('no response to the handshake');
+    const { why, certificateRefused } = await this.#findCause();
+    throw this.#connectError(why, certificateRefused ? 'CERTIFICATE_REFUSED' : undefined);
+  }
+
+  /** Whether the member has accepted the TCP connection, but did not complete the handshake during {@link connect}. It is busy, or it hangs. */
+  get isQueued(): boolean {
+    return this.#isQueued && !this.#retired;
+  }
+
+  #settle(timeoutMs: number): Promise<'connected' | 'late' | 'failed'> {
     const channel = this.#client.getChannel();
     const deadline = new Date(Date.now() + timeoutMs);
-    return new Promise((resolve, reject) => {
+    return new Promise((resolve) => {
       const checkState = (): void => {
         const state = channel.getConnectivityState(true);
-        if (state === connectivityState.READY) resolve();
-        else if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
-          channel.watchConnectivityState(state, deadline, (error) => {
-            if (error === undefined) checkState();
-            else reject(this.#connectError(pendingLookupOf(this.address) ?? `no connection within ${timeoutMs / 1000} s`));
-          });
-        } else {
-          this.#findCause().then(
-            ({ why, certificateRefused }) =>
-              reject(this.#connectError(why, certificateRefused ? 'CERTIFICATE_REFUSED' : undefined)),
-            reject,
-          );
-        }
+        if (state === connectivityState.READY) resolve('connected');
+        else if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) resolve('failed');
+        else channel.watchConnectivityState(state, deadline, (error) => (error === undefined ? checkState() : resolve('late')));
       };
       checkState();
     });

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { boundsFrom } from '../calls/bounds.ts';
 import { connect, type Client, type ClientOptions } from '../client.ts';
 import type { EnvCliError } from '../errors/error.ts';
-import { Members } from './members.ts';
+import { Members, responsesBeforeLeader } from './members.ts';
 import { refusal, FakeMember, ScriptedRefusal, FakeClusterState, type FakeMemberScript } from '../testing/fake-member.ts';
 
 const quick: ClientOptions = { backoff: { initialMs: 1, maxMs: 5 } };
@@ -129,7 +129,51 @@ test('a client that closes while it connects tries no other address', async () =
   expect(others).toBe(1);
 });
 
+describe('a member that has accepted a connection, but is busy', () => {
+  const short = { attemptMs: 100, connectTimeoutMs: 30_000 };
+  /** Resolves after several attempts of the other clients have ended. */
+  const severalAttempts = async (): Promise<unknown> => failure(connect(await swallower(), { ...short, connectTimeoutMs: 500 }));
+
+  test.each(['127.0.0.1', 'localhost'])('the client keeps its place in the queue of %s', async (host) => {
+    const fake = await member(stateWith('a'));
+    const waiting: Socket[] = [];
+    const proxy = createServer({ pauseOnConnect: true }, (socket) => waiting.push(socket)).listen(0, '127.0.0.1');
+    await once(proxy, 'listening');
+    ended.push(() => proxy.close());
+    const connecting = clientOf([`${host}:${(proxy.address() as AddressInfo).port}`], short);
+    await severalAttempts();
+    await until(() => Promise.resolve(waiting.length > 0));
+
+    const upstream = connectTo(Number(fake.address.split(':')[1]), '127.0.0.1');
+    ended.push(() => [upstream, ...waiting].map((socket) => socket.destroy()));
+    waiting[0]!.pipe(upstream).pipe(waiting[0]!);
+    expect((await (await connecting).environments.get('a')).environment.name).toBe('a');
+    expect(waiting).toHaveLength(1);
+  });
+
+  test('the client still tries the other addresses while it waits in a queue', async () => {
+    const stopped = await member(new FakeClusterState());
+    stopped.stop();
+    const connecting = clientOf([await swallower(), stopped.address], short);
+    await severalAttempts();
+    await member(stateWith('a'), {}, stopped.address);
+    expect((await (await connecting).environments.get('a')).environment.name).toBe('a');
+  });
+});
+
 describe('a client follows the leader', () => {
+  test('a program that only reads its values at its start opens no second connection', async () => {
+    const state = stateWith('a');
+    const follower = await member(state);
+    let connections = 0;
+    state.leaderAddress = await swallower((count) => (connections = count));
+    const client = await clientOf([follower.address]);
+    for (let i = 0; i < responsesBeforeLeader; i++) await client.environments.get('a');
+    expect(connections).toBe(0);
+    await client.environments.get('a');
+    await until(() => Promise.resolve(connections === 1));
+  });
+
   test('the client switches to the leader that a response names, and no call waits for that', async () => {
     const state = stateWith('a');
     const [follower, leader] = [await member(state), await member(state)];
@@ -168,13 +212,13 @@ describe('a client follows the leader', () => {
     const follower = await member(state);
     state.leaderAddress = unusedAddress;
     const client = await clientOf([follower.address]);
-    for (let i = 0; i < 5; i++) await client.environments.get('a');
+    for (let i = 0; i < responsesBeforeLeader + 5; i++) await client.environments.get('a');
     expect(follower.pipelinesOpened).toBe(1);
 
     const leader = await member(state);
     state.leaderAddress = leader.address;
     const homely = await clientOf([follower.address], { followLeader: false });
-    for (let i = 0; i < 5; i++) await homely.environments.get('a');
+    for (let i = 0; i < responsesBeforeLeader + 5; i++) await homely.environments.get('a');
     expect(leader.messages.length).toBe(0);
   });
 });

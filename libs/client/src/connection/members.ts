@@ -3,8 +3,10 @@ import { lookUpAhead, pendingLookupOf } from '@env-cli/wire/host-lookup';
 import { backoffMs, type BackoffOptions } from './backoff.ts';
 import { expiredError, within, type Bounds } from '../calls/bounds.ts';
 import { Channel, type ChannelSettings, tlsRequired } from './channel.ts';
+import { turnToConnect } from './connection-turns.ts';
 import { type Distance, Distances, measureDistance } from './distances.ts';
 import { EnvCliError, noDetails } from '../errors/error.ts';
+import { QueuedAttempts } from './queued-attempts.ts';
 import { staggered } from './staggered.ts';
 
 export interface MembersOptions extends ChannelSettings {
@@ -26,6 +28,9 @@ export interface MembersOptions extends ChannelSettings {
  */
 const leaderCooldownMs = 5000;
 
+/** A program that only reads its values at its start needs fewer responses. A second handshake would cost more than its forwarded calls. */
+export const responsesBeforeLeader = 8;
+
 /** Advice for the causes of UNREACHABLE that are on the side of the client. */
 const nextSteps = {
   tls: 'Set the option `tls`, for example to `{ caFile }`.',
@@ -35,8 +40,8 @@ const nextSteps = {
 /**
  * Selects the member that the client uses.
  *
- * The client tries the configured addresses until one responds. It then connects to the leader, because every response names the
- * leader address. If the leader is lost, the client returns to the configured addresses.
+ * The client tries the configured addresses until one responds. After a few calls it connects to the leader, because every response
+ * names the leader address. If the leader is lost, the client returns to the configured addresses.
  *
  * In a stretched cluster, the client uses the nearest healthy member instead. That member serves eventual reads itself. It reaches a
  * far leader as fast as the client would, and learns sooner that the leader was lost.
@@ -50,8 +55,13 @@ export class Members {
   #avoidedLeader: { readonly address: string; readonly untilMs: number } | null = null;
   /** Null unless the cluster is stretched. */
   #distances: Distances | null = null;
+  readonly #queued = new QueuedAttempts();
+  /** Responses since the client last connected without a connection in use. */
+  #responses = 0;
   #connecting: Promise<Channel> | null = null;
   #waiters = 0;
+  /** Whether the present attempts had to wait for other clients of this thread. */
+  #hasWaitedForTurn = false;
   #isSwitching = false;
   #closed = false;
   /** Functions that stop work in progress when the client closes. */
@@ -70,6 +80,12 @@ export class Members {
   get current(): Channel | null {
     if (this.#current !== null && !this.#current.ready) this.failed(this.#current);
     return this.#current;
+  }
+
+  /** Where a connection waits behind those of other clients. */
+  get queuedIn(): 'member' | 'thread' | null {
+    if (!this.#queued.isEmpty) return 'member';
+    return this.#hasWaitedForTurn ? 'thread' : null;
   }
 
   /**
@@ -135,6 +151,7 @@ export class Members {
     this.#distances = null;
     if (leaderAddress === '' || !this.#options.followLeader) return;
     this.#leader = leaderAddress;
+    if (++this.#responses <= responsesBeforeLeader) return;
     if (this.#current === null || this.#current.address === leaderAddress || this.#isSwitching || this.#isAvoided(leaderAddress))
       return;
     this.#isSwitching = true;
@@ -148,6 +165,7 @@ export class Members {
     this.#closed = true;
     this.#current?.close();
     this.#current = null;
+    this.#queued.clear();
     for (const end of this.#onClose) end();
   }
 
@@ -198,8 +216,12 @@ export class Members {
 
   /** Connects to a member in the background and then switches to it, so that no call has to wait. */
   async #switchTo(address: string): Promise<void> {
+    const turn = turnToConnect();
+    if (turn !== null) await turn;
+    if (this.#closed) return;
     const channel = new Channel(address, this.#options);
     if (!(await this.#tryConnect(channel))) {
+      channel.close();
       this.#avoid(address);
     } else if (this.#closed) {
       channel.close();
@@ -211,8 +233,12 @@ export class Members {
 
   /** Tries all addresses repeatedly until a member responds or no call is waiting. */
   async #connect(): Promise<Channel> {
+    this.#responses = 0;
     try {
       for (let rounds = 1; ; rounds++) {
+        const turn = turnToConnect();
+        this.#hasWaitedForTurn = turn !== null && rounds === 1;
+        if (turn !== null) await turn;
         const channel = (await this.#hasToken()) ? await this.#tryAllAddresses() : null;
         if (this.#closed) {
           channel?.close();
@@ -221,9 +247,11 @@ export class Members {
         if (channel !== null) return (this.#current = channel);
         // A rejected certificate stays invalid. Other errors can be temporary.
         if (this.#waiters === 0 || this.#certificateRefused) throw this.#unreachable();
-        await this.#pause(rounds);
+        // A round with a queued connection lasts a whole attempt.
+        if (this.#queued.isEmpty || this.#tokenError !== null) await this.#pause(rounds);
       }
     } finally {
+      this.#hasWaitedForTurn = false;
       this.#connecting = null;
     }
   }
@@ -246,23 +274,24 @@ export class Members {
     let first: Channel | null = null;
     const attempts = this.#addressesInOrder().map((address) => async () => {
       if (this.#closed) return null;
-      const channel = new Channel(address, this.#options);
+      const channel = this.#queued.at(address) ?? new Channel(address, this.#options);
       opened.push(channel);
-      const connected = await this.#tryConnect(channel, () => first !== null);
-      if (connected) first ??= channel;
-      else if (first === null && address === this.#leader) this.#avoid(address);
-      return connected ? channel : null;
+      if (await this.#tryConnect(channel, () => first !== null)) return (first ??= channel);
+      this.#queued.failed(channel);
+      if (first === null && address === this.#leader) this.#avoid(address);
+      return null;
     });
     try {
       const channel = await staggered(attempts, this.#options.staggerMs);
       if (channel !== null) this.#next = Math.max(0, this.#configured.indexOf(channel.address));
       return channel;
     } finally {
-      for (const other of opened) if (other !== first) other.close();
+      if (first !== null) this.#queued.clear(first);
+      for (const other of opened) if (other !== first && other !== this.#queued.at(other.address)) other.close();
     }
   }
 
-  /** Returns whether the channel connects. `isAbandoned`: the result is no longer needed, so the error is not recorded. */
+  /** Returns whether the channel connects. The caller closes it. `isAbandoned`: the result is no longer needed, so the error is not recorded. */
   async #tryConnect(channel: Channel, isAbandoned = (): boolean => false): Promise<boolean> {
     const giveUp = (): void => channel.close();
     this.#onClose.add(giveUp);
@@ -272,7 +301,6 @@ export class Members {
       return true;
     } catch (error) {
       if (!isAbandoned()) this.#lastErrors.set(channel.address, error as EnvCliError);
-      channel.close();
       return false;
     } finally {
       this.#onClose.delete(giveUp);

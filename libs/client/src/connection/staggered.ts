@@ -1,4 +1,10 @@
 /**
+ * The delay consists of this many timers. A handshake needs several turns of the event loop, so a process that is itself short of
+ * processor time would otherwise start the handshakes with all members.
+ */
+const stepsCount = 5;
+
+/**
  * Returns the first result of several attempts, or null if all attempts return null. An attempt starts when the previous one
  * returns null, or `staggerMs` milliseconds after the start of the previous one. Later results are ignored.
  */
@@ -19,12 +25,15 @@ export function staggered<T>(attempts: readonly (() => Promise<T | null>)[], sta
       } else if (started < attempts.length) startNext();
       else if (running === 0) resolve(null);
     };
+    const wait = (steps: number): void => {
+      timer = setTimeout(() => (steps > 1 ? wait(steps - 1) : startNext()), staggerMs / stepsCount);
+    };
     const startNext = (): void => {
       clearTimeout(timer);
       const attempt = attempts[started++];
       if (attempt === undefined) return;
       running++;
-      if (started < attempts.length) timer = setTimeout(startNext, staggerMs);
+      if (started < attempts.length) wait(stepsCount);
       attempt().then(ended, (error: Error) => {
         settle();
         reject(error);

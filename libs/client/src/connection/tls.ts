@@ -42,13 +42,9 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
   const [ca, cert, key] = [caFile, certFile, keyFile].map((path) => (path === undefined ? null : read(path)));
   const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
   const isIpAddress = isIP(host) !== 0;
-  // The certificate must still be valid for the IP address.
-  const verify = isIpAddress
-    ? { checkServerIdentity: (_name: string, certificate: PeerCertificate) => checkServerIdentity(host, certificate) }
-    : {};
   try {
     return {
-      credentials: withMatchingPair(tls, { cert, key }, (pair) => credentials.createSsl(ca, pair.key, pair.cert, verify)),
+      credentials: withMatchingPair(tls, { cert, key }, (pair) => credentialsOf({ ca, ...pair }, host)),
       options: isIpAddress ? { 'grpc.ssl_target_name_override': placeholderServerName } : {},
     };
   } catch (error) {
@@ -66,6 +62,26 @@ export function securityOf(tls: TlsOptions | null, address: string): Security {
 }
 
 type Pair = Readonly<Record<'cert' | 'key', Buffer | null | undefined>>;
+
+/** The credentials that were created last, by host. A TLS context costs a millisecond, and the default CAs cost much more. */
+const recentCredentials = new Map<string, { readonly files: readonly Pair['key'][]; readonly credentials: ChannelCredentials }>();
+const recentCredentialsMax = 64;
+
+function credentialsOf({ ca, cert, key }: Pair & { readonly ca: Pair['cert'] }, host: string): ChannelCredentials {
+  const files = [ca, cert, key];
+  const recent = recentCredentials.get(host);
+  if (recent?.files.every((file, at) => (file && files[at] ? file.equals(files[at]) : file === files[at])) === true)
+    return recent.credentials;
+  // The certificate must still be valid for an IP address.
+  const verify =
+    isIP(host) === 0
+      ? {}
+      : { checkServerIdentity: (_name: string, certificate: PeerCertificate) => checkServerIdentity(host, certificate) };
+  const created = credentials.createSsl(ca, key, cert, verify);
+  if (recentCredentials.size >= recentCredentialsMax) recentCredentials.clear();
+  recentCredentials.set(host, { files, credentials: created });
+  return created;
+}
 
 /** The last content that worked, by the paths of a certificate and its key. */
 const matchingPairs = new Map<string, Pair>();

@@ -1,4 +1,4 @@
-import { create, toBinary } from '@bufbuild/protobuf';
+import { toBinary } from '@bufbuild/protobuf';
 import {
   anyHome,
   bundlesKey,
@@ -19,6 +19,7 @@ import type { AccessTokens } from '../credentials/access-tokens.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { errorOfCall, errorOfStatus, isRejectedAgain, remedyOf } from '../errors/grpc-errors.ts';
 import { decodeWatchMessages, type WatchMessage } from './watch-message.ts';
+import { WatchRequests } from './watch-requests.ts';
 import { canResume, type Watch, type WatchTransport } from './watch.ts';
 
 /** Maximum number of watches on a stream (see `WatchRequest.watch_id`). */
@@ -29,6 +30,7 @@ interface WatchStream {
   /** The number of the access token that the stream uses. */
   readonly generation: number;
   readonly stream: ClientDuplexStream<WatchRequest, readonly WatchMessage[]>;
+  readonly requests: WatchRequests;
   readonly watches: Map<bigint, Watch>;
   ended: boolean;
 }
@@ -91,7 +93,7 @@ export class WatchStreams implements WatchTransport {
       this.#drop(stream);
       stream.stream.cancel();
     } else {
-      stream.stream.write(create(WatchRequestSchema, { watchId: id, action: { case: 'cancel', value: {} } }));
+      stream.requests.cancel(id);
     }
   }
 
@@ -121,7 +123,7 @@ export class WatchStreams implements WatchTransport {
     if (this.#isPlacing) return;
     this.#isPlacing = true;
     try {
-      // Watches that start in the same turn of the event loop share a message.
+      // Watches that start in the same turn of the event loop share a connection attempt.
       await Promise.resolve();
       while (this.#pendingWatches.size > 0 && !this.#closed) {
         if (this.#failures > 0) await this.#backOff();
@@ -168,7 +170,7 @@ export class WatchStreams implements WatchTransport {
     const id = this.#nextId++;
     stream.watches.set(id, watch);
     this.#placements.set(watch, { stream, id });
-    stream.stream.write(create(WatchRequestSchema, { watchId: id, action: { case: 'start', value: watch.start } }));
+    stream.requests.start(id, watch.start);
   }
 
   #streamOn(channel: Channel): WatchStream {
@@ -186,6 +188,7 @@ export class WatchStreams implements WatchTransport {
         decodeWatchMessages,
         [sharedMessagesKey, bundlesKey, spansRegionsKey],
       ),
+      requests: new WatchRequests((request, done) => stream.stream.write(request, done)),
       watches: new Map(),
       ended: false,
     };
@@ -207,7 +210,8 @@ export class WatchStreams implements WatchTransport {
   }
 
   #onReceived(stream: WatchStream, message: WatchMessage): void {
-    const { watchId, otherWatchIds } = message.response;
+    const { watchId, otherWatchIds, event } = message.response;
+    if (event.case === 'started') stream.requests.sharesStarts = event.value.acceptsFurtherStarts;
     this.#deliver(stream, watchId, message);
     for (const id of otherWatchIds) this.#deliver(stream, id, message);
   }
@@ -261,6 +265,7 @@ export class WatchStreams implements WatchTransport {
 
   #drop(stream: WatchStream): void {
     stream.ended = true;
+    stream.requests.clear();
     this.#streams.delete(stream);
   }
 }

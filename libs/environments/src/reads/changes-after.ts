@@ -7,6 +7,7 @@ import {
   type Revision,
 } from '@env-cli/keyspace';
 
+import { history } from './environment-history.ts';
 import { refusalOfRevision } from './state-position.ts';
 import type { Refusal } from '../results/command-refusal.ts';
 
@@ -20,4 +21,21 @@ export function changesAfter(tables: ReadTables, after: Revision, limit: Changes
   const refusal = refusalOfRevision(after, position);
   if (refusal !== null) return { kind: 'refused', refusal };
   return { kind: 'changes', ...readChangesAfter(tables, after, position.revision, limit) };
+}
+
+/**
+ * Like {@link changesAfter}, for one environment, without reading the changes of the others. Returns all of them up to the newest
+ * revision, or null if they exceed the limit or `after` cannot be read.
+ */
+export function allChangesOf(
+  tables: ReadTables,
+  environment: { readonly namespace: string; readonly name: string },
+  after: Revision,
+  limit: ChangesLimit,
+): ChangeBatch | null {
+  const position = readProgress(tables);
+  if (refusalOfRevision(after, position) !== null) return null;
+  const page = history(tables, { namespace: environment.namespace, name: environment.name, upTo: null, after, ...limit });
+  if (page.kind === 'refused' || page.next !== null) return null;
+  return { changes: page.changes.toReversed(), upTo: position.revision, more: false };
 }

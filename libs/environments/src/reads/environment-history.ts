@@ -22,6 +22,8 @@ export interface HistoryRequest {
    * pass `next`.
    */
   readonly upTo: Revision | null;
+  /** Omits the changes up to this revision. */
+  readonly after?: Revision;
   readonly rowsMax: number;
   /** The page ends after this many bytes of changes. It contains at least one change. */
   readonly bytesMax: number;
@@ -41,7 +43,7 @@ export type HistoryResult =
 
 /** Reads the changes of one environment. The first one needs O(log n) reads. */
 export function history(tables: ReadTables, request: HistoryRequest): HistoryResult {
-  const { namespace, name, rowsMax, bytesMax } = request;
+  const { namespace, name, after = 0, rowsMax, bytesMax } = request;
   const position = readProgress(tables);
   const upTo = request.upTo ?? position.revision;
   const refusal = refusalOfRevision(upTo, position);
@@ -51,12 +53,14 @@ export function history(tables: ReadTables, request: HistoryRequest): HistoryRes
   if (bytes === undefined) return { kind: 'page', changes, next: null, compacted: false };
   const newest = changeAt(tables, new EnvironmentRow(namespace, name, bytes), upTo, position.floor);
   if (newest === null || newest === 'compacted') return { kind: 'page', changes, next: null, compacted: newest === 'compacted' };
+  if (newest.revision <= after) return { kind: 'page', changes, next: null, compacted: false };
   let length = 0;
   for (let change = newest; ;) {
     changes.push(change);
     length += change.lengthBytes;
     const previous: ChangePosition = change.previous;
     if (previous.revision <= position.floor) return { kind: 'page', changes, next: null, compacted: previous.revision > 0 };
+    if (previous.revision <= after) return { kind: 'page', changes, next: null, compacted: false };
     if (changes.length >= rowsMax || length >= bytesMax) {
       return { kind: 'page', changes, next: previous.revision, compacted: false };
     }

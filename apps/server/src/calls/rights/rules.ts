@@ -117,7 +117,7 @@ const environments = {
     ],
     fields: { ...named, revision: 'harmless', otherName: 'checked', otherRevision: 'harmless', options: 'checked' },
   },
-  watch: { requires: 'identity', fields: { watchId: 'harmless', action: 'checked' } },
+  watch: { requires: 'identity', fields: { watchId: 'harmless', action: 'checked', furtherStarts: 'checked' } },
   watchSet: { requires: 'identity', fields: { requests: 'checked' } },
   pipeline: { requires: 'identity', fields: { calls: 'checked' } },
   sealingKey: { requires: 'identity', fields: { first: 'harmless' } },

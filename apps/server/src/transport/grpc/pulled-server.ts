@@ -15,6 +15,7 @@ import { firstValueFrom, isObservable } from 'rxjs';
 import type { TlsIdentity } from '../../base/tls/tls-identity.ts';
 import type { CallPath, Handler } from '../../calls/call-path.ts';
 import { type Encoded, serviceDefinition } from '../../calls/requests/service-definition.ts';
+import { lengthenAcceptQueue } from './accept-queue.ts';
 import type { DirectCallOptions } from './direct-call.ts';
 import { serveDirectly } from './direct-calls.ts';
 import { GrpcJsStreamingCall, GrpcJsUnaryCall } from './grpc-js-calls.ts';
@@ -115,6 +116,7 @@ export class PulledServer extends ServerGrpc {
       this.#port = await bind(this.#server, this.#options.address, this.#options.tls?.server ?? Credentials.createInsecure());
       widenReceiveWindow(this.#server);
       serveDirectly(this.#server, this.#directHandlers(), requestBytesMax, this.#options.tls);
+      await lengthenAcceptQueue(this.#server).catch((error: Error) => Promise.reject(new BindFailed(error)));
       callback();
     } catch (error) {
       callback(error);

@@ -1,5 +1,5 @@
 import { fromBinary } from '@bufbuild/protobuf';
-import { bundlesKey, Environments, type WatchResponse, WatchResponseSchema } from '@env-cli/wire';
+import { bundlesKey, Environments, furtherStartsMax, type WatchResponse, WatchResponseSchema } from '@env-cli/wire';
 import { afterEach, expect, test } from '@jest/globals';
 
 import { FakeMember } from '../../../testing/fake-member.ts';
@@ -69,4 +69,53 @@ test('the progress of all idle watches of a stream needs one message', async () 
   const message = await stream.find((each) => progressIn(each).length === ids.length);
   stream.cancel();
   expect(progressIn(message).map(({ watchId }) => watchId)).toEqual(ids);
+});
+
+test.each([
+  ['a client that accepts bundles', accepting, true],
+  ['another client', {}, false],
+])('%s learns whether it can send further starts', async (_client, metadata, acceptsFurtherStarts) => {
+  const stream = await startWatches(metadata);
+  const [first] = partsOf((await stream.next())!);
+  stream.cancel();
+  expect(first!.event).toMatchObject({ case: 'started', value: { acceptsFurtherStarts } });
+});
+
+const startOf = (name: string) => ({ scope: { case: 'name', value: name }, startRevision: 1n }) as const;
+
+test('each further start is a watch of its own, which gets only the earlier changes of its environment', async () => {
+  server = await TestServer.of(FakeMember.alone());
+  client = new TestClient(server.address);
+  // The changes of `long` exceed those that a watch reads from the history of its environment.
+  const revisions: Record<string, bigint[]> = { short: [], long: [], absent: [] };
+  for (let n = 0; n < 80; n++) {
+    const name = n % 10 === 0 ? 'short' : 'long';
+    const { revision } = await client.call(Environments, 'write', { operations: [setOperation(name, { A: String(n) })] });
+    revisions[name]!.push(revision);
+  }
+  const stream = client.stream(Environments, 'watch');
+  const furtherStarts = ['not a name', 'long', 'absent'].map(startOf);
+  stream.send({ watchId: 7n, action: { case: 'start', value: startOf('short') }, furtherStarts });
+  const replies = new Map<bigint, string | undefined>();
+  const received = new Map<bigint, bigint[]>();
+  while (replies.size < 4 || [...received.values()].flat().length < 80) {
+    const { watchId, event } = (await stream.next())!;
+    if (event.case !== 'changes') replies.set(watchId, event.case);
+    else received.set(watchId, [...(received.get(watchId) ?? []), ...event.value.changes.map(({ revision }) => revision)]);
+  }
+  stream.cancel();
+  expect(Object.fromEntries(replies)).toEqual({ 7: 'started', 8: 'ended', 9: 'started', 10: 'started' });
+  expect(Object.fromEntries(received)).toEqual({ 7: revisions['short'], 9: revisions['long'] });
+});
+
+test.each([
+  ['with a cancel', 1n, { case: 'cancel', value: {} }, 1, 'needs the action start'],
+  ['above their limit', 1n, { case: 'start', value: startOf('a') }, furtherStartsMax + 1, `at most ${furtherStartsMax}`],
+  ['after the highest id', 2n ** 63n - 1n, { case: 'start', value: startOf('a') }, 1, 'leaves no numbers'],
+] as const)('further starts %s end the stream', async (_case, watchId, action, count, problem) => {
+  server = await TestServer.of(FakeMember.alone());
+  client = new TestClient(server.address);
+  const stream = client.stream(Environments, 'watch');
+  stream.send({ watchId, action, furtherStarts: Array.from({ length: count }, () => startOf('b')) });
+  await expect(stream.next()).rejects.toMatchObject({ message: expect.stringContaining(problem) });
 });

@@ -1,5 +1,5 @@
-import { changesAfter, SecretHistory } from '@env-cli/environments';
-import { readProgress, toRevision } from '@env-cli/keyspace';
+import { allChangesOf, changesAfter, SecretHistory } from '@env-cli/environments';
+import { readProgress, type ReadTables, toRevision } from '@env-cli/keyspace';
 import type { Federation } from '@env-cli/regions';
 
 import { Refused } from '../../../calls/errors/refusal.ts';
@@ -13,6 +13,10 @@ import type { Feed, Watch } from './watch.ts';
 
 /** Limits for one read of the change log. */
 const readLimit = { rowsMax: 1_000, bytesMax: 1024 * 1024 } as const;
+/** Limits for the changes of one environment. A watch that lags further reads the change log. */
+const ownChangesLimit = { rowsMax: 64, bytesMax: 128 * 1024 } as const;
+/** Maximum number of watches and changes in one read of single environments. Other calls wait meanwhile. */
+const ownRowsMax = 1_000;
 /** Time limit for a local read. It waits only for the thread. */
 const readTimeoutMs = 60_000;
 /** Delay before the next attempt when the member could not read. */
@@ -115,7 +119,7 @@ export class Dispatcher implements Feed {
    */
   async catchUp(watch: Watch, others: Iterable<Watch>): Promise<void> {
     await this.#read((tables) => {
-      if (watch.state !== 'late') return;
+      if (watch.state !== 'late' || this.#catchUpByName(tables, watch, others)) return;
       const after = watch.seen;
       const result = changesAfter(tables, toRevision(after), readLimit);
       if (result.kind === 'refused') {
@@ -177,6 +181,37 @@ export class Dispatcher implements Feed {
       const refused = watch.copies?.refusalIn(federation) ?? null;
       if (refused !== null) this.#endOne(watch, refused);
     }
+  }
+
+  /**
+   * Lets watches of single environments read only their own changes. After the loss of a member, each stream would otherwise read
+   * all changes since then. Returns false if `first` must read the change log. `others` is then not used.
+   */
+  #catchUpByName(tables: ReadTables, first: Watch, others: Iterable<Watch>): boolean {
+    const later = this.#secretHistory.in(tables);
+    let rows = 0;
+    const advance = (watch: Watch): boolean => {
+      const { namespace, name } = watch.scope;
+      const batch = name === null ? null : allChangesOf(tables, { namespace, name }, toRevision(watch.seen), ownChangesLimit);
+      rows += 1 + (batch?.changes.length ?? (name === null ? 0 : ownChangesLimit.rowsMax));
+      if (batch === null) return false;
+      this.#advance(
+        watch,
+        batch.changes.map((change) => new SharedChange(change, this.#secrets, later)),
+        batch,
+      );
+      return true;
+    };
+    if (!advance(first)) return false;
+    for (const other of others) {
+      if (rows >= ownRowsMax) break;
+      try {
+        if (other.needsRead) advance(other);
+      } catch (error) {
+        this.#endOne(other, error);
+      }
+    }
+    return true;
   }
 
   /** Offers the changes of one read to a late watch. */
@@ -263,7 +298,7 @@ export class Dispatcher implements Feed {
     }
   }
 
-  #read<T>(work: (tables: Parameters<Parameters<Member['read']>[1]>[0]) => T): Promise<T> {
+  #read<T>(work: (tables: ReadTables) => T): Promise<T> {
     const need = { freshness: { kind: 'any' }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
     return this.#member.read(need, (tables) => {
       // Changes are checked by rules that are at least as new. New rules can end watches here.

@@ -1,5 +1,5 @@
 import type { Federation } from '@env-cli/regions';
-import { type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
+import { furtherStartsMax, type Status, type WatchRequest, WatchRequestSchema, type WatchStart } from '@env-cli/wire';
 
 import type { CallContext } from '../../../calls/admission/call-context.ts';
 import { decodeResumeToken } from '../../../calls/cursors/resume-token.ts';
@@ -90,7 +90,7 @@ export class WatchStream {
   constructor(inbox: Inbox<WatchRequest>, services: WatchServices) {
     this.#inbox = inbox;
     this.#services = services;
-    this.#writer = new WatchWriter(issuerOf(services.member));
+    this.#writer = new WatchWriter(issuerOf(services.member), services.acceptsBundles);
     const { logs } = services;
     this.#spanning = logs && new SpanningWatches({ ...services, logs, writer: this.#writer, wake: () => this.#wakeWriter?.() });
   }
@@ -242,7 +242,7 @@ export class WatchStream {
         }
         const request = await this.#inbox.next();
         if (request === null) break;
-        await this.#take(request);
+        for (const single of singleRequestsOf(request)) await this.#take(single);
         this.#wakeWriter?.();
       }
     } catch (error) {
@@ -376,4 +376,19 @@ export class WatchStream {
   #refuse(watchId: bigint, reason: unknown): void {
     this.#replies.push(this.#writer.ended(new WatchIds(watchId), null, this.#services.statusOf(reason)));
   }
+}
+
+/** Each further start becomes a request of its own. Throws `Refused`, which ends the stream. */
+function singleRequestsOf(request: WatchRequest): readonly WatchRequest[] {
+  const { watchId, action, furtherStarts } = request;
+  if (furtherStarts.length === 0) return [request];
+  if (action.case !== 'start') throw invalid('further_starts', 'needs the action start');
+  if (furtherStarts.length > furtherStartsMax) throw invalid('further_starts', `can have at most ${furtherStartsMax} items`);
+  if (watchId + BigInt(furtherStarts.length) >= 2n ** 63n) throw invalid('watch_id', 'leaves no numbers for further_starts');
+  return [action.value, ...furtherStarts].map((value, at) => ({
+    ...request,
+    watchId: watchId + BigInt(at),
+    action: { case: 'start', value },
+    furtherStarts: [],
+  }));
 }

@@ -11,6 +11,7 @@ import type { WatchIds } from './watch-ids.ts';
 const field = { started: 2, changes: 3, progress: 4, ended: 5, revision: 6, resumeToken: 7, bundle: 9 } as const;
 /** Field numbers of the nested messages. */
 const startRevisionField = 1;
+const acceptsFurtherStartsField = 2;
 const changeField = 1;
 const statusField = 1;
 
@@ -23,10 +24,12 @@ type Position = number | ResumePosition;
 /** Encodes the messages of a watch stream. */
 export class WatchWriter {
   readonly #issuer: TokenIssuer;
+  readonly #offersFurtherStarts: boolean;
   /** Most watches send the same revision, so they share its token. */
   #lastToken: { readonly revision: number; readonly token: string } | null = null;
 
-  constructor(issuer: TokenIssuer) {
+  constructor(issuer: TokenIssuer, offersFurtherStarts: boolean) {
+    this.#offersFurtherStarts = offersFurtherStarts;
     this.#issuer = issuer;
   }
 
@@ -34,6 +37,7 @@ export class WatchWriter {
     return this.#message(ids, position, () => {
       const start = writer.begin(field.started);
       writer.uint(startRevisionField, startRevision);
+      writer.bool(acceptsFurtherStartsField, this.#offersFurtherStarts);
       writer.end(start);
     });
   }
