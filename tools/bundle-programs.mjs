@@ -10,7 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { build, transform } from 'esbuild';
 
 import { bundleConsole, consoleFolder } from './bundle-console.mjs';
-import { absentPackages, moduleOptions, packageFoldersOf } from './bundling.mjs';
+import { bundleStart } from './bundle-start.mjs';
+import { absentPackages, moduleOptions, packageFoldersOf, packagesOfTools } from './bundling.mjs';
 import { filesUnder } from './stamps.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
@@ -24,12 +25,6 @@ const unreadProtoFolders = ['google-gax'];
 
 /** `fetch-blob` loads this package only if Node.js has no `ReadableStream`, which all supported versions have. */
 const unusedPolyfills = ['web-streams-polyfill/*'];
-
-/**
- * `debug` uses this package if it finds it, and only the test tools install it. With it, the names of chunks would depend on the
- * installed tools, and `npm run pack` would remove files that running members still load.
- */
-export const packagesOfTools = ['supports-color'];
 
 /** Nest loads these packages in a way that esbuild does not see. */
 const hiddenImports = {
@@ -110,6 +105,7 @@ const bundleFile = pathOfBundle(import.meta.url);`,
   const web = await bundleConsole();
   assertNoTools([...Object.keys(metafile.inputs), ...web.inputs]);
   const files = new Map(await Promise.all(outputFiles.map((file) => compacted(file, metafile))));
+  files.set(join('dist/lib', 'env-cli-start.js'), await bundleStart());
   for (const [name, folder] of Object.entries(protoFolders)) {
     for (const path of filesUnder(join('node_modules', name, folder))) {
       files.set(join('dist/lib/files', relative('node_modules', path)), readFileSync(path));
@@ -143,13 +139,19 @@ const ownShareMax = 0.1;
 
 /**
  * Returns the path and the content of an output file. A file that contains mostly code of other packages loses its white space and
- * gets shorter syntax, which saves over 2 MB. Its names stay, and its lines stay short, so a stack trace remains readable.
+ * gets shorter syntax and variables, which saves over 4 MB. Its functions keep their names, and its lines stay short, so a stack trace
+ * remains readable.
  */
 async function compacted({ path, contents }, { outputs }) {
   const name = relative('.', path).replaceAll('\\', '/');
   const own = Object.entries(outputs[name].inputs).filter(([input]) => !input.includes('node_modules/'));
   const isForeign = own.reduce((bytes, [, { bytesInOutput }]) => bytes + bytesInOutput, 0) <= contents.length * ownShareMax;
-  return [relative('.', path), isForeign ? Buffer.from((await transform(contents, compactOptions)).code) : contents];
+  return [
+    relative('.', path),
+    isForeign
+      ? Buffer.from((await transform(contents, { ...compactOptions, minifyIdentifiers: true, format: 'esm' })).code)
+      : contents,
+  ];
 }
 
 /** Writes only the files that differ, because a cluster or a test may run from `dist` at the same time. */

@@ -6,8 +6,9 @@ import { build } from 'esbuild';
 
 import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
 import { bundleConsole } from './bundle-console.mjs';
-import { compactOptions, packagesOfTools } from './bundle-programs.mjs';
-import { licencesOf, moduleOptions, packageFoldersOf, withoutAdapters } from './bundling.mjs';
+import { compactOptions } from './bundle-programs.mjs';
+import { bundleStart } from './bundle-start.mjs';
+import { licencesOf, moduleOptions, packageFoldersOf, packagesOfTools, unusedByClients, withoutAdapters } from './bundling.mjs';
 
 function write(path, content) {
   mkdirSync(dirname(path), { recursive: true });
@@ -27,9 +28,10 @@ export async function bundleSlim(folder) {
     minifyIdentifiers: true,
     keepNames: true,
     conditions: ['@env-cli/source'],
-    external: packagesOfTools,
+    external: [...packagesOfTools, ...unusedByClients],
     plugins: [withoutAdapters, ...moduleOptions.plugins, billOfMaterials()],
   });
+  write(join(folder, 'dist/lib/env-cli-start.js'), await bundleStart({ minifyIdentifiers: true }));
   const web = await bundleConsole();
   for (const [path, bytes] of web.files) write(join(folder, path), bytes);
 

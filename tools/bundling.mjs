@@ -24,6 +24,15 @@ export const absentPackages = [
   '@nats-io/*',
 ];
 
+/**
+ * `debug` uses this package if it finds it, and only the test tools install it. With it, the names of chunks would depend on the
+ * installed tools, and `npm run pack` would remove files that running members still load.
+ */
+export const packagesOfTools = ['supports-color'];
+
+/** grpc-js loads this package only for its services channelz and ORCA, which the command line does not use. */
+export const unusedByClients = ['@grpc/proto-loader'];
+
 /** Options of esbuild for programs that Node.js runs as ES modules. */
 export const moduleOptions = {
   bundle: true,

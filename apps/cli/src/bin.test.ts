@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -45,4 +45,65 @@ test('the compile cache is only in a directory of the user, or missing', async (
   expect(statSync(cacheDirectory).mode & 0o022).toBe(0);
   await run(['version'], {});
   expect(existsSync(join(folder, 'common'))).toBe(false);
+});
+
+/** A new home directory, and the files of byte code in it. */
+function newHome(): { readonly env: Record<string, string>; readonly files: () => string[] } {
+  const home = mkdtempSync(join(folder, 'home-'));
+  const directory = join(home, '.cache', 'env-cli', 'compiled');
+  const names = (): string[] => (existsSync(directory) ? readdirSync(directory) : []);
+  return {
+    env: { HOME: home, LOCALAPPDATA: join(home, '.cache') },
+    files: () => names().flatMap((name) => (name.endsWith('.bytecode') ? [join(directory, name)] : [])),
+  };
+}
+
+const printA = [process.execPath, '--print', 'process.env.A'];
+
+test.each([
+  [['get', 'e', 'A'], 'ü\n'],
+  [['export', 'e', '-o', 'yaml'], 'A: ü\n'],
+  [['run', 'e', '--', ...printA], 'ü\n'],
+  [['run', 'e', '--mask', '--', ...printA], 'ü\n'],
+])('%j saves its byte code once, without values, and gives the same result with it', async (args, output) => {
+  const { env, files } = newHome();
+  const secretEnv = { ...env, PLANTED: 'pl4nted-value' };
+  expect(await run(args, secretEnv)).toBe(output);
+  const [file, ...others] = files();
+  const { ino } = statSync(file!);
+  expect(await run(args, secretEnv)).toBe(output);
+  expect([others, statSync(file!).ino]).toEqual([[], ino]);
+  for (const value of ['pl4nted-value', fakeMember.address]) expect(readFileSync(file!).includes(value)).toBe(false);
+});
+
+test('help, a failed run and a disabled cache save no byte code', async () => {
+  const { env, files } = newHome();
+  expect(await run(['run', '--help'], env)).toContain('Usage');
+  await expect(run(['get', 'e', 'MISSING'], env)).rejects.toThrow('MISSING');
+  await run(['get', 'e', 'A'], { ...env, NODE_DISABLE_COMPILE_CACHE: '1' });
+  expect(files()).toEqual([]);
+});
+
+test.each([
+  ['is damaged', (file: string) => writeFileSync(file, readFileSync(file).subarray(0, 1000))],
+  ['others can write', (file: string) => (process.platform === 'win32' ? rmSync(file) : chmodSync(file, 0o666))],
+])('byte code that %s is replaced', async (_problem, spoil) => {
+  const { env, files } = newHome();
+  await run(['get', 'e', 'A'], env);
+  const [file] = files();
+  const before = statSync(file!);
+  spoil(file!);
+  expect(await run(['get', 'e', 'A'], env)).toBe('ü\n');
+  const { mode, size } = statSync(file!);
+  expect([mode, size > before.size / 2]).toEqual([before.mode, true]);
+});
+
+test('the cache keeps a limited number of files, and a directory that cannot be created is no error', async () => {
+  const { env, files } = newHome();
+  await run(['get', 'e', 'A'], env);
+  for (let n = 0; n < 20; n++) writeFileSync(files()[0]!.replace(/[^/\\]*$/, `earlier-${n}.bytecode`), '');
+  await run(['export', 'e'], env);
+  expect(files()).toHaveLength(12);
+  expect(files().filter((file) => /export-[^/\\]*$/.test(file))).toHaveLength(1);
+  expect(await run(['get', 'e', 'A'], { XDG_CACHE_HOME: program })).toBe('ü\n');
 });

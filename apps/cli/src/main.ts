@@ -6,7 +6,8 @@ const { stdout, stderr, env } = process;
 stdout.on('error', () => undefined);
 stderr.on('error', () => undefined);
 
-const exitCode = await runProgram(process.argv.slice(2), {
+// The bundle of tools/bundle-start.mjs cannot use `await` here.
+const running = runProgram(process.argv.slice(2), {
   stdout,
   stderr,
   // Node creates the stream on first access. Most calls do not need it.
@@ -18,4 +19,4 @@ const exitCode = await runProgram(process.argv.slice(2), {
   now: () => new Date(),
 });
 // All output is written. Without exit(), the process would wait for closing sockets.
-exit(exitCode);
+void running.then(exit);
