@@ -17,13 +17,16 @@ const layout = {
 
 const sections = [
   {
-    title: 'Secrets in production',
-    method: 'Both with TLS, a token with rights, encryption and an audit log; single calls with 64 bytes',
+    title: 'Environments of 50 secrets',
+    method: 'Both with TLS, a token with rights, encryption and an audit log; single calls; secrets of 64 bytes',
     labels: {
-      'P1 128': 'Writes, 128 at a time',
-      'P2 128': 'Reads, 128 at a time',
-      'P1 one': 'Writes, one at a time',
-      'P2 one': 'Reads, one at a time',
+      'P3 changes 128': 'Changes of one, 128 at a time',
+      'P3 writes 128': 'Writes of all, 128 at a time',
+      'P3 reads 128': 'Reads, 128 at a time',
+      'P3 reads one': 'Reads, one at a time',
+      'P4 spread': 'New connections to all members',
+      'P4 leader': 'New connections to the leader',
+      'P5 export': 'Starts of the command line',
     },
   },
   {

@@ -29,12 +29,18 @@ function freshNonce(): Uint8Array {
 
 const writer = new ByteWriter(1024);
 
+/** The start of the authenticated data for the last environment. Most calls are for its next variable. */
+let last: { readonly namespace: string; readonly environment: string; readonly start: Uint8Array } | undefined;
+const startWriter = new ByteWriter(1024);
+
 /**
  * The data that is authenticated with a value: its location, each part with its length. A value that is moved to another variable
  * does not decrypt. The result is valid until the next call.
  */
 function authenticatedDataOf({ namespace, environment, variable }: SecretPlace): Uint8Array {
-  return writer.text('env-cli value').text(namespace).text(environment).text(variable).lend();
+  if (last?.environment !== environment || last.namespace !== namespace)
+    last = { namespace, environment, start: startWriter.text('env-cli value').text(namespace).text(environment).lend() };
+  return writer.raw(last.start).text(variable).lend();
 }
 
 /** Encrypts the value of a variable. */

@@ -67,3 +67,17 @@ function isSameOrIssuer(authority: X509Certificate, certificate: X509Certificate
 export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
+
+/**
+ * Appends the root CA to a single certificate that it has signed. OpenSSL would send the same chain, but would search and verify it
+ * again in each handshake. Returns other files unchanged.
+ */
+export function withRoot({ cert, ca }: { readonly cert: Buffer; readonly ca: Buffer }): Buffer {
+  const [own, ...intermediates] = certificatesIn(cert);
+  if (own === undefined || intermediates.length > 0 || isSignedBy(own, own)) return cert;
+  const issuers = certificatesIn(ca).filter((issuer) => isSignedBy(own, issuer));
+  // During a renewal, a CA has two certificates, and the choice depends on the time.
+  const [root] = issuers;
+  if (root === undefined || issuers.length > 1 || !isSignedBy(root, root)) return cert;
+  return Buffer.concat([cert, Buffer.from(`\n${root.toString()}`)]);
+}

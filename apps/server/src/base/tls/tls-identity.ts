@@ -6,7 +6,7 @@ import type { PeerSecurity, SecuredCall } from '@env-cli/peers-grpc';
 import { type ChannelCredentials, credentials, type Server, ServerCredentials } from '@grpc/grpc-js';
 
 import { token } from '../providers.ts';
-import { certificatesIn, trustedUntilMs, chainOf } from './certificate-chain.ts';
+import { certificatesIn, trustedUntilMs, chainOf, withRoot } from './certificate-chain.ts';
 import { type Authorities, type CertificateIdentity, noCertificate } from './certificate-identity.ts';
 import { memberOf } from './certificate-names.ts';
 import { type ClientAuthorities, type ClientAuthorityPaths, filesOf, readClientAuthorities } from './client-authorities.ts';
@@ -70,7 +70,11 @@ function contextOf({ ca, cert, key }: TlsMaterial) {
 /** Accepts the certificates of members and clients. `identityIn` decides which names they prove. */
 function serverContextOf({ own, clients }: TlsFiles) {
   const newLine = Buffer.from('\n');
-  return contextOf({ ...own, ca: Buffer.concat([own.ca, ...filesOf(clients).flatMap(({ pem }) => [newLine, pem])]) });
+  return contextOf({
+    ...own,
+    cert: withRoot(own),
+    ca: Buffer.concat([own.ca, ...filesOf(clients).flatMap(({ pem }) => [newLine, pem])]),
+  });
 }
 
 function hasSameFiles(some: ClientAuthorities, others: ClientAuthorities): boolean {

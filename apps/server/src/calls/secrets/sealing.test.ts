@@ -1,6 +1,7 @@
 import { createSecretKey, randomBytes } from 'node:crypto';
 
 import { builtInCipher, cipherNames, openValue, sealValue, unwrapKey, wrapKey } from '@env-cli/encryption';
+import { ByteWriter } from '@env-cli/support';
 import { describe, expect, test } from '@jest/globals';
 
 import { loadCipher } from './fast-cipher.ts';
@@ -50,6 +51,22 @@ describe.each(ciphers)('a value that is encrypted with $name', (cipher) => {
     }
     expect(openValue(cipher, place, { ...sealed, bytes: sealed.bytes.subarray(0, 15) })).toBeNull();
     expect(openValue(cipher, place, { ...sealed, nonce: new Uint8Array(12) })).toBeNull();
+  });
+
+  test('results stay intact while other keys and environments are used in turn', async () => {
+    const keys = [key, createSecretKey(randomBytes(32))];
+    const both = [cipher, await loadCipher(cipher.name, keys[1]!)];
+    const cases = Array.from({ length: 400 }, (_, n) => {
+      const own = { namespace: `n${n % 3}`, environment: 'e'.repeat(1 + (n % 5) * 300), variable: `V${n}` };
+      const plain = new Uint8Array(randomBytes(n));
+      return { own, plain, sealed: sealValue(both[n % 2]!, 1, own, plain) };
+    });
+    const opened = cases.map(({ own, sealed }, n) => openValue(both[n % 2]!, own, sealed)!);
+    for (const [n, { own, plain, sealed }] of cases.entries()) {
+      const data = new ByteWriter().text('env-cli value').text(own.namespace).text(own.environment).text(own.variable).take();
+      expect(Buffer.compare(builtInCipher(cipher.name, keys[n % 2]!).decrypt(sealed.nonce, data, sealed.bytes)!, plain)).toBe(0);
+      expect(Buffer.compare(opened[n]!, plain)).toBe(0);
+    }
   });
 
   test('each encryption uses a new nonce', () => {
