@@ -2,9 +2,10 @@
 // first call, which are most. Byte code contains constants of the source, and no values of the program.
 'use strict';
 
+const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { createRequire } = require('node:module');
-const { dirname, join } = require('node:path');
+const paths = require('node:path');
 const { pathToFileURL } = require('node:url');
 const { Script } = require('node:vm');
 
@@ -15,11 +16,15 @@ const filesMax = 12;
 const fileBytesMax = 32 * 1024 * 1024;
 const extension = '.bytecode';
 
+/** Each file begins with this checksum of the rest. V8 has none, and crashes on damaged byte code. */
+const checksumOf = (bytes) => createHash('sha1').update(bytes).digest();
+const checksumBytes = 20;
+
 /** The first line of `file` is a comment with the hash of the rest. Each `name` has its own cache. A null directory keeps nothing. */
 exports.runCached = (file, { directory, name }) => {
   const source = fs.readFileSync(file, 'utf8');
   const hash = source.slice('// '.length, source.indexOf('\n'));
-  const path = directory && join(directory, `${name}-${hash}-${process.version}-${process.arch}${extension}`);
+  const path = directory && paths.join(directory, `${name}-${hash}-${process.version}-${process.arch}${extension}`);
   const cachedData = path ? readOwnFile(path) : undefined;
   const script = new Script(source, { filename: file, cachedData });
   // The help needs few functions. V8 rejects byte code that was compiled with other flags.
@@ -28,14 +33,17 @@ exports.runCached = (file, { directory, name }) => {
   script.runInThisContext()(createRequire(file), pathToFileURL(file).href);
 };
 
-/** Ignores a file that another user can have written, for example if `sudo` has kept the home directory. */
+/** Ignores a file that is damaged, or that another user can have written, for example if `sudo` has kept the home directory. */
 function readOwnFile(path) {
   let file;
   try {
     file = fs.openSync(path, 'r');
     const { uid, mode, size } = fs.fstatSync(file);
     const isOwn = process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
-    return isOwn && size <= fileBytesMax ? fs.readFileSync(file) : undefined;
+    if (!isOwn || size > fileBytesMax) return undefined;
+    const bytes = fs.readFileSync(file);
+    const code = bytes.subarray(checksumBytes);
+    return checksumOf(code).equals(bytes.subarray(0, checksumBytes)) ? code : undefined;
   } catch {
     return undefined;
   } finally {
@@ -56,27 +64,18 @@ function saveAfterStart(script, path) {
 function save(script, path) {
   const temporary = `${path}.${process.pid}-${Math.random().toString(36).slice(2)}${extension}`;
   try {
-    fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    const file = fs.openSync(temporary, 'wx', 0o600);
-    try {
-      fs.writeFileSync(file, script.createCachedData());
-      // V8 does not check the content, so a file that a power failure has damaged would crash each start.
-      fs.fsyncSync(file);
-    } catch (error) {
-      fs.unlinkSync(temporary);
-      throw error;
-    } finally {
-      fs.closeSync(file);
-    }
+    fs.mkdirSync(paths.dirname(path), { recursive: true, mode: 0o700 });
+    const code = script.createCachedData();
+    fs.writeFileSync(temporary, Buffer.concat([checksumOf(code), code]), { flag: 'wx', mode: 0o600 });
     fs.renameSync(temporary, path);
-    removeOldest(dirname(path));
+    removeOldest(paths.dirname(path));
   } catch {
-    // The directory is read-only or full. The program only starts more slowly.
+    // The directory is read-only or full. The program only starts more slowly. A later save removes an incomplete file.
   }
 }
 
 function removeOldest(directory) {
-  const paths = fs.readdirSync(directory).flatMap((name) => (name.endsWith(extension) ? [join(directory, name)] : []));
-  const newestFirst = paths.map((path) => ({ path, ms: fs.statSync(path).mtimeMs })).toSorted((a, b) => b.ms - a.ms);
+  const files = fs.readdirSync(directory).flatMap((name) => (name.endsWith(extension) ? [paths.join(directory, name)] : []));
+  const newestFirst = files.map((path) => ({ path, ms: fs.statSync(path).mtimeMs })).toSorted((a, b) => b.ms - a.ms);
   for (const { path } of newestFirst.slice(filesMax)) fs.rmSync(path, { force: true });
 }

@@ -3,14 +3,14 @@
 'use strict';
 
 const { existsSync } = require('node:fs');
-const { join } = require('node:path');
+const paths = require('node:path');
 
 /** Programs wait for these verbs. tools/bundle-start.mjs bundles them separately. */
 const startVerbs = ['get', 'export', 'run'];
 
 const [major] = process.versions.node.split('.').map(Number);
 const [verb] = process.argv.slice(2);
-const startBundle = join(__dirname, '../../../dist/lib/env-cli-start.js');
+const startBundle = paths.join(__dirname, '../../../dist/lib/env-cli-start.js');
 
 if (major < 20) {
   process.stderr.write(`env-cli: Node.js ${process.versions.node} is too old. Install Node.js 20 or newer.\n`);
@@ -23,7 +23,9 @@ if (major < 20) {
 
 function runComplete() {
   // The package has the first path, and every build in a clone updates it. The container image has only the second one.
-  const program = ['../../../dist/lib/env-cli.js', '../dist/bundle-main.js'].map((path) => join(__dirname, path)).find(existsSync);
+  const program = ['../../../dist/lib/env-cli.js', '../dist/bundle-main.js']
+    .map((path) => paths.join(__dirname, path))
+    .find(existsSync);
   if (program === undefined) {
     process.stderr.write("env-cli: it is not built yet. Run 'npm run build' in the clone first.\n");
     process.exitCode = 1;

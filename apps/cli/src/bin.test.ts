@@ -85,7 +85,8 @@ test('help, a failed run and a disabled cache save no byte code', async () => {
 });
 
 test.each([
-  ['is damaged', (file: string) => writeFileSync(file, readFileSync(file).subarray(0, 1000))],
+  ['is damaged', (file: string) => writeFileSync(file, readFileSync(file).fill(0, 100_000, 108_000))],
+  ['is incomplete', (file: string) => writeFileSync(file, readFileSync(file).subarray(0, 1000))],
   ['others can write', (file: string) => (process.platform === 'win32' ? rmSync(file) : chmodSync(file, 0o666))],
 ])('byte code that %s is replaced', async (_problem, spoil) => {
   const { env, files } = newHome();
@@ -93,9 +94,10 @@ test.each([
   const [file] = files();
   const before = statSync(file!);
   spoil(file!);
+  const spoiledMs = statSync(file!, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   expect(await run(['get', 'e', 'A'], env)).toBe('ü\n');
-  const { mode, size } = statSync(file!);
-  expect([mode, size > before.size / 2]).toEqual([before.mode, true]);
+  const { mode, size, mtimeMs } = statSync(file!);
+  expect([mode, size > before.size / 2, mtimeMs > spoiledMs]).toEqual([before.mode, true, true]);
 });
 
 test('the cache keeps a limited number of files, and a directory that cannot be created is no error', async () => {

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { ByteWriter } from '@env-cli/support';
 
 import { dataFileName, LmdbEnvironment, mapBytesDefault } from './lmdb-environment.ts';
@@ -41,30 +41,32 @@ test.each([1, 2, 3])(
 
 /** Other processors can have larger pages. */
 const pageBytes = 4096;
-const testOnX64 = process.arch === 'x64' ? test : test.skip;
+const describeOnX64 = process.arch === 'x64' ? describe : describe.skip;
+const keyOf = (n: number): Uint8Array => new ByteWriter().u32(n).take();
 
-// A commit saves the part of the free list that its transaction has searched, so its pages show the length of the search.
-testOnX64('a large row among 30,000 scattered free pages searches only a part of them', async () => {
-  const environment = new LmdbEnvironment(temporaryDirectory(), { mapBytes: mapBytesDefault });
-  try {
-    const { changes } = environment.tables;
-    const [freePages, step] = [30_000, 500];
-    const keyOf = (n: number): Uint8Array => new ByteWriter().u32(n).take();
-    const page = new Uint8Array(0.75 * pageBytes);
-    environment.transact(() => {
-      for (let n = 0; n < 2 * freePages; n++) changes.putSync(keyOf(n), page);
-    });
-    for (let first = 0; first < freePages; first += step) {
+describeOnX64('the search for free pages', () => {
+  // A commit saves the part of the free list that its transaction has searched, so its pages show the length of the search.
+  test('a large row among 30,000 scattered free pages searches only a part of them', async () => {
+    const environment = new LmdbEnvironment(temporaryDirectory(), { mapBytes: mapBytesDefault });
+    try {
+      const { changes } = environment.tables;
+      const [freePages, step] = [30_000, 500];
+      const page = new Uint8Array(0.75 * pageBytes);
       environment.transact(() => {
-        for (let n = first; n < first + step; n++) changes.removeSync(keyOf(2 * n));
+        for (let n = 0; n < 2 * freePages; n++) changes.putSync(keyOf(n), page);
       });
+      for (let first = 0; first < freePages; first += step) {
+        environment.transact(() => {
+          for (let n = first; n < first + step; n++) changes.removeSync(keyOf(2 * n));
+        });
+      }
+      const before = environment.pagesWritten();
+      environment.transact(() => changes.putSync(key, large.subarray(0, 20 * page.length)));
+      const writtenBytes = (environment.pagesWritten() - before) * pageBytes;
+      const freeListBytes = freePages * 8;
+      expect(writtenBytes - 20 * page.length).toBeLessThan(freeListBytes);
+    } finally {
+      await environment.close();
     }
-    const before = environment.pagesWritten();
-    environment.transact(() => changes.putSync(key, large.subarray(0, 20 * page.length)));
-    const writtenBytes = (environment.pagesWritten() - before) * pageBytes;
-    const freeListBytes = freePages * 8;
-    expect(writtenBytes - 20 * page.length).toBeLessThan(freeListBytes);
-  } finally {
-    await environment.close();
-  }
+  });
 });

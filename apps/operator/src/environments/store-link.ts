@@ -10,6 +10,9 @@ import { AccountClients } from './account-clients.ts';
 import { clusterChanged, Obstacle, unreachable } from './obstacle.ts';
 import { readReplication } from './replication.ts';
 
+/** The status must name a cluster that hangs. Without this limit, the SDK would wait a minute for it. */
+const connectTimeoutMs = 5_000;
+
 /** A cluster that responds and has the recorded id. */
 export interface OpenStore {
   /** Has the rights of the operator. */
@@ -76,7 +79,7 @@ export class StoreLink {
 
   async #serve(): Promise<void> {
     const { endpoints, tls, clusterId } = this.access;
-    const client = await connect(endpoints, { tls });
+    const client = await connect(endpoints, { tls, connectTimeoutMs });
     const accounts = new AccountClients(this.#context.kube, this.access);
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, this.#closed.signal]);

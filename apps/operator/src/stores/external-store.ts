@@ -8,6 +8,9 @@ import { partName } from './names.ts';
 import type { Report } from './status.ts';
 import { operatorTls, type Store } from './store-access.ts';
 
+/** The status must name a cluster that hangs. Without this limit, the SDK would wait a minute for it. */
+const connectTimeoutMs = 5_000;
+
 /** Records the id of a cluster that runs elsewhere, and reports whether this cluster responds. Changes nothing in it. */
 export async function reconcileExternal(kube: Kube, store: Store): Promise<Report> {
   const { endpoint, tlsSecretName } = store.spec.external!;
@@ -33,7 +36,7 @@ export async function reconcileExternal(kube: Kube, store: Store): Promise<Repor
 }
 
 async function clusterIdAt(endpoint: string, tls: TlsOptions): Promise<string> {
-  const client = await connect(endpoint, { tls, followLeader: false });
+  const client = await connect(endpoint, { tls, followLeader: false, connectTimeoutMs });
   try {
     return (await client.cluster.status()).clusterId;
   } finally {

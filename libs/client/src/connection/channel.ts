@@ -142,6 +142,8 @@ export class Channel {
     const deadline = new Date(Date.now() + timeoutMs);
     return new Promise((resolve) => {
       const checkState = (): void => {
+        // The next line would open a new connection for a closed channel.
+        if (this.#retired) return resolve('failed');
         const state = channel.getConnectivityState(true);
         if (state === connectivityState.READY) resolve('connected');
         else if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) resolve('failed');

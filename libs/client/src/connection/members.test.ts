@@ -140,7 +140,7 @@ describe('a member that has accepted a connection, but is busy', () => {
     const proxy = createServer({ pauseOnConnect: true }, (socket) => waiting.push(socket)).listen(0, '127.0.0.1');
     await once(proxy, 'listening');
     ended.push(() => proxy.close());
-    const connecting = clientOf([`${host}:${(proxy.address() as AddressInfo).port}`], short);
+    const connecting = clientOf([`${host}:${(proxy.address() as AddressInfo).port}`, unusedAddress], short);
     await severalAttempts();
     await until(() => Promise.resolve(waiting.length > 0));
 
@@ -149,6 +149,29 @@ describe('a member that has accepted a connection, but is busy', () => {
     waiting[0]!.pipe(upstream).pipe(waiting[0]!);
     expect((await (await connecting).environments.get('a')).environment.name).toBe('a');
     expect(waiting).toHaveLength(1);
+  });
+
+  test('behind a load balancer, the client reaches a healthy member although its first connection hangs', async () => {
+    const fake = await member(stateWith('a'));
+    const sockets: Socket[] = [];
+    const balancer = createServer({ pauseOnConnect: true }, (socket) => {
+      if (sockets.push(socket) === 1) return;
+      const upstream = connectTo(Number(fake.address.split(':')[1]), '127.0.0.1');
+      sockets.push(upstream);
+      socket.pipe(upstream).pipe(socket);
+    }).listen(0, '127.0.0.1');
+    await once(balancer, 'listening');
+    ended.push(() => [balancer.close(), ...sockets.map((socket) => socket.destroy())]);
+    const client = await clientOf([`127.0.0.1:${(balancer.address() as AddressInfo).port}`], short);
+    expect((await client.environments.get('a')).environment.name).toBe('a');
+  });
+
+  test('an attempt that another address has overtaken does not connect again', async () => {
+    let connections = 0;
+    const slow = await swallower((count) => (connections = count));
+    await clientOf([slow, (await member(stateWith('a'))).address]);
+    await severalAttempts();
+    expect(connections).toBe(1);
   });
 
   test('the client still tries the other addresses while it waits in a queue', async () => {

@@ -239,7 +239,7 @@ export class Members {
         const turn = turnToConnect();
         this.#hasWaitedForTurn = turn !== null && rounds === 1;
         if (turn !== null) await turn;
-        const channel = (await this.#hasToken()) ? await this.#tryAllAddresses() : null;
+        const channel = (await this.#hasToken()) ? await this.#tryAllAddresses(rounds) : null;
         if (this.#closed) {
           channel?.close();
           throw closedError();
@@ -269,18 +269,23 @@ export class Members {
   }
 
   /** Tries each address once. Returns null if no member responds. */
-  async #tryAllAddresses(): Promise<Channel | null> {
+  async #tryAllAddresses(round: number): Promise<Channel | null> {
     const opened: Channel[] = [];
     let first: Channel | null = null;
-    const attempts = this.#addressesInOrder().map((address) => async () => {
+    const attemptAt = (address: string, keepsPlace: boolean) => async () => {
       if (this.#closed) return null;
-      const channel = this.#queued.at(address) ?? new Channel(address, this.#options);
+      const channel = (keepsPlace ? this.#queued.at(address) : undefined) ?? new Channel(address, this.#options);
       opened.push(channel);
       if (await this.#tryConnect(channel, () => first !== null)) return (first ??= channel);
       this.#queued.failed(channel);
       if (first === null && address === this.#leader) this.#avoid(address);
       return null;
-    });
+    };
+    const attempts = this.#addressesInOrder().map((address) => attemptAt(address, true));
+    // A single address is often a load balancer, which can give a new connection to a healthy member. The intervals double.
+    const [single, other] = this.#configured;
+    if (other === undefined && this.#queued.at(single!) !== undefined && Number.isInteger(Math.log2(round)))
+      attempts.push(attemptAt(single!, false));
     try {
       const channel = await staggered(attempts, this.#options.staggerMs);
       if (channel !== null) this.#next = Math.max(0, this.#configured.indexOf(channel.address));

@@ -18,10 +18,11 @@ export class QueuedAttempts {
     return this.#byAddress.get(address)?.channel;
   }
 
-  /** Keeps a channel after a failed attempt if it is queued. Otherwise closes it. */
+  /** Keeps a channel after a failed attempt if it is the first queued one of its address. Otherwise closes it. */
   failed(channel: Channel): void {
-    if (!channel.isQueued) this.#close(channel);
-    else if (this.at(channel.address) !== channel) {
+    const earlier = this.at(channel.address);
+    if (!channel.isQueued || (earlier ?? channel) !== channel) this.#close(channel);
+    else if (earlier === undefined) {
       const expiry = setTimeout(() => this.#close(channel), queuedMsMax).unref();
       this.#byAddress.set(channel.address, { channel, expiry });
     }

@@ -1,4 +1,5 @@
 import { FederationReader } from '@env-cli/regions';
+import { readProgress } from '@env-cli/keyspace';
 import { StartRefused } from '../../base/options/exit-codes.ts';
 import { every, type Service } from '../../base/services.ts';
 import { type Member, MemberUnavailable } from '../../member/member.ts';
@@ -14,16 +15,17 @@ export function regionNameCheck(member: Member, configured: string, onRefused: (
   const reader = new FederationReader();
   let checkedIndex = -1;
   const check = async (): Promise<void> => {
-    const { appliedIndex } = member.view();
-    if (appliedIndex === checkedIndex) return;
+    if (member.view().appliedIndex === checkedIndex) return;
     const need = {
       freshness: { kind: 'any' },
       appliedIndex: 0,
       deadline: performance.now() + readMsMax,
       skipsStaged: true,
     } as const;
-    const name = await member.read(need, (tables) => reader.read(tables)?.name ?? configured);
-    checkedIndex = appliedIndex;
+    const name = await member.read(need, (tables) => {
+      checkedIndex = readProgress(tables).appliedIndex;
+      return reader.read(tables)?.name ?? configured;
+    });
     if (name === configured) return;
     throw new StartRefused(
       'options',

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import type { Http2Server } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
 import { http2ServersOf } from '@env-cli/peers-grpc';
@@ -12,10 +13,15 @@ export const waitingConnectionsMax = 16_384;
 
 /** grpc-js has no option for the length of the queue, so each bound server listens again. Call it before the first connection. */
 export async function lengthenAcceptQueue(server: Server): Promise<void> {
-  const listening = http2ServersOf(server).map((each) => {
-    const { address: host, port } = each.address() as AddressInfo;
-    each.close();
-    return once(each.listen({ host, port, backlog: waitingConnectionsMax }), 'listening');
-  });
-  await Promise.all(listening);
+  await Promise.all(http2ServersOf(server).map(listenAgain));
+}
+
+async function listenAgain(server: Http2Server): Promise<void> {
+  const { address: host, port } = server.address() as AddressInfo;
+  // After this event, grpc-js would no longer pass renewed certificates to the server.
+  const closeListeners = server.rawListeners('close') as (() => void)[];
+  server.removeAllListeners('close').close();
+  await once(server, 'close');
+  for (const listener of closeListeners) server.on('close', listener);
+  await once(server.listen({ host, port, backlog: waitingConnectionsMax }), 'listening');
 }
