@@ -56,6 +56,7 @@ async function measure({ cluster, admin, tokens }: WatchedCluster, children: rea
     const counts = [timesMs.length + failed.length, failed.length].map(String);
     const times = [0.5, 1].map((share) => figure(quantile(timesMs, share) / 1000));
     const used = [cpu?.members, cpu?.clients].map((cores) => figure(cores === undefined ? undefined : cores * seconds));
+    process.stderr.write(`bench: ${title}: ${figure(seconds)} s, ${failed.length} failed\n`);
     return [title, ...counts, ...times, String((await leaderTerm(admin)) - term), ...used];
   };
 
