@@ -26,7 +26,7 @@ function at(ratePerSecond: number): Measurement {
   return { ratePerSecond, p50Ms: 1000 / ratePerSecond, p99Ms: 1, failures: 0, firstFailure: '', ...use };
 }
 
-const run = productionRuns.find(({ id }) => id === 'P1 one')!;
+const run = productionRuns.find(({ id }) => id === 'P3 reads one')!;
 const line: LineResult = { run, rounds: { ours: [100, 200, 900].map(at), other: [], peer: [50, 400, 450].map(at) } };
 
 test('a ratio divides our value by that of the other side in the same round', () => {
@@ -56,7 +56,7 @@ test('a line that fails is reported, and the next one is still saved and drawn',
   const results = new Results(directory, readBenchOptions([]), () => undefined, new AbortController().signal);
   await results.step('W1', () => Promise.reject(new Error('no leader')));
   await results.step(run.id, async () => results.addLine(line));
-  expect(readFileSync(join(directory, 'bench.txt'), 'utf8')).toMatch(/P1 one +rate +2\.00 .*FAILED: W1: Error: no leader/s);
+  expect(readFileSync(join(directory, 'bench.txt'), 'utf8')).toMatch(/P3 reads one +rate +2\.00 .*FAILED: W1: Error: no leader/s);
   expect(readFileSync(join(directory, 'headline.svg'), 'utf8')).toMatch(/against Vault.*>200 \/ s<.*>400 \/ s<.*>2\.0 ×</s);
 });
 

@@ -24,9 +24,10 @@ const sections = [
       'P3 writes 128': 'Writes of all, 128 at a time',
       'P3 reads 128': 'Reads, 128 at a time',
       'P3 reads one': 'Reads, one at a time',
-      'P4 spread': 'New connections to all members',
-      'P4 leader': 'New connections to the leader',
-      'P5 export': 'Starts of the command line',
+      'P4 spread': 'New connections, all members',
+      'P4 leader': 'New connections, leader',
+      'P5 export': 'Command line: export',
+      'P5 run': 'Command line: run',
     },
   },
   {
@@ -69,7 +70,8 @@ function rowElements(line: LineResult, label: string, top: number): string[] {
     rate: summary(line.rounds[side]).ratePerSecond,
   }));
   const highest = Math.max(...bars.map(({ rate }) => rate));
-  const ratio = `${median(ratiosOf(line, 'peer', 'rate')).toFixed(1)} ×`;
+  const times = median(ratiosOf(line, 'peer', 'rate'));
+  const ratio = `${times.toFixed(times < 1 ? 2 : 1)} ×`;
   return [
     svgText(margin, top + 21, label, 'font-size="13" fill="#111827"'),
     ...bars.flatMap(({ name, rate }, at) => {

@@ -198,7 +198,7 @@ function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
   const results = pipelineResponse(member, [resultOfWrite(1n, done as never), ...others]);
   const ids = new WatchIds(1n);
   ids.addAll(new WatchIds(2n));
-  const writer = new WatchWriter(member.identity, false);
+  const writer = new WatchWriter(member.identity, true);
   const events = [
     writer.started(ids, 2),
     writer.changes(ids, { changes: [new Uint8Array(0)], revision: 2 }),
