@@ -30,6 +30,9 @@ beforeAll(async () => {
   us = await connect(regions.all.get('us').server.address, { followLeader: false });
   await Promise.all(names.map((name) => write(eu, name, '1')));
   await cli.run('eu', 'placement set shops/ --home hash --copies 1 --slots 6');
+  // A session from before the placement cannot repeat a write at the new home after a lost connection.
+  await eu.close();
+  eu = await connect(regions.all.get('eu').server.address, { followLeader: false });
   far = (await listed({ prefix: 'shops/' })).find(({ home }) => home === 'ap')!.name;
 }, testMsMax);
 afterEach(() => regions.heal());
