@@ -283,8 +283,8 @@ export class Members {
     };
     const attempts = this.#addressesInOrder().map((address) => attemptAt(address, true));
     // A single address is often a load balancer, which can give a new connection to a healthy member. The intervals double.
-    const [single, other] = this.#configured;
-    if (other === undefined && this.#queued.at(single!) !== undefined && Number.isInteger(Math.log2(round)))
+    const [single, second] = this.#configured;
+    if (second === undefined && this.#queued.at(single!) !== undefined && Number.isInteger(Math.log2(round)))
       attempts.push(attemptAt(single!, false));
     try {
       const channel = await staggered(attempts, this.#options.staggerMs);
