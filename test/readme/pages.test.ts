@@ -31,16 +31,25 @@ test('the README links every group of the manual', () => {
 test('the figures in the README are those of docs/performance.md', () => {
   const figuresOf = (heading: string, operation: string): Record<'ours' | 'peer' | 'ratio', string> => {
     const [, , ours, peer, ratio] = rowsOf(sectionOf('docs/performance.md', heading)).find((row) => row[1] === operation)!;
-    return { ours: ours!, peer: peer!, ratio: ratio! };
+    return { ours: ours!, peer: peer!, ratio: ratio!.replaceAll('*', '') };
   };
-  const writes = figuresOf('Comparison with Vault', 'writes, 128 at the same time');
-  const reads = figuresOf('Comparison with Vault', 'strong reads, 128 at the same time');
+  const [changes, writes, reads, connections, exports, runs] = [
+    'changes of one secret, 128 at the same time',
+    'writes of all secrets, 128 at the same time',
+    'strong reads, 128 at the same time',
+    'the same, all to the leader',
+    '`env-cli export` and `vault kv get`',
+    '`env-cli run … -- env` and `vault kv get`',
+  ].map((operation) => figuresOf('Environments of 50 secrets', operation));
   const failover = figuresOf('Watches and failover', 'time without writes after a killed leader');
   const headline = sectionOf('README.md', 'Performance');
-  expect(headline).toContain(`${writes.ratio} times as fast as Vault, and reads them ${reads.ratio} times`);
+  expect(headline).toContain(`reads ${reads!.ratio} times as fast as Vault`);
+  expect(headline).toContain(`one secret ${changes!.ratio} times as fast, and writes all of them ${writes!.ratio} times`);
+  expect(headline).toContain(`one member (${connections!.ratio} times the rate)`);
+  expect(headline).toContain(`(${exports!.ratio} for \`export\`, ${runs!.ratio} for \`run\`)`);
   expect(headline).toContain(`continue in ${failover.ours}, and those of etcd in ${failover.peer}`);
   expect(headline).toContain(`${figuresOf('Single gRPC calls', 'strong reads, 128 at the same time').ratio} times its rate`);
-  for (const { ours, peer, ratio } of [writes, reads, figuresOf('The pipeline of the SDK', 'encrypted writes')])
+  for (const { ours, peer, ratio } of [changes!, writes!, reads!, figuresOf('The pipeline of the SDK', 'encrypted writes')])
     for (const figure of [ours, peer, `${ratio} ×`]) expect(read('docs/images/headline.svg')).toContain(`>${figure}<`);
 });
 
