@@ -1,8 +1,9 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { ByteWriter } from '@env-cli/support';
 
+import { describeWhere } from '../../../test/support/capability.ts';
 import { dataFileName, LmdbEnvironment, mapBytesDefault } from './lmdb-environment.ts';
 import { openTestState } from './testing/fixture.ts';
 import { temporaryDirectory } from './testing/temporary.ts';
@@ -39,12 +40,11 @@ test.each([1, 2, 3])(
   },
 );
 
-/** Other processors can have larger pages. */
 const pageBytes = 4096;
-const describeOnX64 = process.arch === 'x64' ? describe : describe.skip;
+const otherPageSize = process.arch === 'x64' ? null : 'this processor can have pages above 4 KiB';
 const keyOf = (n: number): Uint8Array => new ByteWriter().u32(n).take();
 
-describeOnX64('the search for free pages', () => {
+describeWhere('the search for free pages', otherPageSize, () => {
   // A commit saves the part of the free list that its transaction has searched, so its pages show the length of the search.
   test('a large row among 30,000 scattered free pages searches only a part of them', async () => {
     const environment = new LmdbEnvironment(temporaryDirectory(), { mapBytes: mapBytesDefault });

@@ -1,6 +1,6 @@
 import type { Channel } from './channel.ts';
 
-/** Maximum time in milliseconds for which a connection waits in the queue of a member. A member needs about 15 s for 5,000 handshakes. */
+/** Maximum time in milliseconds for which a connection waits in the queue of a member. At 250 a second, 5,000 handshakes take 20 s. */
 export const queuedMsMax = 60_000;
 
 /**
