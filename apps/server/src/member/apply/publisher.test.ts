@@ -74,6 +74,12 @@ test('a burst of rows stays staged for a time that is proportional to its size',
   expect(dueCount).toBe(1);
 });
 
+test('a small batch after a large one waits only for the short delay', () => {
+  expect([...stage(1, { rows: 4_000 }), ...stage(1)]).toEqual([true, false]);
+  jest.advanceTimersByTime(stagedMsMin);
+  expect(dueCount).toBe(1);
+});
+
 test.each([
   // load, rows in each 50 ms, commits in 5 s
   ['a high load shares a transaction for a second', 500, 5],

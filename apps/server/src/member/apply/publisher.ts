@@ -51,6 +51,8 @@ export class Publisher {
     const { rows, bytes } = this.#ports.staged();
     const isFull = rows >= stagedMax.rows || bytes >= stagedMax.bytes;
     const isDue = isUrgent || isPrompt || isFull || this.#timer === null;
+    // The timer of a large batch that is already published must not delay a small one.
+    if (!isDue && this.#stagedSinceMs === null) this.reset();
     this.#stagedSinceMs = isDue ? null : (this.#stagedSinceMs ?? nowMs);
     if (!isPrompt) this.#startTimer(stagedMsFor(rows));
     return isDue;
