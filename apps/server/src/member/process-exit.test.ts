@@ -1,10 +1,11 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 
-import { TestMembers } from './testing/test-members.ts';
+import { setProposal, testDeadline, TestMembers } from './testing/test-members.ts';
 
 const exitCode = 7;
 const attemptsMax = 30;
@@ -12,26 +13,48 @@ const attemptsMax = 30;
 let members: TestMembers;
 let child: ChildProcess;
 
-beforeEach(async () => {
-  members = await TestMembers.create(1);
-});
-
 afterEach(async () => {
   await members.kill(child);
   await members.close();
 });
+
+/** Resolves with the exit code and the signal of member 1. */
+function exitDuringWrites(writersCount: number, writesEach: number): Promise<unknown[]> {
+  const program = new URL('testing/exiting-process.ts', import.meta.url);
+  child = fork(program, [JSON.stringify(members.options(1)), ...[writersCount, writesEach, exitCode].map(String)]);
+  return once(child, 'exit');
+}
 
 test.each([
   // situation, concurrent writers, writes of each
   ['has staged batches', 1, 50],
   ['applies large batches', 1_000, 10],
 ])('a process exits with its code while the apply thread %s', async (_situation, writersCount, writesEach) => {
-  const program = new URL('testing/exiting-process.ts', import.meta.url);
-  child = fork(program, [JSON.stringify(members.options(1)), ...[writersCount, writesEach, exitCode].map(String)]);
-  expect(await once(child, 'exit')).toEqual([exitCode, null]);
+  members = await TestMembers.create(1);
+  expect(await exitDuringWrites(writersCount, writesEach)).toEqual([exitCode, null]);
 });
 
+test('a process exits with its code while it receives messages of its peers', async () => {
+  members = await TestMembers.create(3);
+  const [, other] = await members.startAll();
+  await members.stop(1);
+  await members.leader();
+  const enough = new AbortController();
+  const writers = Array.from({ length: 32 }, async () => {
+    while (!enough.signal.aborted)
+      await other!.propose(setProposal('large', 'V', randomBytes(8_000).toString('hex')), testDeadline(60_000));
+  });
+  // The fault needs a message that arrives during the exit.
+  try {
+    for (let attempt = 0; attempt < 6; attempt++) expect(await exitDuringWrites(1, 0)).toEqual([exitCode, null]);
+  } finally {
+    enough.abort();
+    await Promise.all(writers);
+  }
+}, 300_000);
+
 test('a process ends if its apply thread is terminated during a transaction, as after an exceeded heap limit', async () => {
+  members = await TestMembers.create(1);
   const program = new URL('testing/terminating-process.ts', import.meta.url);
   let log = '';
   let signal: unknown = null;

@@ -4,7 +4,7 @@ import { type MemberOptions, startMember } from '../start-member.ts';
 import { setProposal, testDeadline } from './test-members.ts';
 
 /**
- * Runs a single member, and exits during its writes without stopping it.
+ * Runs a member, and exits during its writes without stopping it.
  *
  * The arguments are the options as JSON, the number of concurrent writers, the number of writes of each, and the exit code.
  */

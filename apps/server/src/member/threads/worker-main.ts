@@ -66,7 +66,11 @@ export async function runThread<Opened>(open: (start: never, host: ThreadHost) =
     return send({ kind: 'closed' });
   };
 
-  const freeze = (frozen: Int32Array): void => {
+  const freeze = async (frozen: Int32Array): Promise<void> => {
+    if (hasOpenSocket()) {
+      void abandon();
+      await waitUntilSocketsClose();
+    }
     service?.releaseLocks?.();
     confirmFreeze(frozen);
   };
@@ -76,7 +80,7 @@ export async function runThread<Opened>(open: (start: never, host: ThreadHost) =
   port.on('message', (command: WorkerCommand) => {
     if (command.kind === 'metrics') send({ kind: 'metrics', id: command.id, values: service?.metrics() ?? {} });
     else if (command.kind === 'close') close().catch((error: unknown) => host.fail(error));
-    else if (command.kind === 'freeze') freeze(command.frozen);
+    else if (command.kind === 'freeze') void freeze(command.frozen);
     else if (command.kind === 'hold') heldPorts.push(command.port);
     else void abandon();
   });
@@ -104,7 +108,11 @@ function failureOf(error: unknown): Omit<Extract<WorkerEvent<never>, { kind: 'fa
  */
 async function waitUntilSocketsClose(): Promise<void> {
   const untilMs = performance.now() + socketCloseTimeoutMs;
-  while (process.getActiveResourcesInfo().some((name) => name.startsWith('TCP')) && performance.now() < untilMs) {
+  while (hasOpenSocket() && performance.now() < untilMs) {
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
+}
+
+function hasOpenSocket(): boolean {
+  return process.getActiveResourcesInfo().some((name) => name.startsWith('TCP'));
 }
