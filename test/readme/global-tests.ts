@@ -40,7 +40,9 @@ export function describeGlobalPackages(packedFolder: () => string, newPrefix: ()
     test('every page that a program names is in the folder that help manual shows', () => {
       const folder = full.sh('env-cli help manual').trim().split('\n  ').at(-1)!;
       expect(folder).toBe(join(full.packageFolder, 'docs'));
-      const pages = programsOf(full).flatMap((path) => readFileSync(path, 'utf8').match(/(?<![\w/-])docs\/[\w/-]+\.md/g) ?? []);
+      // The bundler continues long strings on the next line.
+      const programs = programsOf(full).map((path) => readFileSync(path, 'utf8').replaceAll('\\\n', ''));
+      const pages = programs.flatMap((program) => program.match(/(?<![\w/-])docs\/[\w/-]+\.md/g) ?? []);
       expect(pages).toContain('docs/mirrors-aws.md');
       expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(folder, '..', page)))).toEqual([]);
     });
