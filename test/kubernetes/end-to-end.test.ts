@@ -6,6 +6,7 @@ import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
+import { isFullRun } from '../support/full-run.ts';
 import { Program } from './support/program.ts';
 import { adminTls, endpoints, envCli, installRelease, updated, voterPods } from './support/release.ts';
 import { describeKubernetes, toolPath } from './support/requirements.ts';
@@ -106,44 +107,46 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
     testMsMax,
   );
 
-  test(
-    'helm upgrade stops one voter at a time, and no write fails or is lost',
-    async () => {
-      const client = await connect(endpoints, { tls: await adminTls(cluster), timeoutMs: 60_000, connectTimeoutMs: 60_000 });
-      const writes = new SteadyWrites(client, writesPerSecond);
-      try {
-        await installRelease(cluster, { ...oneOperator, store: nextImage });
-        expect(await updated(cluster, 'next')).toBe(2);
-        await writes.stop();
-        expect(await writes.violations()).toEqual([]);
-      } finally {
-        await writes.stop();
-        await client.close();
-      }
-    },
-    testMsMax,
-  );
+  if (isFullRun) {
+    test(
+      'helm upgrade stops one voter at a time, and no write fails or is lost',
+      async () => {
+        const client = await connect(endpoints, { tls: await adminTls(cluster), timeoutMs: 60_000, connectTimeoutMs: 60_000 });
+        const writes = new SteadyWrites(client, writesPerSecond);
+        try {
+          await installRelease(cluster, { ...oneOperator, store: nextImage });
+          expect(await updated(cluster, 'next')).toBe(2);
+          await writes.stop();
+          expect(await writes.violations()).toEqual([]);
+        } finally {
+          await writes.stop();
+          await client.close();
+        }
+      },
+      testMsMax,
+    );
 
-  test(
-    'the steps of the manual restore the latest backup, with its secret and without later writes',
-    async () => {
-      const kubectl = (line: string): Promise<string> => cluster.run('kubectl', [...line.split(' '), '--namespace=env-cli']);
-      await kubectl('create job now --from=cronjob/main-backup');
-      await cluster.condition('Job', 'env-cli/now', 'Complete');
-      await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=trace']);
-      await installRelease(cluster, { ...oneOperator, store: { ...nextImage, restoreFrom: { file: 'latest' } } });
-      await cluster.condition('Store', 'env-cli/main', 'Stalled');
-      await kubectl('delete sts -l env-cli.io/store=main');
-      const exported = await eventually(
-        'the restored member',
-        () => cluster.kubelet.exec('env-cli/main-4-0', ['env-cli', 'export', 'shop/payments', '--reveal', '--output=json']),
-        testMsMax / 2,
-      );
-      const { LOG_LEVEL, STRIPE_KEY } = JSON.parse(exported) as Record<string, string>;
-      expect([LOG_LEVEL, STRIPE_KEY === secret]).toEqual(['debug', true]);
-    },
-    testMsMax,
-  );
+    test(
+      'the steps of the manual restore the latest backup, with its secret and without later writes',
+      async () => {
+        const kubectl = (line: string): Promise<string> => cluster.run('kubectl', [...line.split(' '), '--namespace=env-cli']);
+        await kubectl('create job now --from=cronjob/main-backup');
+        await cluster.condition('Job', 'env-cli/now', 'Complete');
+        await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=trace']);
+        await installRelease(cluster, { ...oneOperator, store: { ...nextImage, restoreFrom: { file: 'latest' } } });
+        await cluster.condition('Store', 'env-cli/main', 'Stalled');
+        await kubectl('delete sts -l env-cli.io/store=main');
+        const exported = await eventually(
+          'the restored member',
+          () => cluster.kubelet.exec('env-cli/main-4-0', ['env-cli', 'export', 'shop/payments', '--reveal', '--output=json']),
+          testMsMax / 2,
+        );
+        const { LOG_LEVEL, STRIPE_KEY } = JSON.parse(exported) as Record<string, string>;
+        expect([LOG_LEVEL, STRIPE_KEY === secret]).toEqual(['debug', true]);
+      },
+      testMsMax,
+    );
+  }
 
   test('no log and no object except the Secret contains the secret', async () => {
     const objects = await Promise.all(

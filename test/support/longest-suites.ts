@@ -10,7 +10,6 @@ export const longestSuites: readonly string[] = [
   'test/terraform/opentofu.test.ts',
   'test/sdks/scenarios.test.ts',
   'test/regions/failures.test.ts',
-  'test/faults/swap.test.ts',
   'test/faults/faults.test.ts',
   'apps/server/src/member/member.test.ts',
   'libs/providers/aws/src/conformance.test.ts',
