@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -15,7 +15,7 @@ const tool = pathOf(python());
   let generated: string;
   beforeAll(async () => {
     generated = mkdtempSync(join(tmpdir(), 'env-cli-python-'));
-    const protos = ['common', 'environments', 'links', 'sessions', 'mirrors', 'cluster'].map((name) => `envcli/v1/${name}.proto`);
+    const protos = globSync('envcli/v1/*.proto', { cwd: 'proto' });
     const args = ['-m', 'grpc_tools.protoc', '-Iproto', `--python_out=${generated}`, `--grpc_python_out=${generated}`, ...protos];
     const { status, stderr } = spawnSync(tool!, args, { encoding: 'utf8' });
     if (status !== 0) throw new Error(stderr);
