@@ -5,6 +5,7 @@ import type { Consistency, TlsOptions } from '@env-cli/client';
 import { parseDurationMs, shellWord } from '@env-cli/support';
 
 import { refusedError, usageError } from '../errors/cli-error.ts';
+import { finishReplacement } from './context-files.ts';
 import { findContext, readContexts, type Context } from './contexts.ts';
 import { fileOptionNames, globalOptions, longFlagOf, optionNames, type Color, type OptionName } from './global-options.ts';
 
@@ -147,8 +148,12 @@ function tlsOf({ ca, cert, key }: Settings['origins']): TlsOptions | null {
   };
 }
 
-/** Earlier versions stored relative paths in contexts. These still work in their directory. Throws in any other directory. */
+/**
+ * Makes the TLS files of the context usable, or throws. Earlier versions stored relative paths in contexts, which work only in their
+ * directory.
+ */
 export function requireContextFiles({ origins, context }: Settings): void {
+  if (origins.cert.from === `context ${context}`) finishReplacement(origins.cert.value, origins.key.value);
   const lost = fileOptionNames.filter((option) => {
     const { value, from } = origins[option];
     return from === `context ${context}` && !isAbsolute(value) && !existsSync(value);
