@@ -47,6 +47,8 @@ test('the figures in the README are those of docs/performance.md', () => {
   expect(headline).toContain(`one secret ${changes!.ratio} times as fast, and writes all of them ${writes!.ratio} times`);
   expect(headline).toContain(`one member (${connections!.ratio} times the rate)`);
   expect(headline).toContain(`(${exports!.ratio} for \`export\`, ${runs!.ratio} for \`run\`)`);
+  const single = figuresOf('Environments of one secret', 'strong reads, one at a time');
+  expect(headline).toContain(`also slower (${single.ratio} times the rate)`);
   expect(headline).toContain(`continue in ${failover.ours}, and those of etcd in ${failover.peer}`);
   expect(headline).toContain(`${figuresOf('Single gRPC calls', 'strong reads, 128 at the same time').ratio} times its rate`);
   for (const { ours, peer, ratio } of [changes!, writes!, reads!, figuresOf('The pipeline of the SDK', 'encrypted writes')])

@@ -13,7 +13,7 @@ import { writePrivateFile } from './private-file.ts';
 /** The contents of the TLS files of a context. */
 export type ContextFiles = Pick<Context, 'ca' | 'cert' | 'key'>;
 
-/** Marks the new content of a file until all new files of the context are complete. */
+/** A new file has this suffix until all new files of the context are written. */
 const stagedSuffix = '.env-cli-next';
 
 /** Empty if the context has no such file, or if it cannot be read. */
