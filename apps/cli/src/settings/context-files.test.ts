@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { replaceContextFiles } from './context-files.ts';
 import { readContexts, writeContexts } from './contexts.ts';
-import { readSettings, requireContextFiles } from './settings.ts';
+import { readSettings, type RegionSettings } from './settings.ts';
 
 let env: { XDG_CONFIG_HOME: string };
 let cert: string;
@@ -22,10 +22,8 @@ beforeEach(() => {
 afterEach(() => rmSync(env.XDG_CONFIG_HOME, { recursive: true }));
 
 /** The certificate and the key that the next command uses. */
-function pairInUse(): string[] {
-  const settings = readSettings({}, env);
-  requireContextFiles(settings);
-  return [settings.tls!.certFile!, settings.tls!.keyFile!].map((path) => readFileSync(path, 'utf8'));
+function pairInUse({ tls }: RegionSettings = readSettings({}, env)): string[] {
+  return [tls!.certFile!, tls!.keyFile!].map((path) => readFileSync(path, 'utf8'));
 }
 
 const replace = (): void => replaceContextFiles(env, 'prod', { cert: 'new', key: 'new' });
@@ -53,4 +51,18 @@ test('the old pair stays if a replacement is interrupted before the key', () => 
 test('the next command completes a replacement that was interrupted between the key and the certificate', () => {
   interruptAt(cert);
   expect(pairInUse()).toEqual(['new', 'new']);
+});
+
+test('a command with several regions completes the replacement in each of their contexts', () => {
+  interruptAt(cert);
+  const contexts = { first: { endpoint: 'first:7100' }, prod: { endpoint: 'prod:7100', cert, key } };
+  writeContexts(env, { current: 'first', contexts });
+  const { regions } = readSettings({ regionContexts: 'first,prod' }, env);
+  expect(pairInUse(regions[1])).toEqual(['new', 'new']);
+});
+
+test('a command with another key does not install the certificate without its key', () => {
+  interruptAt(key);
+  readSettings({ key: join(env.XDG_CONFIG_HOME, 'other.pem') }, env);
+  expect(pairInUse()).toEqual(['old', 'old']);
 });

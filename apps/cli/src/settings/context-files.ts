@@ -50,8 +50,9 @@ export function replaceContextFiles(env: Io['env'], name: string, files: Context
 }
 
 /** Installs the new certificate if {@link replaceContextFiles} was interrupted after it had installed the new key. */
-export function finishReplacement(certPath: string, keyPath: string): void {
-  if (existsSync(certPath + stagedSuffix) && !existsSync(keyPath + stagedSuffix)) installStaged(certPath);
+export function finishReplacement({ cert, key }: Context): void {
+  if (cert === undefined || key === undefined) return;
+  if (existsSync(cert + stagedSuffix) && !existsSync(key + stagedSuffix)) installStaged(cert);
 }
 
 function installStaged(path: string): void {

@@ -105,6 +105,7 @@ function rankOf({ from }: Origin): number {
 /** Like {@link readSettings}, but does not read the contexts of regions, so that `env-cli context` can repair them. */
 export function readOwnSettings(flags: Flags, env: Env): Settings {
   const [name, context] = currentContext(flags, env);
+  finishReplacement(context);
   const origins = Object.fromEntries(
     optionNames.map((option) => [option, originOf(option, flags, env, { name, context })]),
   ) as Record<OptionName, Origin>;
@@ -148,12 +149,8 @@ function tlsOf({ ca, cert, key }: Settings['origins']): TlsOptions | null {
   };
 }
 
-/**
- * Makes the TLS files of the context usable, or throws. Earlier versions stored relative paths in contexts, which work only in their
- * directory.
- */
+/** Earlier versions stored relative paths in contexts. These still work in their directory. Throws in any other directory. */
 export function requireContextFiles({ origins, context }: Settings): void {
-  if (origins.cert.from === `context ${context}`) finishReplacement(origins.cert.value, origins.key.value);
   const lost = fileOptionNames.filter((option) => {
     const { value, from } = origins[option];
     return from === `context ${context}` && !isAbsolute(value) && !existsSync(value);
