@@ -66,11 +66,15 @@ function save(script, path) {
   try {
     fs.mkdirSync(paths.dirname(path), { recursive: true, mode: 0o700 });
     const code = script.createCachedData();
-    fs.writeFileSync(temporary, Buffer.concat([checksumOf(code), code]), { flag: 'wx', mode: 0o600 });
-    fs.renameSync(temporary, path);
+    try {
+      fs.writeFileSync(temporary, Buffer.concat([checksumOf(code), code]), { flag: 'wx', mode: 0o600 });
+      fs.renameSync(temporary, path);
+    } finally {
+      fs.rmSync(temporary, { force: true });
+    }
     removeOldest(paths.dirname(path));
   } catch {
-    // The directory is read-only or full. The program only starts more slowly. A later save removes an incomplete file.
+    // The directory is read-only or full. The program only starts more slowly.
   }
 }
 

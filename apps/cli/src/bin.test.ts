@@ -1,5 +1,15 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -108,4 +118,14 @@ test('the cache keeps a limited number of files, and a directory that cannot be 
   expect(files()).toHaveLength(12);
   expect(files().filter((file) => /export-[^/\\]*$/.test(file))).toHaveLength(1);
   expect(await run(['get', 'e', 'A'], { XDG_CACHE_HOME: program })).toBe('ü\n');
+});
+
+test('byte code that cannot be replaced leaves no temporary file', async () => {
+  const { env, files } = newHome();
+  await run(['get', 'e', 'A'], env);
+  const [file] = files();
+  rmSync(file!);
+  mkdirSync(file!);
+  expect(await run(['get', 'e', 'A'], env)).toBe('ü\n');
+  expect(files()).toEqual([file]);
 });
