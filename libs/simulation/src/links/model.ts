@@ -60,8 +60,10 @@ export class Model {
       if (write.edits.some(({ kind, environment }) => environment === name && kind !== 'link-grants')) resolved.set(name, draft);
     }
     const own = [...resolved].flatMap(([name, draft]) => (draft ? this.#refusalsOf(definitions, name, draft) : []));
-    if (own.length > 0) return refused(own);
-    return { definitions, resolved, ...this.#judgeDependents(write, { definitions, resolved }) };
+    const dependents = this.#judgeDependents(write, { definitions, resolved });
+    // While the check of a secret is missing, the members do not see its violation, and can refuse for the dependents first.
+    if (own.length > 0) return refused(own.includes('schema-violation') ? [...own, ...dependents.refusals] : own);
+    return { definitions, resolved, ...dependents };
   }
 
   /** A frozen environment accepts a write that keeps its parents, and needs no further value of a source. */
