@@ -9,7 +9,7 @@ import type { Client } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { releasedBuilds, unpackBuild } from '../compat/packed-build.ts';
+import { levelOf, releasedBuilds, unpackBuild } from '../compat/packed-build.ts';
 import { describeWhere } from '../support/capability.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
@@ -154,8 +154,11 @@ if (isFullRun)
         await ledBy(client, 3);
         await client.environments.create('load');
         await readsAt(client, 3);
-        expect((await client.cluster.members()).members.map(({ region }) => region)).toEqual(['', 'us', 'eu']);
-        expect((await client.cluster.status()).survival).toEqual([{ scope: 'member', survives: true, needed: [] }]);
+        const knowsLocations = levelOf(build) >= 4;
+        const { members } = await client.cluster.members();
+        expect(members.map(({ region }) => region)).toEqual([knowsLocations ? 'ap' : '', 'us', 'eu']);
+        const scopes = knowsLocations ? ['member', 'zone', 'region'] : ['member'];
+        expect((await client.cluster.status()).survival).toEqual(scopes.map((scope) => ({ scope, survives: true, needed: [] })));
       } finally {
         await mixed.close();
         rmSync(folder, { recursive: true });
