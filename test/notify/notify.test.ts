@@ -19,7 +19,8 @@ beforeAll(async () => {
   ({ admin } = world);
 });
 afterEach(async () => {
-  for (const notifier of notifiers.splice(0)) {
+  // A later notifier can use the folder of an earlier one.
+  for (const notifier of notifiers.splice(0).toReversed()) {
     await notifier.close();
     // All values, labels and descriptions of this suite contain this word, and so does the URL.
     assert.doesNotMatch(notifier.receiver.raw + notifier.log, /hush/);
