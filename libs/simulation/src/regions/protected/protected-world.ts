@@ -10,7 +10,7 @@ import { LeaderWorker, tasksOf } from './leader-worker.ts';
 import { ProtectedClients } from './protected-clients.ts';
 import { ProtectionChecks } from './protection-checks.ts';
 import { ballastBytes, setQuota } from './quota.ts';
-import { type Change, emptyModel, type Observed, type RegionModel, viewOf } from './region-model.ts';
+import { type Change, copyOf, emptyModel, type Observed, type RegionModel, viewOf } from './region-model.ts';
 import { checkRequests } from './request-checks.ts';
 import { checkRows, checkWaiting } from './row-checks.ts';
 import { checkTemporaryValues } from './temporary-checks.ts';
@@ -62,12 +62,12 @@ export class ProtectedWorld extends CombinedWorld {
 
   override backup(name: string): Backup {
     const backup = super.backup(name);
-    this.#models.set(backup, structuredClone(this.#modelOf(this.cluster(name))));
+    this.#models.set(backup, copyOf(this.#modelOf(this.cluster(name))));
     return backup;
   }
 
   override restore(backup: Backup): void {
-    this.#restored = structuredClone(this.#models.get(backup)!);
+    this.#restored = copyOf(this.#models.get(backup)!);
     super.restore(backup);
   }
 

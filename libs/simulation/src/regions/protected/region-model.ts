@@ -44,7 +44,7 @@ export interface TemporaryValue {
   isPostponed: boolean;
 }
 
-/** What one cluster must have, by the commands that it has applied. It is plain data, so that a backup can copy it. */
+/** What one cluster must have, by the commands that it has applied. */
 export interface RegionModel {
   revision: number;
   readonly views: Map<string, View | null>;
@@ -71,6 +71,17 @@ export interface Observed extends Applied {
 
 export function emptyModel(): RegionModel {
   return { revision: 0, views: new Map(), protections: [], requests: new Map(), submissions: new Set(), temporaryValues: [] };
+}
+
+/** Copies the parts that can change. In Jest, `structuredClone` gives other prototypes, which `isDeepStrictEqual` tells apart. */
+export function copyOf(model: RegionModel): RegionModel {
+  return {
+    ...model,
+    views: new Map(model.views),
+    requests: new Map([...model.requests].map(([number, request]) => [number, { ...request }])),
+    submissions: new Set(model.submissions),
+    temporaryValues: model.temporaryValues.map((value) => ({ ...value })),
+  };
 }
 
 export function viewOf(cluster: Cluster, name: string): View | null {
