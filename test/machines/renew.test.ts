@@ -50,7 +50,10 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
       await lab.machine(3).sh('systemctl start sshd');
       expect(unreachable).toMatchObject({ exitCode: 5, stderr: expect.stringContaining(lab.machine(3).host) });
       await lab.sh('cp -a prod short && sed -i 3d short/machines');
-      expect((await lab.run('env-cli cluster renew short --new-ca')).stderr).toContain('lacks member 3');
+      for (const leader of [1, 3]) {
+        await lab.sh(`env-cli cluster transfer-leader ${leader}`);
+        expect((await lab.run('env-cli cluster renew short --new-ca')).stderr).toContain('lacks member 3');
+      }
       expect(await checksums(lab)).toBe(before);
     },
     jobMsMax,

@@ -19,9 +19,15 @@ export class ClusterObserver {
 
   /** The members as the leader sees them. Empty without a leader. */
   async survey(): Promise<readonly RollMember[]> {
-    const statuses = (await Promise.all(this.#members.map((member) => this.#statusOf(member)))).filter((each) => each !== null);
+    let statuses = await this.#statuses();
+    // The folder of a cluster can lack the leader. A follower knows its address.
+    const guide = statuses.find(({ leaderId }) => leaderId !== 0 && this.#member(leaderId) === undefined);
+    if (guide !== undefined) {
+      this.#members = (await this.#listOf(this.#member(guide.memberId))) ?? this.#members;
+      statuses = await this.#statuses();
+    }
     const [leader] = statuses.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term);
-    const members = await this.#listOf(this.#members.find(({ memberId }) => memberId === leader?.memberId));
+    const members = await this.#listOf(this.#member(leader?.memberId));
     if (members === null) return [];
     this.#members = members;
     const alarms = statuses.flatMap((status) => status.alarms);
@@ -44,6 +50,14 @@ export class ClusterObserver {
 
   async close(): Promise<void> {
     for (const client of this.#clients.values()) await (await client).close();
+  }
+
+  #member(id: number | undefined): KnownMember | undefined {
+    return this.#members.find(({ memberId }) => memberId === id);
+  }
+
+  async #statuses(): Promise<ClusterStatus[]> {
+    return (await Promise.all(this.#members.map((member) => this.#statusOf(member)))).filter((each) => each !== null);
   }
 
   #statusOf(member: KnownMember, limitMs: number = timeoutMs.member): Promise<ClusterStatus | null> {
