@@ -61,9 +61,22 @@ export class Model {
     }
     const own = [...resolved].flatMap(([name, draft]) => (draft ? this.#refusalsOf(definitions, name, draft) : []));
     const dependents = this.#judgeDependents(write, { definitions, resolved });
-    // While the check of a secret is missing, the members do not see its violation, and can refuse for the dependents first.
-    if (own.length > 0) return refused(own.includes('schema-violation') ? [...own, ...dependents.refusals] : own);
-    return { definitions, resolved, ...dependents };
+    if (own.length === 0) return { definitions, resolved, ...dependents };
+    // Members cannot match an encrypted value without its check. Meanwhile, they can already find too many dependents.
+    const canBeUnseen = own.every((code) => code === 'schema-violation') && this.#violatesOnlyPatterns(definitions, resolved);
+    return refused([...own, ...dependents.refusals.filter((code) => canBeUnseen && code === 'too-many-dependents')]);
+  }
+
+  #violatesOnlyPatterns(definitions: Definitions, resolved: Verdict['resolved']): boolean {
+    const withoutPatterns = [...this.policies.values()].map((policy) => ({
+      ...policy,
+      variables: policy.variables.map((rule) => ({ ...rule, pattern: '' })),
+    }));
+    return [...resolved].every(([name, draft]) => {
+      if (draft === null) return true;
+      const { content } = new ModelResolution(definitions, name);
+      return !withoutPatterns.some((policy) => addsViolation(policy, name, draft.before, content));
+    });
   }
 
   /** A frozen environment accepts a write that keeps its parents, and needs no further value of a source. */
