@@ -42,6 +42,7 @@ export { markersIn } from './workloads/workload-view.ts';
 export {
   changedList,
   changedVariables,
+  type ListedWorkload,
   type PlatformWorkload,
   type VariableChanges,
   type WorkloadPlatform,

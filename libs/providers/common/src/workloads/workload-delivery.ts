@@ -44,7 +44,9 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
   reported(key: string, view: WorkloadView): Workload {
     const { marker } = view;
     const content = marker === null ? null : { revision: marker.stamp.revision, hash: marker.stamp.valueHash };
-    return { name: `${this.#platform.noun} ${key}`, content, isRestarting: true, ...this.rolloutOf(view) };
+    const { state, progress, warning, uncheckedReason } = this.rolloutOf(view);
+    const warnings = [uncheckedReason && `health not checked: ${uncheckedReason}`, warning].filter(Boolean);
+    return { name: `${this.#platform.noun} ${key}`, content, isRestarting: true, state, progress, warning: warnings.join('; ') };
   }
 
   /** Why the mirror must not write the wanted variables; null if it can. */

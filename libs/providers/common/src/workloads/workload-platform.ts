@@ -1,4 +1,4 @@
-import type { ReadCalls, WriteCalls } from '@env-cli/outbox';
+import type { ReadCalls, TargetError, WriteCalls } from '@env-cli/outbox';
 
 /** What the platform does with the last change of a workload. */
 export interface WorkloadRollout {
@@ -12,6 +12,8 @@ export interface WorkloadRollout {
   readonly progress: string;
   /** What keeps users from the change although it is complete, such as traffic that stays at an earlier version. It contains no value. */
   readonly warning?: string;
+  /** Why the platform cannot show whether the program has started. `healthy` then only means that it has accepted the change. */
+  readonly uncheckedReason?: string;
   /** Time in which the platform waits on purpose, such as the phase of a canary. It does not count towards the timeout. */
   readonly plannedWaitMs?: number;
 }
@@ -33,6 +35,9 @@ export interface PlatformWorkload {
   readonly replaced: string | null;
   readonly rollout: WorkloadRollout;
 }
+
+/** A workload in a list, with its variables or with the error of the call that reads them. */
+export type ListedWorkload = { readonly name: string } & (Pick<PlatformWorkload, 'variables'> | { readonly error: TargetError });
 
 /** The variables that a write changes. All others keep their value and their position. */
 export interface VariableChanges {
@@ -56,8 +61,8 @@ export interface WorkloadPlatform<Workload extends PlatformWorkload = PlatformWo
    * each change by itself.
    */
   advance?(name: string, workload: Workload, calls: WriteCalls): Promise<WorkloadRollout>;
-  /** All workloads at the place of the mirror, with their variables. Rejects if it cannot see all of them. */
-  list(calls: ReadCalls): AsyncIterable<{ readonly name: string } & Pick<PlatformWorkload, 'variables'>>;
+  /** All workloads at the place of the mirror. Rejects if it cannot see all of their names. */
+  list(calls: ReadCalls): AsyncIterable<ListedWorkload>;
   close(): Promise<void>;
 }
 

@@ -56,6 +56,23 @@ test('the status names what keeps users from a complete change', async () => {
   expect(harness.cluster.reports.at(-1)?.status.reason).toBe('service shop runs revision 1 (it gets no traffic)');
 });
 
+test('the status says that the health of a workload was not checked, and why', async () => {
+  const platform = servicesNamed('shop');
+  const { harness } = await mirrorTo(platform);
+  platform.rolloutOf = () => ({ ...healthy, uncheckedReason: 'it is stopped', warning: 'it gets no traffic' });
+  harness.cluster.write('shop', { A: '1' });
+  await harness.settled();
+  expect(harness.cluster.reports.at(-1)?.status.reason).toContain('(health not checked: it is stopped; it gets no traffic)');
+});
+
+test.each([
+  [false, 'send-mail-shop-eu-1'],
+  [true, 'send_mail-shop-eu-1'],
+])('with keepsLiterals %s, a name template gives the workload %s', (keepsLiterals, key) => {
+  const [names] = targetOf({ name_template: 'send_mail-{environment}' }, keepsLiterals).names;
+  expect([names!.key('shop/eu_1', ''), names!.environmentOf(key)]).toEqual([key, 'shop-eu-1']);
+});
+
 test('a variable with the name of a marker is refused, and the workload does not change', async () => {
   const platform = servicesNamed('shop');
   const { harness } = await mirrorTo(platform);

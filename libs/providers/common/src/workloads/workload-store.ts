@@ -5,6 +5,7 @@ import {
   type ProviderContext,
   type ReadCalls,
   type StoredObject,
+  TargetDenial,
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
@@ -14,7 +15,7 @@ import type { StoreCalls } from '../lazy-store.ts';
 import { describeWorkloads } from '../rollout.ts';
 import { keysOf } from './render-workloads.ts';
 import { markerPrefix, type WorkloadMarker } from './workload-marker.ts';
-import type { PlatformWorkload, WorkloadPlatform } from './workload-platform.ts';
+import type { ListedWorkload, PlatformWorkload, WorkloadPlatform } from './workload-platform.ts';
 import type { WorkloadTarget } from './workload-target.ts';
 import { WorkloadDelivery } from './workload-delivery.ts';
 import { markersIn, variablesIn, type WorkloadView } from './workload-view.ts';
@@ -116,8 +117,16 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
 
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const wanted = environment === null ? null : keysOf(this.#target, environment);
-    for await (const { name: key, variables } of this.#platform.list(calls)) {
+    for await (const listed of this.#list(calls)) {
+      const key = listed.name;
       if (wanted !== null && !wanted.includes(key)) continue;
+      if ('error' in listed) {
+        if (wanted !== null) throw listed.error;
+        const problem = `cannot be read (${listed.error.message})`;
+        yield { key, environment: null, changedMs: null, secret: true, variables: null, problem, stamps: async () => [] };
+        continue;
+      }
+      const { variables } = listed;
       const own = [...variables].filter(([name]) => !name.startsWith(markerPrefix));
       // A workload without variables has no environment.
       if (own.length === 0) continue;
@@ -137,10 +146,24 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
     return this.#platform.close();
   }
 
+  /** A workload that refuses to be read does not fail the list. Its own deliveries read it by name, and fail. */
+  async *#list(calls: ReadCalls): AsyncGenerator<ListedWorkload> {
+    let denial: TargetDenial | null = null;
+    let hasReadOne = false;
+    for await (const listed of this.#platform.list(calls)) {
+      if (!('error' in listed)) hasReadOne = true;
+      else if (listed.error instanceof TargetDenial) denial ??= listed.error;
+      else if (listed.error.class !== 'refused') throw listed.error;
+      yield listed;
+    }
+    // The cause is then the role of the mirror, and not a single workload.
+    if (denial !== null && !hasReadOne) throw denial;
+  }
+
   /** The markers of this mirror in each workload. */
   async *#ownMarkers(calls: ReadCalls): AsyncGenerator<readonly WorkloadMarker[]> {
-    for await (const { variables } of this.#platform.list(calls)) {
-      yield markersIn(variables).filter(({ stamp }) => isOwn(stamp, this.#context.owner));
+    for await (const listed of this.#list(calls)) {
+      if ('variables' in listed) yield markersIn(listed.variables).filter(({ stamp }) => isOwn(stamp, this.#context.owner));
     }
   }
 

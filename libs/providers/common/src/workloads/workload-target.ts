@@ -8,7 +8,7 @@ import { matching, oneOf, type TargetOption } from '../target-option.ts';
 /** Which workloads receive an environment, and how. */
 export interface WorkloadTarget {
   /** The names of the workloads of an environment, in the order in which they restart. */
-  readonly names: readonly FlatNames[];
+  readonly names: readonly Pick<FlatNames, 'key' | 'environmentOf'>[];
   /** What happens if a workload already has a variable of the environment with another value. */
   readonly existing: 'refuse' | 'replace';
   /**
@@ -57,11 +57,23 @@ export const workloadOptions: readonly TargetOption[] = [
 
 /**
  * The workloads in the options of a definition, by the keys of {@link workloadOptions}. `fold` converts a name to the characters that the platform
- * accepts. Throws {@link TargetError} (`refused`).
+ * accepts. With `keepsLiterals`, it converts only the environment, and the rest of a template keeps its spelling.
+ * Throws {@link TargetError} (`refused`).
  */
-export function workloadTargetOf(values: Readonly<Record<string, string>>, fold: FlatNameRules['fold']): WorkloadTarget {
-  const rules: FlatNameRules = { fold, templates: { blob: '{environment}', 'per-variable': '{environment}' } };
-  const names = values['name_template']!.split(',').map((template) => new FlatNames('', template, 'blob', rules));
+export function workloadTargetOf(
+  values: Readonly<Record<string, string>>,
+  fold: FlatNameRules['fold'],
+  { keepsLiterals = false } = {},
+): WorkloadTarget {
+  const templates = { blob: '{environment}', 'per-variable': '{environment}' };
+  const names = values['name_template']!.split(',').map((template) => {
+    if (!keepsLiterals) return new FlatNames('', template, 'blob', { fold, templates });
+    const literal = new FlatNames('', template, 'blob', { fold: (name) => name, templates });
+    return {
+      key: (environment: string) => literal.key(fold(environment), ''),
+      environmentOf: (key: string) => literal.environmentOf(key),
+    };
+  });
   if (names.length > workloadsMax) {
     throw new TargetError('refused', `the name template names ${names.length} workloads, and a mirror can have ${workloadsMax}`);
   }

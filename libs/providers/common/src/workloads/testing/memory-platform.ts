@@ -2,6 +2,7 @@ import { TargetError } from '@env-cli/outbox';
 
 import {
   changedVariables,
+  type ListedWorkload,
   type PlatformWorkload,
   type VariableChanges,
   type WorkloadPlatform,
@@ -18,6 +19,8 @@ export class MemoryPlatform implements WorkloadPlatform<MemoryWorkload> {
   readonly workloads = new Map<string, MemoryWorkload>();
   /** The names of changed workloads, in their order. */
   readonly changes: string[] = [];
+  /** The errors with which a list fails to read single workloads. */
+  readonly listErrors = new Map<string, TargetError>();
   /** What becomes of a change. */
   rolloutOf: (name: string, variables: ReadonlyMap<string, string>) => WorkloadRollout = () => healthy;
 
@@ -54,10 +57,11 @@ export class MemoryPlatform implements WorkloadPlatform<MemoryWorkload> {
     });
   }
 
-  async *list(
-    calls: Parameters<WorkloadPlatform['list']>[0],
-  ): AsyncGenerator<{ name: string; variables: MemoryWorkload['variables'] }> {
-    for (const [name, { variables }] of await calls.read(async () => [...this.workloads])) yield { name, variables };
+  async *list(calls: Parameters<WorkloadPlatform['list']>[0]): AsyncGenerator<ListedWorkload> {
+    for (const [name, { variables }] of await calls.read(async () => [...this.workloads])) {
+      const error = this.listErrors.get(name);
+      yield error === undefined ? { name, variables } : { name, error };
+    }
   }
 
   async close(): Promise<void> {}

@@ -19,8 +19,10 @@ const rules: WorkloadRules = {
 const defaults = Object.fromEntries(workloadOptions.map(({ key, default: value }) => [key!, value!]));
 
 /** A mirror to services in memory. */
-export function targetOf(options: Readonly<Record<string, string>> = {}): WorkloadTarget {
-  return workloadTargetOf({ ...defaults, restart_interval_ms: '0', ...options }, (name) => name.replaceAll('/', '-'));
+export function targetOf(options: Readonly<Record<string, string>> = {}, keepsLiterals = false): WorkloadTarget {
+  return workloadTargetOf({ ...defaults, restart_interval_ms: '0', ...options }, (name) => name.replaceAll(/[/_]/g, '-'), {
+    keepsLiterals,
+  });
 }
 
 export function openOn<Workload extends PlatformWorkload>(
