@@ -51,10 +51,10 @@ describe.each(runs)('the conformance suite with %s in the layout %s %s', (store,
   });
 });
 
-/** Mirrors to Google Cloud itself would need workloads that run. Functions have names of at least four characters. */
+/** Mirrors to Google Cloud itself would need workloads that run. */
 const platforms = [
   ['gcp-cloud-run', '{environment}', () => FakeCloudRun.start()],
-  ['gcp-functions', 'app-{environment}', () => FakeCloudFunctions.start()],
+  ['gcp-functions', 'App_{environment}', () => FakeCloudFunctions.start()],
 ] as const;
 
 describe.each(platforms)('the conformance suite with %s', (provider, template, start) => {

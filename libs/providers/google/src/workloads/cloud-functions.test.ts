@@ -1,7 +1,10 @@
+import { hash } from '@env-cli/provider-common/testing';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
 import { FakeCloudFunctions } from '../testing/fake-cloud-functions.ts';
-import { mirrorTo } from '../testing/google-workloads.ts';
+import { RestRefused } from '../testing/fake-rest.ts';
+import { definitionOf, mirrorTo, workloadSettingsOf } from '../testing/google-workloads.ts';
+import { openWorkloads } from './workload-adapter.ts';
 
 let fake: FakeCloudFunctions;
 const closing: (() => Promise<void> | void)[] = [];
@@ -124,4 +127,70 @@ test('a function of the first generation is refused', async () => {
   harness.cluster.write('shop', { A: '1' });
   await harness.settled();
   expect(harness.output()).toContain('shop is a function of the first generation');
+});
+
+async function listedKeys(template: string, environment: string | null): Promise<string[]> {
+  const context = { owner: { clusterId: 'c0ffee', mirror: 'default/files' }, hash };
+  const provider = openWorkloads(
+    definitionOf('gcp-functions', { name_template: template }),
+    context,
+    workloadSettingsOf('gcp-functions', fake),
+  );
+  const keys: string[] = [];
+  for await (const { key } of provider.objects!(
+    { environment, withValues: true },
+    { read: (call) => call(new AbortController().signal) },
+  ))
+    keys.push(key);
+  return keys;
+}
+
+test.each([
+  ['sendEmail', 'sendEmail'],
+  ['send_email', 'send_email'],
+  ['api', 'api'],
+  ['{environment}_sendEmail', 'shop-eu-west_sendEmail'],
+  // The spelling of versions up to 0.5.0.
+  ['sendEmail', 'sendemail'],
+  ['App_{environment}.v2', 'app-shop-eu-west-v2'],
+])('a mirror with the template %s writes, lists and withdraws the function %s', async (template, name) => {
+  fake.deploy(name);
+  const harness = await mirror({ name_template: template });
+  harness.cluster.write('shop/eu_west', { A: '1' });
+  await harness.settled();
+  expect(fake.contentOf(name)).toEqual({ A: '1' });
+  expect(await listedKeys(template, 'shop/eu_west')).toHaveLength(1);
+  harness.cluster.remove('shop/eu_west');
+  await harness.settled();
+  expect(fake.contentOf(name)).toEqual({});
+});
+
+test.each([
+  ['sendEmail', 'sendemail'],
+  ['sendemail', 'sendEmail'],
+])('the function %s of the first generation does not hide its successor %s', async (first, second) => {
+  fake.deploy(first, {}, { environment: 'GEN_1' });
+  fake.deploy(second);
+  const harness = await mirror({ name_template: 'sendEmail' });
+  harness.cluster.write('shop', { A: '1' });
+  await harness.settled();
+  expect([fake.contentOf(first), fake.contentOf(second)]).toEqual([{}, { A: '1' }]);
+});
+
+test('functions without a service or of the first generation do not fail a list', async () => {
+  fake.deploy('never-built', {}, { state: 'FAILED', serviceConfig: undefined });
+  fake.deploy('old', { A: '1' }, { environment: 'GEN_1' });
+  fake.deploy('shop', { A: '1' });
+  expect(await listedKeys('{environment}', null)).toEqual(['shop']);
+});
+
+test('a denied update names the account that builds the function', async () => {
+  fake.deploy('shop', {}, { buildConfig: { serviceAccount: 'projects/test-project/serviceAccounts/builder@example.com' } });
+  fake.before = ({ method }) => {
+    if (method === 'PATCH') throw new RestRefused(403, 'PERMISSION_DENIED', 'no');
+  };
+  const harness = await mirror();
+  harness.cluster.write('shop', { A: '1' });
+  await harness.settled();
+  expect(harness.output()).toMatch(/roles\/iam.serviceAccountUser on .* build it \(builder@example.com\)/);
 });

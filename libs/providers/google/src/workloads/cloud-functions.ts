@@ -1,11 +1,11 @@
-import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
+import { type ReadCalls, TargetDenial, TargetError, type WriteCalls } from '@env-cli/outbox';
 import type { PlatformWorkload, VariableChanges, WorkloadPlatform } from '@env-cli/provider-common';
 
 import { notFound } from '../failure.ts';
 import type { GoogleSettings } from '../google-settings.ts';
 import { RestApi } from '../rest-api.ts';
 import { type FunctionDefinition, functionRolloutOf, functionVariablesOf } from './function-definition.ts';
-import type { GoogleWorkloadTarget } from './google-workloads.ts';
+import { type GoogleWorkloadTarget, serviceNameOf } from './google-workloads.ts';
 import { type Operation, requireAll, requireStarted } from './operation.ts';
 import { lastPartOf } from './run-service.ts';
 
@@ -60,13 +60,7 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
     const update = this.#updates.get(name) ?? null;
     // Before the function, so that the function has the result of an operation that has ended.
     if (update?.state === 'running') update.state = await this.#stateOf(update, calls);
-    const call = {
-      method: 'GET',
-      path: `${this.#parent}/${name}`,
-      doing: `reading the function ${name}`,
-      expected: [notFound],
-    } as const;
-    const { response: definition } = await calls.read((signal) => this.#api.attempt<FunctionDefinition>(call, signal));
+    const definition = await this.#find(name, calls);
     if (definition === null) return null;
     if (definition.environment === 'GEN_1') {
       throw new TargetError('refused', `${name} is a function of the first generation, which cannot be a target`);
@@ -106,7 +100,7 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
       kept.length === secrets.length ? { environmentVariables } : { environmentVariables, secretEnvironmentVariables: kept };
     const call = {
       method: 'PATCH',
-      path: `${this.#parent}/${name}`,
+      path: `${this.#parent}/${lastPartOf(definition.name)}`,
       query: {
         updateMask: Object.keys(serviceConfig)
           .map((field) => `serviceConfig.${field}`)
@@ -117,7 +111,9 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
     } as const;
     // If the response is lost, the mirror does not know the operation.
     this.#updates.delete(name);
-    const { response } = await calls.write((signal) => this.#api.attempt<Operation>(call, signal), 'write');
+    const { response } = await calls
+      .write((signal) => this.#api.attempt<Operation>(call, signal), 'write')
+      .catch((error: unknown) => Promise.reject(withAccounts(error, definition)));
     requireStarted(response!, call.doing);
     this.#updates.set(name, { operation: response!.name, replaced: version, variables, state: 'running', version: null });
     if (this.#updates.size > updatesMax) this.#updates.delete(this.#updates.keys().next().value!);
@@ -132,7 +128,7 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
       requireAll(response!);
       for (const definition of response!.functions ?? []) {
         if (definition.environment !== 'GEN_1')
-          yield { name: lastPartOf(definition.name), variables: functionVariablesOf(definition) };
+          yield { name: this.#keyOf(lastPartOf(definition.name)), variables: functionVariablesOf(definition) };
       }
       pageToken = response!.nextPageToken ?? '';
     } while (pageToken !== '');
@@ -145,6 +141,35 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
     return `v2/projects/${project}/locations/${location}/functions`;
   }
 
+  /**
+   * Versions up to 0.5.0 spelled the whole template as the name of a service, and their mirrors must keep their functions. That spelling hides no
+   * other target: two such functions of the second generation would need the same service.
+   */
+  async #find(name: string, calls: ReadCalls): Promise<FunctionDefinition | null> {
+    let found: FunctionDefinition | null = null;
+    for (const each of new Set([serviceNameOf(name), name])) {
+      const call = {
+        method: 'GET',
+        path: `${this.#parent}/${each}`,
+        doing: `reading the function ${name}`,
+        expected: [notFound],
+      } as const;
+      const { response } = await calls.read((signal) => this.#api.attempt<FunctionDefinition>(call, signal));
+      if (response !== null && response.environment !== 'GEN_1') return response;
+      found ??= response;
+    }
+    return found;
+  }
+
+  /** The name of a function in the spelling of the template that finds it. */
+  #keyOf(name: string): string {
+    for (const [index, names] of this.#target.serviceNames.entries()) {
+      const environment = names.environmentOf(name) ?? '';
+      if (names.key(environment, '') === name) return this.#target.names[index]!.key(environment, '');
+    }
+    return name;
+  }
+
   async #stateOf({ operation }: Update, calls: ReadCalls): Promise<Update['state']> {
     const call = { method: 'GET', path: `v2/${operation}`, doing: 'reading an operation', expected: [notFound] } as const;
     const { response } = await calls.read((signal) => this.#api.attempt<Operation>(call, signal));
@@ -153,4 +178,13 @@ export class CloudFunctions implements WorkloadPlatform<DescribedFunction> {
     if (response.done !== true) return 'running';
     return response.error === undefined ? 'succeeded' : 'failed';
   }
+}
+
+/** Google denies an update with the same code if the member must not act as one of the function's accounts. */
+function withAccounts(error: unknown, { serviceConfig, buildConfig }: FunctionDefinition): unknown {
+  if (!(error instanceof TargetDenial)) return error;
+  const accounts = [serviceConfig?.serviceAccountEmail, buildConfig?.serviceAccount];
+  const [runs, builds] = accounts.map((account) => lastPartOf(account || 'the default account of the project'));
+  const needs = `An update also needs roles/iam.serviceAccountUser on the accounts that run the function (${runs}) and build it (${builds})`;
+  return new TargetDenial(new TargetError(error.class, `${error.message}. ${needs}`), error.permission);
 }

@@ -7,7 +7,9 @@ export interface FunctionDefinition {
   readonly state?: string;
   readonly stateMessages?: readonly { readonly type?: string }[];
   readonly updateTime?: string;
+  readonly buildConfig?: { readonly serviceAccount?: string };
   readonly serviceConfig?: {
+    readonly serviceAccountEmail?: string;
     readonly environmentVariables?: Readonly<Record<string, string>>;
     readonly secretEnvironmentVariables?: readonly { readonly key: string }[];
     readonly allTrafficOnLatestRevision?: boolean;

@@ -15,10 +15,12 @@ import { type GoogleWorkloads, workloadTargetOptions } from '../target-options.t
 export interface GoogleWorkloadTarget extends GooglePlace, WorkloadTarget {
   /** The container that receives the variables. Empty: the one that receives requests. */
   readonly container: string;
+  /** The entries of `names`, spelled as names of services. */
+  readonly serviceNames: WorkloadTarget['names'];
 }
 
-/** The names of services and functions consist of lower-case letters, digits and `-`. */
-const fold = (name: string): string => name.toLowerCase().replaceAll(/[/._]/g, '-');
+/** The name of a service consists of lower-case letters, digits and `-`. That of a function can also have upper-case letters and `_`. */
+export const serviceNameOf = (name: string): string => name.toLowerCase().replaceAll(/[/._]/g, '-');
 
 /** Cloud Run, which also runs functions, reads only global secrets (documentation "Configure secrets for services", Limitations). */
 function secretsProblem({ provider, options }: MirrorDefinition): string | null {
@@ -50,8 +52,10 @@ export function workloadDefinition(provider: GoogleWorkloads, values: Readonly<R
 export function workloadsOf({ provider, options }: Pick<MirrorDefinition, 'provider' | 'options'>): GoogleWorkloadTarget {
   if (!isGoogleWorkloads(provider)) throw new TargetError('refused', `${provider} is not a provider of Google Cloud`);
   const values = optionValuesOf(provider, workloadTargetOptions[provider], options);
+  const withoutDots = { ...values, name_template: values['name_template']!.replaceAll('.', '-') };
   return {
-    ...workloadTargetOf(values, fold),
+    serviceNames: workloadTargetOf(values, serviceNameOf).names,
+    ...workloadTargetOf(withoutDots, serviceNameOf, { keepsLiterals: provider === 'gcp-functions' }),
     secretsProblem,
     project: values['project']!,
     location: values['location']!,

@@ -31,7 +31,7 @@ const capabilities: Readonly<Record<GoogleWorkloads, WorkloadCapabilities>> = {
     rates: { read: { callsPerSecond: 45, callsBurst: 45 }, write: { callsPerSecond: 2.7, callsBurst: 3 } },
     rules: {
       // CreateServiceRequest.service_id in service.proto.
-      workloadNameProblem: (name) => nameProblem(name, 'service', 1, 49),
+      workloadNameProblem: (name) => nameProblem(name, 'service', 49),
       variableProblem: (name, value) => {
         const reserved = reservedProblem(name, runNames);
         if (reserved !== null || value.length <= runBytesMax) return reserved;
@@ -49,8 +49,8 @@ const capabilities: Readonly<Record<GoogleWorkloads, WorkloadCapabilities>> = {
   'gcp-functions': {
     rates: { read: { callsPerSecond: 18, callsBurst: 18 }, write: { callsPerSecond: 0.9, callsBurst: 1 } },
     rules: {
-      // CreateFunctionRequest.function_id in functions.proto.
-      workloadNameProblem: (name) => nameProblem(name, 'function', 4, 63),
+      // The rule of Google's console, quoted in firebase/firebase-tools#5695. The comment in functions.proto is older.
+      workloadNameProblem: (name) => nameProblem(name, 'function', 63),
       variableProblem: (name) => reservedProblem(name, functionNames),
       totalProblem: (variables, markerBytes) => {
         const bytes = variables.reduce((sum, variable) => sum + bytesOf(variable), markerBytes);
@@ -81,10 +81,9 @@ function bytesOf({ name, value }: PlainVariable): number {
   return Buffer.byteLength(name) + value.length;
 }
 
-function nameProblem(name: string, noun: string, lengthMin: number, lengthMax: number): string | null {
-  const isValid = /^[a-z]([a-z0-9-]*[a-z0-9])?$/.test(name) && name.length >= lengthMin && name.length <= lengthMax;
-  if (isValid) return null;
-  const rule = `${lengthMin} to ${lengthMax} letters, digits and -, start with a letter, and not end with -`;
+function nameProblem(name: string, noun: string, lengthMax: number): string | null {
+  if (/^[a-z]([\w-]*[a-z0-9])?$/i.test(name) && name.length <= lengthMax) return null;
+  const rule = `at most ${lengthMax} characters, start with a letter, and end with a letter or digit`;
   return `${name} cannot be the name of a ${noun}: it must have ${rule}. To write to another one, use --name-template`;
 }
 
