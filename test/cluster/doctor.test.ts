@@ -3,7 +3,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { correctionsLevel } from '@env-cli/environments';
+import { featureLevelMax } from '@env-cli/environments';
 import { Regions } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
@@ -22,7 +22,7 @@ let regions: TestRegions;
 let env: Record<string, string>;
 
 beforeAll(async () => {
-  const member = FakeMember.alone({}, correctionsLevel, new Uint8Array(randomBytes(16)));
+  const member = FakeMember.alone({}, featureLevelMax, new Uint8Array(randomBytes(16)));
   const view = member.view.bind(member);
   member.view = () => ({ ...view(), members: locatedVoters(sites) });
   regions = await TestRegions.federated(['eu', 'us'], (name) => (name === 'eu' ? { member } : {}));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
 import * as presentSdk from '@env-cli/client';
-import { linksLevel } from '@env-cli/environments';
+import { linksLevel, requestsLevel } from '@env-cli/environments';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
@@ -155,7 +155,9 @@ describe.each(pairs)('$title', ({ build, released }) => {
           details: { metadata: { reason: 'PROTECTED' } },
         });
         expect([(await cli('set', 'guarded', 'A=3')).code, await output('get', 'guarded', 'A')]).toEqual([1, '2\n']);
-        expect((await client.cluster.alarms()).alarms).toMatchObject([{ kind: 'unknown' }]);
+        expect((await client.cluster.alarms()).alarms).toMatchObject([
+          { kind: levelOf(build) < requestsLevel ? 'unknown' : 'emergency-write' },
+        ]);
         expect(levelOf(build) < linksLevel ? [] : await all(client.schemas.list())).toEqual([]);
       } finally {
         await present.cluster.alarms([{ kind: 'emergency-write', memberId: 0 }]);

@@ -60,8 +60,8 @@ test.each(builds)('run --watch of %s is a subscribed instance', async (build) =>
   }
 });
 
-test('a member of an earlier version makes the list incomplete', async () => {
-  const mixed = await LocalCluster.start({ program: (id) => (id === 1 ? bundledMember : servers.get(builds.at(-1)!)!) });
+test('a member of 0.4.0 makes the list incomplete', async () => {
+  const mixed = await LocalCluster.start({ program: (id) => (id === 1 ? bundledMember : servers.get('level-4-f1b3e8d')!) });
   const present = await presentSdk.connect(mixed.member(1).apiAddress, { followLeader: false });
   try {
     expect((await present.instances.list('a')).incomplete).toEqual([2, 3].map((id) => `member ${id} runs an earlier version`));

@@ -27,7 +27,7 @@ export function writeProductImage(folder: string): void {
   const variables = { ...imageEnvironment(), AWS_EC2_METADATA_DISABLED: 'true', METADATA_SERVER_DETECTION: 'none' };
   pack(
     root,
-    ['0.5.0', '0.5.1'].map((tag) => `registry.example.com/env-cli/operator:${tag}`),
+    ['0.6.0', '0.6.1'].map((tag) => `registry.example.com/env-cli/operator:${tag}`),
     {
       User: lastStageValue('USER'),
       Env: [defaultPath, ...Object.entries(variables).map((pair) => pair.join('='))],

@@ -29,6 +29,7 @@ const kindsOfLevel = {
     'revert',
     'redact',
   ],
+  6: [],
 } as const satisfies Readonly<Record<number, readonly Kind[]>>;
 
 const levelOfKind: ReadonlyMap<Kind, number> = new Map(
