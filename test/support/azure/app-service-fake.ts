@@ -7,6 +7,10 @@
  * - a changed setting restarts the app, names have letters, digits, `.` and `_`: "Configure an App Service app"
  * - slots have their own settings, and `slotConfigNames` lists those that stay in a swap: "Set up staging environments"
  * - errors without the object `error`: Azure/azure-cli#12217
+ * - the response of `siteStatus`: the recording test_webapp_status.yaml of Azure/azure-cli; its states: "Site Status" in the blog of App Service
+ * - a read-only lock refuses POST: Azure/azure-sdk-for-java#24893
+ *
+ * No source says what `instances` returns after a crash, so its state does not depend on the program.
  */
 import { EventEmitter, once } from 'node:events';
 
@@ -26,7 +30,11 @@ export class AppServiceFake implements FakeResource {
   readonly #changes = new EventEmitter();
   /** The settings that stay in their slot during a swap. */
   slotConfigNames: readonly string[] = [];
-  isLinux = false;
+  isLinux = true;
+  hasReadOnlyLock = false;
+  instanceState: 'READY' | 'STOPPED' | 'UNKNOWN' = 'UNKNOWN';
+  /** The state in `siteStatus`. Null: it follows from {@link runsWith}. */
+  startState: 'Starting' | 'Stopped' | 'Unknown' | null = null;
   /** Whether the program starts with these settings. */
   runsWith: (settings: Readonly<Record<string, string>>) => boolean = () => true;
 
@@ -66,6 +74,7 @@ export class AppServiceFake implements FakeResource {
     const [, slotName = '', action = ''] = /^(?:\/slots\/([^/]+))?(?:\/(.*))?$/.exec(path) ?? [];
     const slot = this.#slots.get(slotName);
     if (slot === undefined) return azureError(404, 'ResourceNotFound', `The Resource ${this.name}/${slotName} was not found.`);
+    if (this.hasReadOnlyLock && method !== 'GET') return azureError(409, 'ScopeLocked', 'The scope is locked.');
     switch (`${method} ${action}`) {
       case 'GET ':
         return {
@@ -82,8 +91,14 @@ export class AppServiceFake implements FakeResource {
         this.#replace(slot, properties);
         return { status: 200, body: { name: 'appsettings', properties } };
       }
+      case 'GET siteStatus': {
+        const runs = this.runsWith(slot.settings);
+        const state = this.startState ?? (runs ? 'Started' : 'Stopped');
+        const instance = { instanceId: 'a', state, lastError: runs ? '' : 'ContainerTimeout' };
+        return { status: 200, body: { name: this.name, properties: [instance] } };
+      }
       case 'GET instances': {
-        const state = this.runsWith(slot.settings) ? 'READY' : 'STOPPED';
+        const state = this.instanceState;
         const instances = slot.state === 'Stopped' ? [] : [{ name: 'a', properties: { state } }];
         return { status: 200, body: { value: instances } };
       }

@@ -78,6 +78,14 @@ test.each([
   expect(missing).toEqual([`Microsoft.AppConfiguration/configurationStores/keyValues/${action}`]);
 });
 
+test('a test of apps passes although an unrelated app has a read-only lock', async () => {
+  const target = appsUnderTest(fake);
+  const group = target.definition.options.find(({ key }) => key === 'resource_group')!.value;
+  fake.management.app(group, 'other').hasReadOnlyLock = true;
+  const { results } = await probeTarget(target);
+  expect(results).toBe('ok not-checked ok not-checked not-checked');
+});
+
 test('a test of workloads names the missing actions of the Resource Manager', async () => {
   deny(/subscriptions/, 'AuthorizationFailed');
   expect((await probeTarget(appsUnderTest(fake))).missing).toContain('Microsoft.Web/sites/read');

@@ -1,6 +1,7 @@
 import { type KeyedHash, type ProviderContext, type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 import {
   changedMeanwhile,
+  type ListedWorkload,
   markersIn,
   type PlatformWorkload,
   type VariableChanges,
@@ -9,13 +10,11 @@ import {
 } from '@env-cli/provider-common';
 
 import { readCall, writeCall } from '../sdk-call.ts';
+import { AppHealth, appServiceVersion as version, type Site, startMsMax } from './app-health.ts';
 import { lastChangeOf, recordOf, versionOf } from './change-record.ts';
 import type { FunctionsTarget } from './functions-target.ts';
 import type { ManagementClient } from './management-client.ts';
 import { RolloutWatch } from './rollout-watch.ts';
-
-/** The version of `@azure/arm-appservice` 19, whose types describe the fields below. */
-const version = '2025-05-01';
 
 /** Maximum number of variables that a warning names. */
 const warnedMax = 5;
@@ -27,18 +26,6 @@ interface App extends PlatformWorkload {
 /** The type `StringDictionary`. */
 interface Settings {
   readonly properties?: Readonly<Record<string, string>>;
-}
-
-/** The fields of the type `Site` that are needed here. */
-interface Site {
-  readonly name: string;
-  /** `reserved` is true for an app on Linux. */
-  readonly properties?: { readonly state?: string; readonly reserved?: boolean };
-}
-
-/** The fields of the type `WebAppInstanceStatusCollection` that are needed here. */
-interface Instances {
-  readonly value?: readonly { readonly properties?: { readonly state?: 'READY' | 'STOPPED' | 'UNKNOWN' } }[];
 }
 
 /**
@@ -66,7 +53,9 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     if (variables === null) return null;
     const change = lastChangeOf(variables, this.#hash);
     const current = versionOf(variables, this.#hash);
-    const rollout = await this.#watch.rolloutOf({ name, version: current, variables, change }, () => this.#state(name, calls));
+    const rollout = await this.#watch.rolloutOf({ name, version: current, variables, change }, (ageMs) =>
+      this.#state(name, ageMs, calls),
+    );
     const warning = rollout.state === 'healthy' ? await this.#warningOf(name, variables, calls) : '';
     // No version has an empty name: another program made the last change.
     return { variables, version: current, replaced: change?.replaced ?? '', rollout: { ...rollout, warning } };
@@ -88,11 +77,16 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     });
   }
 
-  async *list(calls: ReadCalls): AsyncGenerator<{ readonly name: string } & Pick<App, 'variables'>> {
+  async *list(calls: ReadCalls): AsyncGenerator<ListedWorkload> {
     for await (const { name } of this.#client.list<Site>('Microsoft.Web/sites', version, calls)) {
-      // An app without the slot has no settings there.
-      const variables = await this.#settings(name, calls);
-      if (variables !== null) yield { name: name.toLowerCase(), variables };
+      try {
+        // An app without the slot has no settings there.
+        const variables = await this.#settings(name, calls);
+        if (variables !== null) yield { name: name.toLowerCase(), variables };
+      } catch (error) {
+        if (!(error instanceof TargetError)) throw error;
+        yield { name: name.toLowerCase(), error };
+      }
     }
   }
 
@@ -132,18 +126,11 @@ export class FunctionsPlatform implements WorkloadPlatform<App> {
     return `App Service on Linux can change the name or the value of ${affected.slice(0, warnedMax).join(', ')}${more}: ${next}`;
   }
 
-  /** Whether the app runs now. */
-  async #state(name: string, calls: ReadCalls): Promise<WorkloadRollout> {
-    const site = await this.#site(name, calls);
-    if (site?.properties?.state === 'Stopped') return { state: 'healthy', progress: 'it is stopped' };
-    const found = await readCall(calls, `reading the instances of ${name}`, (signal) =>
-      this.#client.find<Instances>({ method: 'GET', path: `${this.#path(name)}/instances`, version, signal }),
-    );
-    // An app without requests can have no instances, and Azure does not know the state of every instance. Neither is a failure.
-    const instances = found?.value ?? [];
-    const stopped = instances.filter(({ properties }) => properties?.state === 'STOPPED').length;
-    const progress = `${instances.length - stopped} of ${instances.length} instances run`;
-    return { state: stopped === 0 ? 'healthy' : 'progressing', progress };
+  /** Whether the app runs now, `ageMs` after its change. */
+  async #state(name: string, ageMs: number, calls: ReadCalls): Promise<WorkloadRollout> {
+    // An unknown state must not reach the timeout, because that would roll back values without evidence of a fault.
+    const canWait = ageMs < Math.min(startMsMax, this.#target.rollout.timeoutMs / 2);
+    return new AppHealth(this.#client, { name, path: this.#path(name) }, calls).rolloutOf(await this.#site(name, calls), canWait);
   }
 }
 

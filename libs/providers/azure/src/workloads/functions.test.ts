@@ -50,7 +50,7 @@ describe('mirrors to App Service apps (our own fake)', () => {
       true,
       ' (App Service on Linux can change the name or the value of BACKSLASH, DOLLAR, LOG.LEVEL: see docs/mirrors-azure-workloads.md, App Service)',
     ],
-    ['Windows', false, ''],
+    ['Windows', false, ' (health not checked: Azure reports the start of an app only on Linux)'],
   ])('the status of an app on %s names the variables that can reach the program changed', async (_system, isLinux, warning) => {
     const app = apps.app('shop', { THEIRS: '$x' });
     app.isLinux = isLinux;
@@ -70,9 +70,9 @@ describe('mirrors to App Service apps (our own fake)', () => {
     const app = apps.app('shop-prod', others);
     app.slotConfigNames = ['DB'];
     await mirror();
-    const revision = harness.cluster.write('shop/prod', { A: secret, 'LOG.LEVEL': 'info' });
+    const revision = harness.cluster.write('shop/prod', { A: secret, LOG_LEVEL: 'info' });
     await harness.settled();
-    expect(withoutMarkers(app.settings())).toEqual({ ...others, A: secret, 'LOG.LEVEL': 'info' });
+    expect(withoutMarkers(app.settings())).toEqual({ ...others, A: secret, LOG_LEVEL: 'info' });
     expect([app.restarts(), app.slotConfigNames]).toEqual([1, ['DB']]);
     expect(harness.cluster.reports.at(-1)?.status.reason).toBe(`app shop-prod runs revision ${revision}`);
     harness.cluster.remove('shop/prod');

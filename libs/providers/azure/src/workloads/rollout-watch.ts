@@ -8,6 +8,7 @@ import type { RecordedChange, Variables } from './change-record.ts';
 export const settleMs = 30_000;
 
 const complete: WorkloadRollout = { state: 'healthy', progress: 'it is up to date' };
+const restarting: WorkloadRollout = { state: 'progressing', progress: 'it restarts' };
 
 /** A workload and its last change, if a mirror made it. */
 export interface ChangedWorkload {
@@ -25,8 +26,8 @@ export interface ChangedWorkload {
 export class RolloutWatch {
   readonly #context: ProviderContext;
   readonly #nowMs: () => number;
-  /** The last seen version of each workload, and whether its rollout was unfinished. */
-  readonly #seen = new Map<string, { readonly version: string; readonly isOpen: boolean }>();
+  /** The last seen version of each workload, and its rollout. */
+  readonly #seen = new Map<string, { readonly version: string; readonly rollout: WorkloadRollout }>();
 
   constructor(context: ProviderContext, nowMs: () => number) {
     this.#context = context;
@@ -36,14 +37,18 @@ export class RolloutWatch {
   /** The rollout of the last change. `look` reads the present state, and is called only if it matters. */
   async rolloutOf(
     { name, version, variables, change }: ChangedWorkload,
-    look: () => Promise<WorkloadRollout>,
+    look: (ageMs: number) => Promise<WorkloadRollout>,
   ): Promise<WorkloadRollout> {
     if (change === null) return complete;
     const seen = this.#seen.get(name);
-    const isOpen = seen?.version === version ? seen.isOpen : !(await this.#wasHealthy(variables, change));
-    const isSettling = this.#nowMs() - change.writtenMs < settleMs;
-    const rollout = !isOpen ? complete : isSettling ? ({ state: 'progressing', progress: 'it restarts' } as const) : await look();
-    this.#seen.set(name, { version, isOpen: rollout.state !== 'healthy' });
+    const last = seen?.version === version ? seen.rollout : null;
+    if (last?.state === 'healthy') return last;
+    const ageMs = this.#nowMs() - change.writtenMs;
+    const present = ageMs < settleMs ? restarting : await look(ageMs);
+    // A healthy state is kept as it is, because it can say that the health was not checked.
+    const isLaterFault = last === null && present.state !== 'healthy' && (await this.#wasHealthy(variables, change));
+    const rollout = isLaterFault ? complete : present;
+    this.#seen.set(name, { version, rollout });
     return rollout;
   }
 
