@@ -3,13 +3,17 @@ import { storyCases } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../../test/support/full-run.ts';
-import { emulatorOrSkip, RunningEmulator } from '../../../../test/support/aws-emulators.ts';
+import { emulatorOrSkip } from '../../../../test/support/aws-emulators.ts';
 import { type AwsTestEndpoint, realAws, storeUnderTest } from './testing/aws-stores.ts';
 import { RawServices } from './testing/ecs-services.ts';
+import { type EmulatedAccount, startAccount } from './testing/emulated-account.ts';
 import { RawFunctions } from './testing/lambda-functions.ts';
+import { manualPolicy } from './testing/policy.ts';
 import { workloadsUnderTest } from './testing/workloads-under-test.ts';
 
 const real = realAws();
+/** At the emulators, mirrors have only the permissions that the manual asks for. */
+const policy = manualPolicy({ 'env-cli': 'env-cli-test', 'shop-*': '*', '/prod/': '/default/' });
 
 /** Without AWS credentials, each store is tested with the emulator that implements it correctly. */
 const runs = [
@@ -29,14 +33,14 @@ describe.each(isComplete ? runs : [runs[1], runs[2]])(
     const found = real === null ? emulatorOrSkip(emulated) : null;
     const against = real === null ? `the emulator ${emulated}` : `AWS itself, account ${real.account}, ${real.region}`;
     const timeoutMs = real === null ? 60_000 : 3_600_000;
-    let emulator: RunningEmulator | null = null;
+    let account: EmulatedAccount | null = null;
     let place: AwsTestEndpoint;
 
     beforeAll(async () => {
-      if (found !== null) emulator = await RunningEmulator.start(found);
-      place = real ?? { account: emulator?.account ?? '', region: 'eu-west-1', endpoint: emulator?.endpoint ?? null };
+      if (found !== null) account = await startAccount(found, policy);
+      place = real ?? account!;
     }, 60_000);
-    afterAll(async () => emulator?.stop());
+    afterAll(async () => account?.close());
 
     (real === null && found === null ? describe.skip : describe)(`against ${against}`, () => {
       test.each(conformanceCases)(
@@ -78,15 +82,18 @@ const workloads = [
 
 if (isComplete)
   describe.each(workloads)('the conformance suite with %s', (provider, how, open, options) => {
-    let emulator: RunningEmulator | null = null;
+    let account: EmulatedAccount | null = null;
     let place: AwsTestEndpoint;
 
     beforeAll(async () => {
       if (ministack === null) return;
-      emulator = await RunningEmulator.start(ministack);
-      place = { account: emulator.account, region: 'eu-west-1', endpoint: emulator.endpoint };
+      account = await startAccount(
+        ministack,
+        policy.filter(({ Sid }) => Sid !== 'OnlyWithAlias' || 'alias' in options),
+      );
+      place = account;
     }, 60_000);
-    afterAll(async () => emulator?.stop());
+    afterAll(async () => account?.close());
 
     (ministack === null ? describe.skip : describe)(`against the emulator ministack${how}`, () => {
       test.each(conformanceCases)(

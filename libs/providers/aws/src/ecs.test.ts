@@ -5,12 +5,17 @@ import { emulatorOrSkip, RunningEmulator } from '../../../../test/support/aws-em
 import type { AwsTestEndpoint } from './testing/aws-stores.ts';
 import { RawServices } from './testing/ecs-services.ts';
 import { FaultyProxy } from './testing/faulty-proxy.ts';
+import { manualPolicy } from './testing/policy.ts';
 import { WorkloadHarness } from './testing/workload-harness.ts';
 
 const ministack = emulatorOrSkip('ministack');
 const secret = 's3cret-of-this-test';
 /** What ECS reports after a rollback by the circuit breaker. The emulator reports no deployments. */
-const undone = { createdAt: 9_999, status: 'ROLLBACK_SUCCESSFUL', targetServiceRevisionArn: 'revision' };
+const undone = {
+  createdAt: 9_999,
+  status: 'ROLLBACK_SUCCESSFUL',
+  targetServiceRevisionArn: 'arn:aws:ecs:eu-west-1:000000000000:service-revision/default/shop/1',
+};
 
 (ministack === null ? describe.skip : describe)('services (ministack)', () => {
   let emulator: RunningEmulator;
@@ -22,6 +27,7 @@ const undone = { createdAt: 9_999, status: 'ROLLBACK_SUCCESSFUL', targetServiceR
   beforeAll(async () => {
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
+    proxy.policy = manualPolicy({ '/prod/': '/default/' });
     place = { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint };
   }, 60_000);
   afterAll(async () => {

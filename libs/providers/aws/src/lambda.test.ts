@@ -7,6 +7,7 @@ import { lambdaRules } from './lambda-rules.ts';
 import type { AwsTestEndpoint } from './testing/aws-stores.ts';
 import { FaultyProxy } from './testing/faulty-proxy.ts';
 import { RawFunctions } from './testing/lambda-functions.ts';
+import { manualPolicy } from './testing/policy.ts';
 import { WorkloadHarness } from './testing/workload-harness.ts';
 
 const ministack = emulatorOrSkip('ministack');
@@ -37,6 +38,7 @@ describe('names of variables', () => {
   beforeAll(async () => {
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
+    proxy.policy = manualPolicy({ 'shop-*': '*' });
     place = { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint };
   }, 60_000);
   afterAll(async () => {

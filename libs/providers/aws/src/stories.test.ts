@@ -13,7 +13,9 @@ import { awsDefinition } from './aws-target.ts';
 import type { AwsStore } from './target-options.ts';
 import { RawParameters, RawSecrets } from './testing/aws-stores.ts';
 import { AwsHarness } from './testing/aws-harness.ts';
-import { FaultyProxy, type SeenCall } from './testing/faulty-proxy.ts';
+import { FaultyProxy } from './testing/faulty-proxy.ts';
+import { manualPolicy } from './testing/policy.ts';
+import type { SeenCall } from './testing/seen-call.ts';
 
 const moto = emulatorOrSkip('moto');
 const ministack = emulatorOrSkip('ministack');
@@ -28,6 +30,7 @@ const region = 'eu-west-1';
   beforeAll(async () => {
     emulator = await RunningEmulator.start(moto!);
     proxy = await FaultyProxy.before(emulator.port);
+    proxy.policy = manualPolicy({ 'env-cli': 'env-cli-test' });
   }, 60_000);
   afterAll(async () => {
     await proxy.close();
@@ -433,6 +436,7 @@ const region = 'eu-west-1';
   beforeAll(async () => {
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
+    proxy.policy = manualPolicy({ 'env-cli': 'env-cli-test' });
   }, 60_000);
   afterAll(async () => {
     await proxy.close();

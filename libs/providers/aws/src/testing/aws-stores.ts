@@ -22,6 +22,7 @@ import { openAwsTarget } from '../aws-provider.ts';
 import { awsDefinition, awsTargetOf } from '../aws-target.ts';
 import type { AwsSettings } from '../credentials.ts';
 import type { AwsStore } from '../target-options.ts';
+import type { FaultyProxy } from './faulty-proxy.ts';
 
 // Loads the SDK before the tests. The test clock stops during calls, but not during loading.
 await Promise.all([import('../secrets-calls.ts'), import('../ssm-calls.ts')]);
@@ -32,6 +33,8 @@ export interface AwsTestEndpoint {
   readonly region: string;
   /** Null: AWS itself, with the default credential chain of the SDK. */
   readonly endpoint: string | null;
+  /** Only mirrors use it. Other programs call the endpoint directly. */
+  readonly proxy?: FaultyProxy;
 }
 
 /** AWS itself, if the environment names a region and an account; otherwise null. */
@@ -41,14 +44,14 @@ export function realAws(): AwsTestEndpoint | null {
   return region === '' || account === '' ? null : { region, account, endpoint: null };
 }
 
-export function settingsOf({ endpoint }: AwsTestEndpoint): AwsSettings {
+export function settingsOf({ endpoint, proxy }: AwsTestEndpoint): AwsSettings {
   if (endpoint === null) return { accessKeyIdEnv: '', secretAccessKeyEnv: '', sessionTokenEnv: '', env: process.env };
   return {
     accessKeyIdEnv: 'KEY',
     secretAccessKeyEnv: 'SECRET',
     sessionTokenEnv: '',
     env: { KEY: 'AKIAIOSFODNN7EXAMPLE', SECRET: 'of-the-emulator' },
-    endpoint,
+    endpoint: proxy?.endpoint ?? endpoint,
   };
 }
 

@@ -1,6 +1,10 @@
 import { Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
+import { permissionsOf } from './permissions.ts';
+import { allows, type Permission, type Statement } from './policy.ts';
+import { type SeenCall, seenCall } from './seen-call.ts';
+
 /** The simulated result of a call. */
 export type Fate =
   | { readonly kind: 'pass' }
@@ -15,29 +19,20 @@ export type Fate =
   /** The call continues after a promise. */
   | { readonly kind: 'delay'; readonly until: Promise<void> };
 
-/** A recorded call. */
-export interface SeenCall {
-  /** The operation, such as `PutParameter`. `STS` for all calls to STS. */
-  readonly operation: string;
-  /** `Name`, `SecretId` or a similar field; empty if there is none. */
-  readonly key: string;
-  readonly body: Readonly<Record<string, unknown>>;
-  /** The access key of the signature; empty if the call is not signed. */
-  readonly accessKeyId: string;
-  /** The host header. */
-  readonly host: string;
-}
-
 const pass: Fate = { kind: 'pass' };
 
 /**
- * A proxy on the loopback interface between a client and an emulator. It simulates faults, and corrects the version handling of
- * the emulators.
+ * A proxy on the loopback interface between a client and an emulator. It simulates faults, enforces a policy, and corrects
+ * the version handling of the emulators.
  */
 export class FaultyProxy {
   readonly calls: SeenCall[] = [];
   /** Chooses the result of each call. */
   fate: (call: SeenCall) => Fate = () => pass;
+  /** The IAM policy of all clients. Null: everything is allowed. `reset` keeps it. */
+  policy: readonly Statement[] | null = null;
+  /** The permissions that the policy has denied. */
+  readonly denials: Permission[] = [];
   /** Difference between the clocks of the service and the client, in milliseconds. Calls with a wrong time are rejected. */
   clockAheadMs = 0;
   readonly #server: Server;
@@ -75,6 +70,7 @@ export class FaultyProxy {
 
   reset(): void {
     this.calls.length = 0;
+    this.denials.length = 0;
     this.fate = () => pass;
     this.clockAheadMs = 0;
   }
@@ -96,6 +92,8 @@ export class FaultyProxy {
     if (Math.abs(signedAtMs(incoming) - serviceMs) > skewMsMax) {
       return respond(outgoing, 403, { __type: 'InvalidSignatureException', message: 'Signature not yet current' }, {});
     }
+    const denied = this.#denialOf(call);
+    if (denied !== null) return respond(outgoing, 400, { __type: 'AccessDeniedException', message: denied }, {});
     const fate = this.fate(call);
     switch (fate.kind) {
       case 'throttle': {
@@ -124,9 +122,33 @@ export class FaultyProxy {
     outgoing.writeHead(passed.status, passed.headers).end(body);
   }
 
+  /** The message of AWS if the policy denies the call; otherwise null. */
+  #denialOf(call: SeenCall): string | null {
+    const { policy } = this;
+    const denied = policy === null ? undefined : permissionsOf(call).find((permission) => !allows(policy, permission));
+    if (denied === undefined) return null;
+    this.denials.push(denied);
+    return `User: member is not authorized to perform: ${denied.action} on resource: ${denied.resource}`;
+  }
+
+  /** A batch needs GetSecretValue for each secret, and lists the denied ones in `Errors` (API reference of BatchGetSecretValue). */
+  #withoutDeniedSecrets(call: SeenCall, passed: EmulatorResponse): EmulatorResponse {
+    if (passed.status !== 200) return passed;
+    const batch = JSON.parse(passed.body.toString());
+    const Errors = batch.Errors ?? [];
+    const SecretValues = [];
+    for (const secret of batch.SecretValues ?? []) {
+      const Message = this.#denialOf({ ...call, operation: 'GetSecretValue', key: secret.Name });
+      if (Message === null) SecretValues.push(secret);
+      else Errors.push({ SecretId: secret.Name, ErrorCode: 'AccessDeniedException', Message });
+    }
+    return { ...passed, body: Buffer.from(JSON.stringify({ ...batch, SecretValues, Errors })) };
+  }
+
   async #respond(call: SeenCall, incoming: IncomingMessage, requestBody: Buffer): Promise<EmulatorResponse> {
     if (call.operation !== 'PutSecretValue') {
       const passed = await this.#passed(incoming, requestBody);
+      if (call.operation === 'BatchGetSecretValue') return this.#withoutDeniedSecrets(call, passed);
       return call.operation === 'DescribeSecret' && passed.status === 200 ? withoutDeprecatedVersions(passed) : passed;
     }
     const { SecretId, ClientRequestToken: VersionId, SecretString } = call.body;
@@ -221,37 +243,4 @@ const skewMsMax = 300_000;
 function signedAtMs({ headers }: IncomingMessage): number {
   const [, year, month, day, hour, minute, second] = /^(....)(..)(..)T(..)(..)(..)Z$/.exec(String(headers['x-amz-date'])) ?? [];
   return Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
-}
-
-/** The operations of Lambda, which has a path for each of them. */
-const lambdaOperations = [
-  ['GET', /^\/2015-03-31\/functions\/?$/, 'ListFunctions'],
-  ['GET', /\/functions\/([^/]+)\/configuration$/, 'GetFunctionConfiguration'],
-  ['PUT', /\/functions\/([^/]+)\/configuration$/, 'UpdateFunctionConfiguration'],
-  ['POST', /\/functions\/([^/]+)\/versions$/, 'PublishVersion'],
-  ['GET', /\/functions\/([^/]+)\/aliases\/[^/]+$/, 'GetAlias'],
-  ['PUT', /\/functions\/([^/]+)\/aliases\/[^/]+$/, 'UpdateAlias'],
-] as const;
-
-function lambdaCall(method: string, path: string): Pick<SeenCall, 'operation' | 'key'> | null {
-  for (const [verb, pattern, operation] of lambdaOperations) {
-    const match = verb === method ? pattern.exec(path) : null;
-    if (match !== null) return { operation, key: match[1] ?? '' };
-  }
-  return null;
-}
-
-function seenCall({ method = '', url = '', headers }: IncomingMessage, body: Buffer): SeenCall {
-  const target = String(headers['x-amz-target'] ?? '');
-  const signed = {
-    accessKeyId: /Credential=([^/]+)/.exec(headers.authorization ?? '')?.[1] ?? '',
-    host: headers.host ?? '',
-  };
-  const called = target === '' ? lambdaCall(method, url.split('?')[0]!) : null;
-  if (called !== null) return { ...called, body: JSON.parse(body.toString() || '{}'), ...signed };
-  if (target === '')
-    return { operation: 'STS', key: '', body: Object.fromEntries(new URLSearchParams(body.toString())), ...signed };
-  const parsed = JSON.parse(body.toString() || '{}') as Record<string, unknown>;
-  const key = parsed['Name'] ?? parsed['SecretId'] ?? parsed['ResourceId'] ?? parsed['Path'] ?? '';
-  return { operation: target.slice(target.indexOf('.') + 1), key: typeof key === 'string' ? key : '', body: parsed, ...signed };
 }
