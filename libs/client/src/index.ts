@@ -90,6 +90,7 @@ export type {
   DeliveryFilter,
   EnvironmentDelivery,
   Mirror,
+  MirrorAdoption,
   MirrorDefinition,
   PlanAction,
   PlanItem,

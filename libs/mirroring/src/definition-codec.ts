@@ -1,20 +1,23 @@
 import { assert, type ByteReader, type ByteWriter, MalformedBytes } from '@env-cli/support';
 
-import type { DriftPolicy, LeavePolicy, MirrorDefinition, MirrorLayout, MirrorOption } from './definition.ts';
+import type { Adoption, DriftPolicy, LeavePolicy, MirrorDefinition, MirrorLayout, MirrorOption } from './definition.ts';
 import { formatLabelSelector } from './selector.ts';
 import { parseLabelSelector } from './selector-parser.ts';
 
 const layouts = ['per-variable', 'blob'] as const satisfies MirrorLayout[];
-const leavePolicies = ['delete', 'leave'] as const satisfies LeavePolicy[];
+const leavePolicies = ['delete', 'leave', 'release'] as const satisfies LeavePolicy[];
 const driftPolicies = ['overwrite', 'report', 'import'] as const satisfies DriftPolicy[];
 const regionPolicies = [undefined, 'copies', 'follow-home'] as const satisfies MirrorDefinition['regions'][];
+const adoptionFlag = 0x80;
 
 /**
  * Writes name, prefix, selector, provider, target key, number of options, and the key and value of each option. Then follow
  * layout, leave policy and drift policy (one byte each, an index of the lists above), the delete limit in percent and the flags
- * (one byte each). The lowest bit of the flags is `paused`, and the others are the index of the region policy.
+ * (one byte each). The lowest bit of the flags is `paused`, the highest says that an adoption follows, and the others are the index
+ * of the region policy.
  */
 export function writeDefinition(writer: ByteWriter, definition: MirrorDefinition): void {
+  const { adoption } = definition;
   writer
     .text(definition.name)
     .text(definition.prefix)
@@ -28,7 +31,10 @@ export function writeDefinition(writer: ByteWriter, definition: MirrorDefinition
     .u8(leavePolicies.indexOf(definition.onLeave))
     .u8(driftPolicies.indexOf(definition.onDrift))
     .u8(definition.deleteShareMaxPercent)
-    .u8((regionPolicies.indexOf(definition.regions) << 1) | (definition.paused ? 1 : 0));
+    .u8((regionPolicies.indexOf(definition.regions) << 1) | (definition.paused ? 1 : 0) | (adoption ? adoptionFlag : 0));
+  if (adoption === undefined) return;
+  writer.u8(Number(adoption.managed)).u8(Number(adoption.encrypt)).text(adoption.omittedPrefix).varint(adoption.spellings.length);
+  for (const spelling of adoption.spellings) writer.text(spelling);
 }
 
 export function readDefinition(reader: ByteReader): MirrorDefinition {
@@ -52,14 +58,23 @@ export function readDefinition(reader: ByteReader): MirrorDefinition {
     onLeave: oneOf(leavePolicies, reader),
     onDrift: oneOf(driftPolicies, reader),
     deleteShareMaxPercent: reader.u8(),
-    ...flagsOf(reader.u8()),
+    ...readFlags(reader),
   };
 }
 
-function flagsOf(flags: number): Pick<MirrorDefinition, 'paused' | 'regions'> {
+function readFlags(reader: ByteReader): Pick<MirrorDefinition, 'paused' | 'regions' | 'adoption'> {
+  const byte = reader.u8();
+  const flags = byte & ~adoptionFlag;
   if (flags >> 1 >= regionPolicies.length) throw new MalformedBytes('an unknown policy of a mirror');
   const regions = regionPolicies[flags >> 1];
-  return { paused: (flags & 1) === 1, ...(regions && { regions }) };
+  return { paused: (flags & 1) === 1, ...(regions && { regions }), ...(byte !== flags && { adoption: readAdoption(reader) }) };
+}
+
+function readAdoption(reader: ByteReader): Adoption {
+  const head = { managed: oneOf([false, true], reader), encrypt: oneOf([false, true], reader), omittedPrefix: reader.text() };
+  const spellings: string[] = [];
+  for (let left = reader.varint(); left > 0; left--) spellings.push(reader.text());
+  return { ...head, spellings };
 }
 
 function oneOf<T>(values: readonly T[], reader: ByteReader): T {

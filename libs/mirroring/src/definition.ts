@@ -1,7 +1,25 @@
 import type { LabelSelector } from './selector.ts';
 
-/** What happens at the target to an environment that leaves the mirror: its variables are deleted or left. */
-export type LeavePolicy = 'delete' | 'leave';
+/**
+ * What happens to the keys of an environment that leaves the mirror: they are deleted, left with their stamps, or released without
+ * their stamps. Only the deletion of a mirror sets `release`, from feature level 6.
+ */
+export type LeavePolicy = 'delete' | 'leave' | 'release';
+
+/** From this level on, mirrors can have an {@link Adoption}, and can release all of their keys. */
+export const adoptionLevel = 6;
+
+/** How a mirror treats a store that was in use before it. */
+export interface Adoption {
+  /** Whether it also adopts and writes keys that another system manages. */
+  readonly managed: boolean;
+  /** Whether it encrypts an adopted key when a variable in it is a secret. Readers of the key must then decrypt it. */
+  readonly encrypt: boolean;
+  /** The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. */
+  readonly omittedPrefix: string;
+  /** Sorted names of environments in the store that the cluster spells differently, such as `Billing/Prod`. */
+  readonly spellings: readonly string[];
+}
 
 /** What happens to changes that other programs make at the target. */
 export type DriftPolicy = 'overwrite' | 'report' | 'import';
@@ -47,4 +65,6 @@ export interface MirrorDefinition {
    * - `follow-home`: as if absent, but the mirrors with this name in all regions own the target together.
    */
   readonly regions?: 'copies' | 'follow-home';
+  /** Absent if all of its fields are false or empty. */
+  readonly adoption?: Adoption;
 }

@@ -1,7 +1,15 @@
 export { readDefinition, targetsOverlap, writeDefinition } from './definition-codec.ts';
 export { applyDeleteBrake, type DeletionCounts, brakeWindowMs, deletesOf } from './brake.ts';
 export { type ChangedVariable, deliveredVariablesOf } from './delivered-variables.ts';
-export type { DriftPolicy, LeavePolicy, MirrorDefinition, MirrorLayout, MirrorOption } from './definition.ts';
+export {
+  type Adoption,
+  adoptionLevel,
+  type DriftPolicy,
+  type LeavePolicy,
+  type MirrorDefinition,
+  type MirrorLayout,
+  type MirrorOption,
+} from './definition.ts';
 export {
   type Delivered,
   type DeliveryRow,
@@ -28,7 +36,9 @@ export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, 
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { selects } from './selection.ts';
-export type { ObservedKey, ObservedTarget } from './observed.ts';
+export { clusterSpellingOf, StoredNames } from './stored-names.ts';
+export type { Manager, ObservedKey, ObservedTarget, StoredForm } from './observed.ts';
+export { type Claim, originOf } from './ownership.ts';
 export {
   type Attempt,
   noteOf,
@@ -39,7 +49,8 @@ export {
   problemOf,
   type StepResult,
 } from './outcome.ts';
-export { type Hold, plan, type Plan, type PlanAction, type PlanItem, type PlanRequest, type Step } from './plan.ts';
+export type { Hold } from './holds.ts';
+export { plan, type Plan, type PlanAction, type PlanItem, type PlanRequest, type Step } from './plan.ts';
 export { defaultRetryPolicy, type Failure, type FailureClass, type RetryPolicy } from './retry.ts';
 export { formatLabelSelector, type LabelRequirement, type LabelSelector, matchesLabels } from './selector.ts';
 export { parseLabelSelector, type ParsedSelector, selectorLengthMax } from './selector-parser.ts';

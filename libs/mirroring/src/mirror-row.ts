@@ -40,7 +40,8 @@ export interface MirrorRow {
   readonly createRevision: Revision;
   /** The revision of the cluster when the definition last changed. */
   readonly modifyRevision: Revision;
-  readonly modifyTimeMs: number;
+  /** The mirror has existed since this time at least: its creation, or its last change below feature level 6. */
+  readonly sinceMs: number;
   /** Whether the mirror is being deleted: it selects nothing, and is removed after its withdrawals. */
   readonly deleting: boolean;
   /** Number of outbox rows of the mirror. */
@@ -91,7 +92,7 @@ export function encodeMirror(mirror: MirrorRow): Uint8Array {
     .u32(mirror.id)
     .varint(mirror.createRevision)
     .varint(mirror.modifyRevision)
-    .varint(mirror.modifyTimeMs)
+    .varint(mirror.sinceMs)
     .u8(mirror.deleting ? 1 : 0)
     .varint(mirror.pendingCount)
     .varint(mirror.failedCount)
@@ -112,7 +113,7 @@ export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
   const id = reader.u32();
   const createRevision = reader.varint() as Revision;
   const modifyRevision = reader.varint() as Revision;
-  const modifyTimeMs = reader.varint();
+  const sinceMs = reader.varint();
   const deleting = reader.u8() === 1;
   const pendingCount = reader.varint();
   const failedCount = reader.varint();
@@ -133,7 +134,7 @@ export function decodeMirror(namespace: string, bytes: Uint8Array): MirrorRow {
     definition,
     createRevision,
     modifyRevision,
-    modifyTimeMs,
+    sinceMs,
     deleting,
     pendingCount,
     failedCount,

@@ -3,7 +3,7 @@ import type { Federation } from '@env-cli/regions';
 import { assert, unreachable } from '@env-cli/support';
 
 import { type CustodyChange, custodyLevel } from './custody-change.ts';
-import type { MirrorDefinition } from './definition.ts';
+import { adoptionLevel, type MirrorDefinition } from './definition.ts';
 import { targetsOverlap } from './definition-codec.ts';
 import { type Delivered, type DeliveryRow, DeliveryRows, type Failed } from './delivery-rows.ts';
 import { MirrorPhases } from './mirror-phases.ts';
@@ -133,7 +133,7 @@ export class MirrorState {
       definition,
       createRevision: progress.revision,
       modifyRevision: progress.revision,
-      modifyTimeMs: progress.peopleTimeMs,
+      sinceMs: progress.peopleTimeMs,
       deleting: false,
       pendingCount: 0,
       failedCount: 0,
@@ -178,6 +178,15 @@ export class MirrorState {
     const phases: MirrorPhase[] = keepsTarget ? ['drop-pending', 'drop-delivered'] : ['withdraw-delivered', 'withdraw-pending'];
     // The pending phases belong to environments that the mirror no longer selects.
     this.#mirrors.put({ ...mirror, deleting: true, phases, phaseAfter: '' });
+    return { kind: 'done' };
+  }
+
+  /** Deletes a mirror after it has removed its stamps from all keys. This can also end a deletion that has failed. */
+  release(namespace: string, name: string): MirrorChangeResult {
+    const mirror = this.#mirrors.get(namespace, name);
+    if (mirror === null || isBeingDropped(mirror)) return { kind: 'not-found' };
+    const releasing = this.#modified(mirror, { ...mirror.definition, onLeave: 'release' });
+    this.#mirrors.put({ ...releasing, deleting: true, phases: ['withdraw-delivered', 'withdraw-pending'], phaseAfter: '' });
     return { kind: 'done' };
   }
 
@@ -285,7 +294,11 @@ export class MirrorState {
   }
 
   #tracksCustody(): boolean {
-    return (readClusterIdentity(this.#transaction.tables)?.featureLevel ?? 0) >= custodyLevel;
+    return this.#featureLevel() >= custodyLevel;
+  }
+
+  #featureLevel(): number {
+    return readClusterIdentity(this.#transaction.tables)?.featureLevel ?? 0;
   }
 
   #isAbandoned(mirror: MirrorRow, environment: string): boolean {
@@ -313,7 +326,8 @@ export class MirrorState {
   #modified(mirror: MirrorRow, definition: MirrorDefinition): MirrorRow {
     const { progress } = this.#transaction;
     progress.mirrorsVersion++;
-    return { ...mirror, definition, modifyRevision: progress.revision, modifyTimeMs: progress.peopleTimeMs };
+    const sinceMs = this.#featureLevel() >= adoptionLevel ? mirror.sinceMs : progress.peopleTimeMs;
+    return { ...mirror, definition, modifyRevision: progress.revision, sinceMs };
   }
 
   #overlapping(targetKey: string): MirrorRow | null {
@@ -388,7 +402,10 @@ function phasesOfUpdate(before: MirrorDefinition, after: MirrorDefinition): Mirr
     layout: layoutBefore,
     ...policyBefore
   } = before;
-  const target = !same([provider, options, layout], [providerBefore, optionsBefore, layoutBefore]);
+  const target = !same(
+    [provider, options, layout, after.adoption],
+    [providerBefore, optionsBefore, layoutBefore, before.adoption],
+  );
   const selection = !same([prefix, labels, after.regions], [prefixBefore, labelsBefore, before.regions]);
   if (!target && !selection) return same(policy, policyBefore) ? null : [];
   return [

@@ -24,6 +24,30 @@ export interface ObservedKey {
   readonly note?: string;
   /** Information for the operator if the key blocks the mirror. It contains no value. */
   readonly remark?: string;
+  readonly manager?: Manager;
+  readonly form?: StoredForm;
+  /** Set if the value expires soon, so that the mirror must write it again. */
+  readonly needsRenewal?: true;
+}
+
+/** Another system that manages a key. */
+export interface Manager {
+  /** A phrase after "managed by", such as `CloudFormation`. */
+  readonly name: string;
+  /** Whether the system changes the value by itself, as a rotation does. Otherwise it only defines the key. */
+  readonly writesValue: boolean;
+}
+
+/** How a key holds its variables. An adopted key keeps this form. It contains no value. */
+export interface StoredForm {
+  /** The keyed hash of the bytes that the mirror would render for the same variables, without attributes. */
+  readonly variablesHash: string;
+  /** As in the wanted content. Absent: the mirror chooses them. */
+  readonly attributes?: string;
+  /** Whether the key is unencrypted, although the store could encrypt it. */
+  readonly isPlain?: boolean;
+  /** The fields of a JSON object in their order. */
+  readonly fields?: readonly { readonly name: string; readonly type: 'string' | 'number' | 'boolean' }[];
 }
 
 /**

@@ -8,7 +8,7 @@ import type { WantedKey } from './wanted.ts';
 const writer = { clusterId: 'c1', epoch: 2, mirror: 'default/files', environment: 'prod', revision: 10 };
 
 function stamp(revision: number, valueHash: string, over: Partial<Stamp> = {}): Stamp {
-  return { ...writer, revision, valueHash, ...over };
+  return { ...writer, revision, valueHash, origin: 'created', ...over };
 }
 
 /** A key at the target with the hash of its value and its stamps. */
@@ -234,4 +234,48 @@ test('two variables with the same name at the target are refused, and all others
 test('a new value has a stamp with cluster, epoch, mirror, environment, revision and hash', () => {
   const [item] = planned([wanted('new')], []);
   expect(item?.step).toMatchObject({ kind: 'write', stamp: { ...writer, valueHash: 'new' }, found: null });
+});
+
+describe('a key that the mirror did not create', () => {
+  const { origin: _origin, ...ofReleasedVersion } = mine;
+  const adopted = stamp(9, 'old', { origin: 'adopted' });
+  const deleted = { kind: 'left', isDeleted: true } as const;
+  const rotation = { name: 'a rotation', writesValue: true };
+  const [recent, delivered] = [{ recentKeys: new Set(['K']) }, { hasDelivered: true }];
+
+  test.each<readonly [string, string, Partial<PlanRequest>]>([
+    ['delete', 'its variable was removed after a delivery', delivered],
+    ['delete', 'its variable was removed before the first complete delivery', recent],
+    ['delete', 'its environment was deleted', { ...delivered, source: deleted }],
+    ['delete', 'its variable was removed after a restore', { ...recent, writer: { ...writer, epoch: 3 } }],
+    ['release', 'the mirror, its selection or a copy has ended', { ...delivered, ...recent, source: { kind: 'left' } }],
+    ['release', 'a new mirror with the same name never had its variable', {}],
+    ['release', 'a restored cluster never had its variable', { ...delivered, writer: { ...writer, epoch: 3 } }],
+  ])('a key that is or may be adopted gets the step %s if %s', (kind, _why, over) => {
+    for (const each of [adopted, ofReleasedVersion]) expect(planned([], [there('old', [each])], over)[0]?.step?.kind).toBe(kind);
+  });
+
+  test('a key with a stamp of 0.5.0 is deleted with its mirror if the store shows that the mirror created it', () => {
+    expect(planned('left', [there('old', [ofReleasedVersion])], { createdKeys: new Set(['K']) })[0]?.step?.kind).toBe('delete');
+  });
+
+  test.each([
+    ['a missing key', [], 'created'],
+    ['a key without a stamp', [there('new', [])], 'adopted'],
+    ['an adopted key with drift', [there('x', [adopted])], 'adopted'],
+    ['a key with a stamp of 0.5.0', [there('old', [ofReleasedVersion])], undefined],
+  ])('the next stamp of %s records its origin', (_what, observed, origin) => {
+    expect(planned([wanted('new')], observed)[0]?.step).toHaveProperty('stamp', { ...writer, valueHash: 'new', origin });
+  });
+
+  test('a rotated key is not adopted, repaired or deleted, unless the mirror adopts managed keys', () => {
+    const steps = (adoptsManaged: boolean) =>
+      [
+        planned([wanted('new')], [{ ...there('new', []), manager: rotation }], { adoptsManaged }),
+        planned([wanted('old')], [{ ...there('rotated', [mine]), manager: rotation }], { adoptsManaged }),
+        planned([], [{ ...there('old', [mine]), manager: rotation }], { adoptsManaged }),
+      ].map(([item]) => item?.step?.kind);
+    expect(steps(false)).toEqual([undefined, undefined, 'release']);
+    expect(steps(true)).toEqual(['mark', 'write', 'delete']);
+  });
 });

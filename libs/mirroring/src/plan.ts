@@ -1,5 +1,7 @@
-import type { DriftPolicy } from './definition.ts';
+import type { DriftPolicy, LeavePolicy } from './definition.ts';
+import { blocked, changedByOthers, deletedByOthers, foreignReason, type Hold, managedBy, toBeImported } from './holds.ts';
 import type { ObservedKey, ObservedTarget } from './observed.ts';
+import { type Claim, originOf, type Ownership, ownershipOf } from './ownership.ts';
 import { compareStamps, isOwn, isOwnFor, type Stamp } from './stamp.ts';
 import type { Source, VariableRefusal, WantedKey } from './wanted.ts';
 
@@ -13,8 +15,9 @@ import type { Source, VariableRefusal, WantedKey } from './wanted.ts';
  * - `foreign-changed`: the mirror owns the key, and another program changed or removed it. The drift policy decides.
  * - `foreign`: another program owns the key. It is not changed.
  * - `orphan`: the mirror owns the key, but no variable needs it. It is deleted, or kept if the policy says so.
+ * - `release`: no variable needs the key, but the mirror must not delete it. Only the stamp is removed.
  */
-export type PlanAction = 'create' | 'update' | 'unchanged' | 'adopt' | 'foreign-changed' | 'foreign' | 'orphan';
+export type PlanAction = 'create' | 'update' | 'unchanged' | 'adopt' | 'foreign-changed' | 'foreign' | 'orphan' | 'release';
 
 /**
  * One change at the target. `found` is the content that the change replaces. The change fails if the target holds something else.
@@ -39,20 +42,9 @@ export type Step =
       readonly stamp: Stamp;
       readonly found: ObservedKey;
     }
-  | { readonly kind: 'delete'; readonly key: string; readonly found: ObservedKey };
-
-/** The reason why a key does not get its wanted content. A `PENDING` hold ends after some time, all others need an operator. */
-export interface Hold {
-  readonly state: 'PENDING' | 'UNSYNCED' | 'BLOCKED_BY_POLICY';
-  /** The problem and its solution, without any value. */
-  readonly reason: string;
-  /** The variables that cause the problem. Empty if the key as a whole causes it. */
-  readonly refusals: readonly VariableRefusal[];
-  /** Set if the key is up to date after the step, except for the variables in `refusals`. */
-  readonly partial?: true;
-  /** Whether the mirror's policy skips the key. Then nothing waits for it. */
-  readonly skipped: boolean;
-}
+  | { readonly kind: 'delete'; readonly key: string; readonly found: ObservedKey }
+  /** Removes the stamp, and changes nothing else. It does not depend on the value. */
+  | { readonly kind: 'release'; readonly key: string; readonly found: ObservedKey };
 
 /** What a delivery does with one key. Only the bytes of the step contain a value. */
 export interface PlanItem {
@@ -81,9 +73,7 @@ export type Plan =
   | { readonly kind: 'newer-revision'; readonly key: string; readonly revision: number };
 
 /** The input of {@link plan}. */
-export interface PlanRequest {
-  /** The stamp of new values, without the hash. */
-  readonly writer: Omit<Stamp, 'valueHash'>;
+export interface PlanRequest extends Claim {
   readonly source: Source;
   readonly observed: ObservedTarget;
   /**
@@ -94,11 +84,13 @@ export interface PlanRequest {
   /** Variables that the mirror has delivered and that did not change since. Another program deleted their missing keys. Defaults to none. */
   readonly delivered?: ReadonlySet<string>;
   /** What happens to the keys of an environment that left the mirror. Keys of removed variables are always deleted. */
-  readonly onLeave: 'delete' | 'leave';
-  /** Set if epochs are those of homes. Each has its own hash key, so the hashes in earlier stamps say nothing. */
-  readonly followsHome?: true;
-  /** Whether a value of an earlier home can be below a stamp of this one, after an interrupted write. Defaults to false. */
-  readonly isInherited?: boolean;
+  readonly onLeave: LeavePolicy;
+  /** Whether the mirror adopts and writes keys that another system manages. Defaults to false. */
+  readonly adoptsManaged?: boolean;
+  /** Whether the mirror has completed a delivery of this environment. Defaults to false. */
+  readonly hasDelivered?: boolean;
+  /** The keys of all variables that the environment has had since that delivery, or else since the creation of the mirror. */
+  readonly recentKeys?: ReadonlySet<string>;
 }
 
 /** Compares the wanted content with the target, and decides every change of a delivery. Makes no calls. */
@@ -123,7 +115,7 @@ export function plan(request: PlanRequest): Plan {
   const wantedKeys = new Set(wanted.map((key) => key.key));
   for (const key of observed.keys) {
     if (wantedKeys.has(key.key) || !isOwnFor(key.stamps.at(-1), writer, writer.environment)) continue;
-    items.push(planOrphan(request, key, source.kind === 'left', complete));
+    items.push(planOrphan(request, key, complete));
   }
   return { kind: 'plan', items: items.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)) };
 }
@@ -144,35 +136,6 @@ function withoutCollisions(keys: readonly WantedKey[]): WantedKey[] {
   });
 }
 
-/** Who owns a key at the target. */
-type Ownership =
-  /** The key does not exist. */
-  | 'absent'
-  /**
-   * The mirror owns the key, and its value matches one of the mirror's stamps. This includes the stamp of an interrupted write.
-   */
-  | 'ours'
-  /** The mirror owns the key, but another program changed or removed it. */
-  | 'changed'
-  /** The mirror of an earlier home wrote the key. A difference is not drift, and the key needs a stamp of this home. */
-  | 'inherited'
-  /** The key has no stamp. */
-  | 'unmarked'
-  /** The key has the stamp of another mirror, or of another environment of this mirror. */
-  | 'others';
-
-function ownershipOf(found: ObservedKey | null, { writer, followsHome, isInherited }: PlanRequest): Ownership {
-  const newest = found?.stamps.at(-1);
-  if (found === null || newest === undefined) return found === null || found.valueHash === null ? 'absent' : 'unmarked';
-  if (!isOwnFor(found.stamps.at(-1), writer, writer.environment)) return 'others';
-  if (found.stamps.some((stamp) => isOwn(stamp, writer) && stamp.valueHash === found.valueHash)) return 'ours';
-  // Some providers derive `landed` from the hashes, so it says nothing here either.
-  if (followsHome && (isInherited || newest.epoch < writer.epoch)) return 'inherited';
-  if (found.landed) return 'changed';
-  // A write was started, but the target does not contain the new value.
-  return found.valueHash === null ? 'absent' : 'unmarked';
-}
-
 function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey | null): PlanItem {
   const { writer, drift } = request;
   const { key, variables, content } = wanted;
@@ -180,9 +143,12 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   const ownership = ownershipOf(found, request);
   const wantedHash = content.kind === 'value' ? content.hash : null;
   const equal = found !== null && wantedHash !== null && wantedHash === found.valueHash;
+  const manager = request.adoptsManaged ? undefined : found?.manager;
 
-  if (found !== null && (ownership === 'others' || (ownership === 'unmarked' && !equal))) {
-    return { ...item, action: 'foreign', step: null, hold: blocked(foreignReason(found, writer)) };
+  if (manager !== undefined && ownership === 'unmarked')
+    return { ...item, action: 'foreign', step: null, hold: managedBy(manager) };
+  if (found !== null && (ownership === 'others' || (ownership === 'unmarked' && !equal && content.kind === 'value'))) {
+    return { ...item, action: 'foreign', step: null, hold: blocked(foreignReason(found, request)) };
   }
   const action = actionOf(ownership);
   if (content.kind === 'refused') {
@@ -193,11 +159,13 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
       hold: { ...blocked(content.reason), refusals: content.refusals, skipped: content.skipped },
     };
   }
-  const stamp = { ...writer, valueHash: content.hash };
+  const origin = originOf(found, request);
+  const stamp = { ...writer, valueHash: content.hash, ...(origin && { origin }) };
   const { missing } = content;
   const hold: Hold | null =
     missing === undefined ? null : { ...blocked(missing.reason), refusals: missing.refusals, partial: true };
-  if (found !== null && equal) {
+  const isRenewed = ownership === 'ours' && found?.needsRenewal === true && !manager?.writesValue;
+  if (found !== null && equal && !isRenewed) {
     // A crash can leave a current value without the confirmation that the write is complete. Then the stamp is written again.
     if (ownership === 'ours' && found.landed) return { ...item, action: 'unchanged', step: null, hold };
     return { ...item, action: 'adopt', step: { kind: 'mark', key, variables, stamp, found }, hold };
@@ -209,6 +177,8 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   if (ownership === 'changed' && drift === 'import' && found?.valueHash != null) {
     return { ...item, action, step: null, hold: toBeImported };
   }
+  // A write could replace a rotated password by one that no longer works.
+  if (manager?.writesValue) return { ...item, action, step: null, hold: managedBy(manager) };
   return {
     ...item,
     action,
@@ -217,19 +187,21 @@ function planWanted(request: PlanRequest, wanted: WantedKey, found: ObservedKey 
   };
 }
 
-/** The action for a key that is written. */
+/** The action for a key that does not have its wanted content. */
 function actionOf(ownership: Ownership): PlanAction {
-  if (ownership === 'absent' || ownership === 'unmarked') return 'create';
+  if (ownership === 'absent') return 'create';
+  if (ownership === 'unmarked') return 'foreign';
   return ownership === 'changed' ? 'foreign-changed' : 'update';
 }
 
-function planOrphan(request: PlanRequest, found: ObservedKey, left: boolean, complete: boolean): PlanItem {
+function planOrphan(request: PlanRequest, found: ObservedKey, complete: boolean): PlanItem {
   const { key } = found;
   const item = { key, variables: [], found, valueBytes: 0 };
   const ownership = ownershipOf(found, request);
   // The mirror wrote a stamp next to the value of another program. It must not delete that value.
   if (ownership === 'unmarked') return { ...item, action: 'foreign', step: null, hold: null };
-  if (left && request.onLeave === 'leave') return { ...item, action: 'orphan', step: null, hold: null };
+  if (request.source.kind === 'left' && request.onLeave === 'leave') return { ...item, action: 'orphan', step: null, hold: null };
+  if (!mayDelete(request, found)) return { ...item, action: 'release', step: { kind: 'release', key, found }, hold: null };
   // If the value no longer exists, the delivery only removes the stamp. The drift policy does not matter.
   const changed = ownership === 'changed' && found.valueHash !== null;
   const action = changed ? 'foreign-changed' : 'orphan';
@@ -238,37 +210,13 @@ function planOrphan(request: PlanRequest, found: ObservedKey, left: boolean, com
   return { ...item, action, step: { kind: 'delete', key, found }, hold: null };
 }
 
-const changedByOthers: Hold = {
-  state: 'UNSYNCED',
-  reason: 'another program changed it at the target, and the drift policy of the mirror is report',
-  refusals: [],
-  skipped: false,
-};
-
-const deletedByOthers: Hold = {
-  state: 'UNSYNCED',
-  reason:
-    'another program deleted it at the target, and the drift policy of the mirror is report. ' +
-    'To write it again, change all of its variables or choose the policy overwrite',
-  refusals: [],
-  skipped: false,
-};
-
-const toBeImported: Hold = {
-  state: 'UNSYNCED',
-  reason: 'another program changed it at the target, and the mirror imports the change',
-  refusals: [],
-  skipped: false,
-};
-
-function blocked(reason: string): Hold {
-  return { state: 'BLOCKED_BY_POLICY', reason, refusals: [], skipped: false };
-}
-
-function foreignReason(found: ObservedKey, writer: PlanRequest['writer']): string {
-  const stamp = found.stamps.at(-1);
-  if (found.remark !== undefined) return `another program owns this key: ${found.remark}`;
-  if (stamp === undefined) return 'the key exists and has no owner: remove it, or give it the wanted value';
-  if (!isOwn(stamp, writer)) return `the key belongs to mirror ${stamp.mirror} of cluster ${stamp.clusterId}`;
-  return `environment ${stamp.environment} has the same name at the target: rename one of the two`;
+/** A key that the mirror did not create is deleted only if a client has removed its variable or its environment. */
+function mayDelete(request: PlanRequest, found: ObservedKey): boolean {
+  const { source, writer, hasDelivered = false, recentKeys } = request;
+  if (request.onLeave === 'release' || (found.manager?.writesValue && !request.adoptsManaged)) return false;
+  if (originOf(found, request) === 'created') return true;
+  if (source.kind === 'left' && !source.isDeleted) return false;
+  // A missing variable is no proof of a removal: a restored cluster, a new home, or a new mirror with the same name may never have
+  // had it. A complete delivery releases such keys, so that any other key of this epoch has had its variable.
+  return recentKeys?.has(found.key) === true || (hasDelivered && found.stamps.at(-1)?.epoch === writer.epoch);
 }

@@ -34,7 +34,7 @@ const mirror: MirrorRow = {
   definition,
   createRevision: at(3),
   modifyRevision: at(300),
-  modifyTimeMs: 1_700_000_000_000,
+  sinceMs: 1_700_000_000_000,
   deleting: true,
   pendingCount: 1000,
   failedCount: 2,

@@ -10,6 +10,8 @@ export interface Stamp extends StampOwner {
   readonly revision: number;
   /** The keyed hash of the value in hexadecimal digits. A plain hash would reveal a short secret. */
   readonly valueHash: string;
+  /** Whether the mirror created the key, or found it with the wanted value. Versions up to 0.5.0 did not record this. */
+  readonly origin?: 'created' | 'adopted';
 }
 
 /** The owner of a key: one mirror of one cluster, in any epoch. */

@@ -45,6 +45,7 @@ export type WantedContent =
  */
 export type Source =
   | { readonly kind: 'wanted'; readonly keys: readonly WantedKey[] }
-  | { readonly kind: 'left' }
+  /** `isDeleted`: a client deleted the environment. Otherwise the mirror, its selection or the copy of a region has ended. */
+  | { readonly kind: 'left'; readonly isDeleted?: boolean }
   /** The environment could not be read or decrypted. The delivery must not change anything. */
   | { readonly kind: 'failed'; readonly problem: string; readonly refusals: readonly VariableRefusal[] };

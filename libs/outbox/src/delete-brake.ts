@@ -1,6 +1,7 @@
 import { type DeletionCounts, brakeWindowMs, type DeliveryStatus } from '@env-cli/mirroring';
 
-import type { DeleteBrakePort, DeliveryContext, Job } from './attempt.ts';
+import type { DeleteBrakePort } from './attempt.ts';
+import type { DeliveryContext, Job } from './job.ts';
 import type { Host } from './ports.ts';
 import type { ReadCalls } from './provider.ts';
 

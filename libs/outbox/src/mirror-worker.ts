@@ -9,16 +9,9 @@ import {
 } from '@env-cli/mirroring';
 import { BrokenInvariant } from '@env-cli/support';
 
-import {
-  attemptDelivery,
-  type AttemptResult,
-  type DeliveryContext,
-  type Job,
-  jobOf,
-  planOf,
-  snapshotOf,
-  SourceUnavailable,
-} from './attempt.ts';
+import { attemptDelivery, type AttemptResult } from './attempt.ts';
+import { compareWithTarget } from './comparison.ts';
+import { type DeliveryContext, type Job, jobOf, snapshotOf, SourceUnavailable } from './job.ts';
 import { DeleteBrake } from './delete-brake.ts';
 import type { Budget } from './budget.ts';
 import { DueRows } from './due-rows.ts';
@@ -279,7 +272,7 @@ export class MirrorWorker {
   async #plan(environment: string): Promise<Plan | null> {
     const job = await jobOf(this.#options, environment);
     if (job === null) return null;
-    const planned = await planOf(this.#options, environment, job, this.#calls);
+    const { planned } = await compareWithTarget(this.#options, environment, job, this.#calls);
     if (planned.kind !== 'plan') return planned;
     const deletes = deletesOf(planned.items);
     if (deletes === 0) return planned;

@@ -3,6 +3,7 @@ import type { MirrorDefinition, StampOwner } from '@env-cli/mirroring';
 import type { LiveStatus } from './mirror-worker.ts';
 import type { CloudProvider, ProviderContext, WriteCalls } from './provider.ts';
 import { RateLimiters } from './rate-limiters.ts';
+import { withStoredNames } from './renamed-provider.ts';
 import { StopSignal } from './stop-signal.ts';
 import { type CallUsage, TargetCalls } from './target-calls.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
@@ -57,7 +58,7 @@ export class OutboxWorker {
   #isStopping = false;
 
   constructor(options: OutboxWorkerOptions) {
-    this.#options = options;
+    this.#options = { ...options, open: withStoredNames(options.open) };
     this.#rateLimiters = new RateLimiters(options.host);
     // A rejection before `run` is called is not unhandled.
     this.#running.promise.catch(() => {});

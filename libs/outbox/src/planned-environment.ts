@@ -14,7 +14,7 @@ export interface PlannedItem {
   readonly key: string;
   readonly action: PlanAction;
   /** The kind of the call; null if there is none. */
-  readonly step: 'write' | 'mark' | 'delete' | null;
+  readonly step: 'write' | 'mark' | 'delete' | 'release' | null;
   /** Length of the wanted value in bytes. */
   readonly valueBytes: number;
   /** The reason why the key does not get its wanted value; empty if it does. */

@@ -27,6 +27,11 @@ export interface OutboxSource {
   snapshots(mirror: number, environments: readonly string[]): Promise<readonly DeliverySnapshot[]>;
   /** The variables of an environment at an earlier revision. Null: the history does not contain them. */
   earlier(mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null>;
+  /**
+   * The names of all variables that an environment has had since its last complete delivery, or else since the creation of the mirror,
+   * as far as the history has them. Null: it has no state of the environment.
+   */
+  recentNames(mirror: number, environment: string): Promise<readonly string[] | null>;
   /** The time of the last complete delivery of an environment, in milliseconds since 1970. Null: there was none. */
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */
@@ -39,6 +44,8 @@ export interface MirrorRecord {
   readonly id: number;
   readonly namespace: string;
   readonly definition: MirrorDefinition;
+  /** The mirror has existed since this time at least, in milliseconds since 1970. Absent: unknown. */
+  readonly sinceMs?: number;
   /** Whether an operator deleted the mirror. It selects nothing, and the delete brake does not apply. */
   readonly deleting: boolean;
   /** A sentence about the right that the owner of the mirror lacks. While it is present, the mirror delivers nothing. */
@@ -75,6 +82,8 @@ export interface DeliverySnapshot {
   readonly due: DueRow | null;
   /** Null: nothing was reported yet, or the environment was withdrawn. */
   readonly held: HeldRow | null;
+  /** Set if the mirror has completed a delivery of the environment, and has not withdrawn it since. */
+  readonly hasDelivered?: boolean;
   /** Null: this region must not change the keys of the environment. */
   readonly content: EnvironmentContent | null;
   /** Set if the target can still hold values of an earlier home. They are not drift, even below the stamp of an interrupted write. */
@@ -95,8 +104,11 @@ export type EnvironmentContent =
       /** The other environments whose secrets it contains, for the audit log. */
       readonly secretOrigins?: readonly string[];
     }
-  /** The environment does not exist, the mirror does not select it, or the mirror is being deleted. */
-  | { readonly kind: 'absent' }
+  /**
+   * The environment does not exist, the mirror does not select it, or the mirror is being deleted. `isDeleted`: the mirror would select
+   * it, but a client has deleted it.
+   */
+  | { readonly kind: 'absent'; readonly isDeleted?: boolean }
   /** The environment could not be read or decrypted. `refusals` names the variables that cause this, without values. */
   | { readonly kind: 'failed'; readonly problem: string; readonly refusals: readonly VariableRefusal[] };
 

@@ -1,6 +1,7 @@
 import type {
   Failure,
   FailureClass,
+  Manager,
   MirrorDefinition,
   ObservedKey,
   ObservedTarget,
@@ -30,7 +31,7 @@ export interface CloudProvider {
   render(environment: string, variables: readonly PlainVariable[]): readonly RenderedKey[];
   /**
    * Reads the given keys, and all other keys with the stamp of this mirror and environment. Rejects if it could not see all of
-   * them. `wanted` is the wanted content of these keys, for targets whose keys contain variables of several owners.
+   * them. `wanted` is the wanted content of these keys. If it is given, the keys that it lacks are those of recent revisions.
    */
   read(environment: string, keys: readonly string[], calls: ReadCalls, wanted?: readonly WantedKey[]): Promise<ObservedTarget>;
   /**
@@ -38,6 +39,11 @@ export interface CloudProvider {
    * the target no longer holds `step.found`.
    */
   apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]>;
+  /**
+   * Whether the versions or times of a key show that this mirror created it. Only needed for a stamp without an origin. The mirror has
+   * existed since `sinceMs` at least, in milliseconds since 1970. False in doubt, and for a provider without this method.
+   */
+  wasCreated?(found: ObservedKey, sinceMs: number, calls: ReadCalls): Promise<boolean>;
   /** Number of keys with this mirror's stamp in the whole target, for the delete brake. */
   countOwned(calls: ReadCalls): Promise<number>;
   /** Environments with this mirror's stamp at the target, without duplicates, in any order. */
@@ -68,6 +74,8 @@ export interface ObjectsRequest {
   readonly environment: string | null;
   /** Whether to read the values. */
   readonly withValues: boolean;
+  /** The caller needs only these keys of the environment. A store that would have to list all objects reads them by name instead. */
+  readonly keys?: readonly string[];
 }
 
 /** An object of a store, with one variable or with a whole environment. */
@@ -87,6 +95,8 @@ export interface StoredObject {
   readonly reference?: { readonly variable: string; readonly valueHash: string | null };
   /** Reads the ownership stamps, oldest first. Some stores need a call for each object, so read only those that you need. */
   readonly stamps: () => Promise<readonly Stamp[]>;
+  /** Why a mirror should not or cannot adopt the object; null if it can. `problem` is a phrase after the key. Can need a call. */
+  readonly obstacle?: () => Promise<{ readonly manager: Manager } | { readonly problem: string } | null>;
 }
 
 /** Opens the target of a mirror. Throws {@link TargetError} (class `refused`) if the options are not valid. */
@@ -177,7 +187,7 @@ export interface TargetLimits extends CallRate {
    */
   readonly perMember: boolean;
   /**
-   * Whether the target can omit a new key from its lists for some time. Then the worker names the keys of the last delivered revision too. Defaults
+   * Whether the target can omit a new key from its lists for some time. Then the worker names the keys of recent revisions too. Defaults
    * to false.
    */
   readonly listsLate?: boolean;

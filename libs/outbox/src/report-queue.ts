@@ -1,6 +1,7 @@
 import { ByteWriter } from '@env-cli/support';
 
-import type { AttemptResult, Job } from './attempt.ts';
+import type { AttemptResult } from './attempt.ts';
+import type { Job } from './job.ts';
 import type { DeliveryReport, Host, ReportSink } from './ports.ts';
 import type { KeyedHash } from './provider.ts';
 

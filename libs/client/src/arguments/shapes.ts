@@ -824,6 +824,9 @@ const usesOptionsShape: Shape = {
 const withdrawalPolicyShape: Shape = { values: ['delete', 'leave'] };
 const driftPolicyShape: Shape = { values: ['import', 'overwrite', 'report'] };
 const regionPolicyShape: Shape = { values: ['copies', 'follow-home', 'home'] };
+const mirrorAdoptionShape: Shape = {
+  properties: { 'managed?': 'boolean', 'encrypt?': 'boolean', 'omittedPrefix?': 'string', 'spellings?': { items: 'string' } },
+};
 const mirrorDefinitionShape: Shape = {
   properties: {
     name: 'string',
@@ -834,6 +837,7 @@ const mirrorDefinitionShape: Shape = {
     'drift?': driftPolicyShape,
     'deleteBrakePercent?': 'number',
     'regions?': regionPolicyShape,
+    'adoption?': mirrorAdoptionShape,
   },
 };
 const deliveryFilterShape: Shape = {
@@ -1382,7 +1386,15 @@ export const methodSignatures = {
       rejects: true,
       parameters: {
         name: 'string',
-        'options?': { properties: { 'namespace?': 'string', 'timeoutMs?': 'limit', 'signal?': 'signal', 'abandon?': 'boolean' } },
+        'options?': {
+          properties: {
+            'namespace?': 'string',
+            'timeoutMs?': 'limit',
+            'signal?': 'signal',
+            'abandon?': 'boolean',
+            'release?': 'boolean',
+          },
+        },
       },
     },
     list: { rejects: true, parameters: { 'options?': readOptionsShape } },

@@ -34,6 +34,18 @@ export type DriftPolicy = 'overwrite' | 'report' | 'import';
  */
 export type RegionPolicy = 'home' | 'copies' | 'follow-home';
 
+/** How a mirror treats a store that was in use before it. Needs feature level 6. */
+export interface MirrorAdoption {
+  /** Whether the mirror also adopts and writes objects that another system manages. Defaults to false. */
+  readonly managed?: boolean;
+  /** Whether it encrypts an adopted parameter when its variable is a secret. Readers must then ask for decryption. Defaults to false. */
+  readonly encrypt?: boolean;
+  /** The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. Cannot be changed. */
+  readonly omittedPrefix?: string;
+  /** Names of environments in the store that the cluster spells differently, such as `Billing/Prod`. An update can only add names. */
+  readonly spellings?: readonly string[];
+}
+
 /** The definition of a mirror. */
 export interface MirrorDefinition {
   /** `[a-z0-9][a-z0-9._-]*`, at most 64 bytes. */
@@ -51,10 +63,14 @@ export interface MirrorDefinition {
   readonly deleteBrakePercent?: number;
   /** Defaults to `home`, and in an update to the present policy. An update cannot set or remove `follow-home`. */
   readonly regions?: RegionPolicy;
+  /** In an update, defaults to the present setting. */
+  readonly adoption?: MirrorAdoption;
 }
 
 /** A mirror as the cluster stores it. */
-export interface Mirror extends Required<Omit<MirrorDefinition, 'regions'>> {
+export interface Mirror extends Required<Omit<MirrorDefinition, 'regions' | 'adoption'>> {
+  /** Absent if all of its fields have their defaults. */
+  readonly adoption?: Required<MirrorAdoption>;
   /** Absent for `home`. */
   readonly regions?: RegionPolicy;
   /** Only for `follow-home`: whether the mirror delivers nothing, because this region is not the home. */
@@ -130,7 +146,8 @@ export interface StuckMirror {
 }
 
 /** What a delivery would do with a key at the target. */
-export type PlanAction = 'create' | 'update' | 'unchanged' | 'adopt' | 'foreign-changed' | 'foreign' | 'orphan' | 'unknown';
+export type PlanAction =
+  'create' | 'update' | 'unchanged' | 'adopt' | 'foreign-changed' | 'foreign' | 'orphan' | 'release' | 'unknown';
 
 export interface PlanItem {
   readonly environment: string;
@@ -179,6 +196,7 @@ const actionNames: Readonly<Record<number, PlanAction>> = {
   [WireAction.FOREIGN_CHANGED]: 'foreign-changed',
   [WireAction.FOREIGN]: 'foreign',
   [WireAction.ORPHAN]: 'orphan',
+  [WireAction.RELEASE]: 'release',
 };
 
 export function wireMirror(namespace: string, mirror: MirrorDefinition): WireMirror {
@@ -193,6 +211,7 @@ export function wireMirror(namespace: string, mirror: MirrorDefinition): WireMir
     drift: wireDrifts[drift],
     ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),
     ...(mirror.regions === undefined ? {} : { regions: wireRegions[mirror.regions] }),
+    ...(mirror.adoption && { adoption: { ...mirror.adoption, spellings: [...(mirror.adoption.spellings ?? [])] } }),
   });
 }
 
@@ -219,7 +238,12 @@ export function mirrorOf(mirror: WireMirror): Mirror {
     ...(mirror.behind && { behind: true }),
     ...(mirror.regions === WireRegions.COPIES && { regions: 'copies' }),
     ...(mirror.regions === WireRegions.FOLLOW_HOME && { regions: 'follow-home', standby: mirror.standby }),
+    ...(mirror.adoption && { adoption: adoptionOf(mirror.adoption) }),
   };
+}
+
+function adoptionOf({ managed, encrypt, omittedPrefix, spellings }: Required<MirrorAdoption>): Required<MirrorAdoption> {
+  return { managed, encrypt, omittedPrefix, spellings };
 }
 
 /** Converts a filter to the fields of a request. */

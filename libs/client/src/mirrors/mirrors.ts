@@ -148,12 +148,15 @@ export class Mirrors {
   }
 
   /**
-   * Deletes a mirror. Its withdrawal policy decides whether its keys are deleted. With `abandon`, the mirror disappears at once
-   * and its keys stay, even if a deletion is in progress.
+   * Deletes a mirror. Its withdrawal policy decides whether the keys that it created are deleted. Adopted keys stay. With `release`, all
+   * keys stay and lose their stamps. With `abandon`, the mirror disappears at once and changes no key. Both also end a deletion in progress.
    */
-  async delete(name: string, options: CallOptions & { readonly abandon?: boolean } = {}): Promise<{ readonly header: Header }> {
-    const { abandon = false } = options;
-    const request = create(MirrorsDeleteRequestSchema, { namespace: this.#calls.namespace(options), name, abandon });
+  async delete(
+    name: string,
+    options: CallOptions & { readonly abandon?: boolean; readonly release?: boolean } = {},
+  ): Promise<{ readonly header: Header }> {
+    const { abandon = false, release = false } = options;
+    const request = create(MirrorsDeleteRequestSchema, { namespace: this.#calls.namespace(options), name, abandon, release });
     const response = await this.#calls.unary(Service.method.delete, request, this.#calls.bounds(options), {
       repeatable: 'once',
       began: null,

@@ -130,7 +130,7 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       writeDefinition(writer, body.definition);
       return;
     case 'delete-mirror':
-      writer.text(body.mirror).u8(body.abandon ? 1 : 0);
+      writer.text(body.mirror).u8(body.release ? 2 : Number(body.abandon));
       return;
     case 'retry-mirror':
       writer.text(body.mirror).text(body.environment ?? '');
@@ -297,8 +297,10 @@ export function readBody(reader: ByteReader): CommandBody {
     case 'create-mirror':
     case 'update-mirror':
       return { kind, definition: readDefinition(reader) };
-    case 'delete-mirror':
-      return { kind, mirror: reader.text(), abandon: reader.u8() === 1 };
+    case 'delete-mirror': {
+      const [mirror, way] = [reader.text(), reader.u8()];
+      return { kind, mirror, abandon: way === 1, ...(way === 2 && { release: true }) };
+    }
     case 'retry-mirror': {
       const mirror = reader.text();
       const environment = reader.text();

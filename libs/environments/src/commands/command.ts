@@ -197,7 +197,7 @@ export type CommandBody =
    * Removes the deliveries from the target according to the policy of the mirror, then deletes the mirror. With `abandon`, the
    * target stays as it is.
    */
-  | { readonly kind: 'delete-mirror'; readonly mirror: string; readonly abandon: boolean }
+  | { readonly kind: 'delete-mirror'; readonly mirror: string; readonly abandon: boolean; readonly release?: true }
   /** Enqueues failed deliveries again: one environment, or all if `environment` is null. */
   | { readonly kind: 'retry-mirror'; readonly mirror: string; readonly environment: string | null }
   /** Records or ends a state in which a mirror cannot update its objects. Feature level 5. */

@@ -1,5 +1,5 @@
 import type { AccessEdit } from '@env-cli/access';
-import type { MirrorDefinition, MirrorOption } from '@env-cli/mirroring';
+import { adoptionLevel, type MirrorDefinition, type MirrorOption } from '@env-cli/mirroring';
 import { containsFailover } from '@env-cli/regions';
 
 import type { AlarmKind } from '../integrity/integrity-row.ts';
@@ -88,6 +88,7 @@ const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'aud
 export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
+  if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;
   if (body.kind === 'change-access' && body.edits.some(isEditOfLevel4)) return 4;
@@ -107,7 +108,10 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
 }
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
-function levelOfMirror({ provider, options, regions }: MirrorDefinition): number {
+function levelOfMirror({ provider, options, regions, adoption }: MirrorDefinition): number {
+  const isOfLevel6 = ({ key, value }: MirrorOption): boolean =>
+    key === 'validity_ms' || (key === 'name_template' && value.includes('{variable:colon}'));
+  if (adoption !== undefined || options.some(isOfLevel6)) return adoptionLevel;
   if (regions !== undefined) return regionsLevel;
   const isMultiRegion = ({ key, value }: MirrorOption): boolean =>
     provider === 'gcp-secret-manager' && key === 'location' && /^[a-z]{2}$/.test(value);

@@ -66,6 +66,7 @@ export class MirrorCommands {
       case 'pause-mirror':
         return this.#resultOf(body.mirror, this.#mirrors.setPaused(namespace, body.mirror, body.paused));
       case 'delete-mirror':
+        if (body.release) return this.#resultOf(body.mirror, this.#mirrors.release(namespace, body.mirror));
         return this.#resultOf(body.mirror, this.#mirrors.delete(namespace, body.mirror, body.abandon));
       case 'change-custody':
         return this.#resultOf(body.mirror, this.#mirrors.changeCustody(namespace, body.mirror, body.change));

@@ -174,7 +174,14 @@ export class Probe {
 
   #write({ environment, key, variables }: ProbeObject, content: ProbeContent, found: ObservedKey | null): Promise<void> {
     this.#deleted.delete(key);
-    const stamp = { ...this.#context.owner, epoch: 1, environment, revision: ++this.#revision, valueHash: this.#hashOf(content) };
+    const stamp = {
+      ...this.#context.owner,
+      epoch: 1,
+      environment,
+      revision: ++this.#revision,
+      valueHash: this.#hashOf(content),
+      origin: 'created',
+    } as const;
     return this.#apply({ kind: 'write', key, bytes: content.bytes, attributes: content.attributes, variables, stamp, found });
   }
 

@@ -30,7 +30,7 @@ export class FakeCloud {
   /** All names that ever had a stamp, by environment. */
   readonly marked = new Map<string, Set<string>>();
   limits: TargetLimits = { callMsMax: 1_000, callsPerSecond: 1_000, callsBurst: 1_000, deliveriesMax: 64, perMember: false };
-  /** All calls, as `read NAME`, `write NAME`, `tag NAME`, `delete NAME` or `list`. */
+  /** All calls, as `read NAME`, `write NAME`, `tag NAME`, `untag NAME`, `delete NAME` or `list`. */
   readonly calls: string[] = [];
   /** Awaited before each call. If it throws, the call fails with that error. */
   before: (call: string, signal: AbortSignal) => Promise<void> = () => Promise.resolve();
@@ -166,6 +166,12 @@ class FakeCloudProvider implements CloudProvider {
       case 'delete':
         return this.#cloud.call(`delete ${key}`, signal, () => {
           this.#cloud.secrets.delete(key);
+          return '';
+        });
+      case 'release':
+        return this.#cloud.call(`untag ${key}`, signal, () => {
+          const secret = this.#cloud.secrets.get(key);
+          if (secret !== undefined) secret.stamp = null;
           return '';
         });
       default:

@@ -39,6 +39,8 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   beforeReports: () => Promise<void> = () => Promise.resolve();
   /** Environments that `snapshot` cannot read, with the reported problem. */
   readonly unreadable = new Map<string, { readonly problem: string; readonly refusals: readonly VariableRefusal[] }>();
+  /** The names of the variables that are not secrets. */
+  readonly plainNames = new Set<string>();
   /** The clock for the times of deliveries. */
   nowMs: () => number = () => 0;
   /** What other mirrors have done with every environment. */
@@ -55,6 +57,10 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   readonly #rows = new Map<string, DeliveryRow>();
   /** The revision of the last change of each variable, by environment. */
   readonly #changedRevisions = new Map<string, ReadonlyMap<string, number>>();
+  /** The environments that a client has deleted. */
+  readonly #deleted = new Set<string>();
+  /** The time since which the mirrors exist, for those that are defined afterwards. */
+  sinceMs = 0;
   #index = 0;
   readonly #listeners = new Set<() => void>();
 
@@ -65,7 +71,13 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
 
   /** Creates or replaces a mirror, and makes its environments pending. */
   define(id: number, definition: Partial<MirrorDefinition> = {}): void {
-    this.#mirrors.set(id, { id, namespace: 'default', definition: { ...defaultDefinition, ...definition }, deleting: false });
+    this.#mirrors.set(id, {
+      id,
+      namespace: 'default',
+      definition: { ...defaultDefinition, ...definition },
+      deleting: false,
+      sinceMs: this.sinceMs,
+    });
     this.#due.set(id, this.#due.get(id) ?? new Map());
     this.#held.set(id, this.#held.get(id) ?? new Map());
     this.#index++;
@@ -95,12 +107,19 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   }
 
   /** Deletes a mirror. Its environments are withdrawn. */
-  undefine(id: number): void {
+  undefine(id: number, onLeave?: 'release'): void {
     const mirror = this.#mirrors.get(id);
     if (mirror === undefined) return;
-    this.#mirrors.set(id, { ...mirror, deleting: true });
+    this.#mirrors.set(id, { ...mirror, definition: { ...mirror.definition, ...(onLeave && { onLeave }) }, deleting: true });
     this.#index++;
-    for (const environment of this.#held.get(id)!.keys()) this.#enqueue(id, environment);
+    for (const environment of [...this.#held.get(id)!.keys(), ...this.#due.get(id)!.keys()]) this.#enqueue(id, environment);
+    this.#changed();
+  }
+
+  /** Deletes a mirror without withdrawals. */
+  abandon(id: number): void {
+    for (const environment of this.#held.get(id)!.keys()) this.#rows.delete(`${id}/${environment}`);
+    for (const table of [this.#mirrors, this.#due, this.#held]) table.delete(id);
     this.#changed();
   }
 
@@ -115,6 +134,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     );
     this.#changedRevisions.set(environment, new Map(revisions));
     this.#environments.set(environment, variables);
+    this.#deleted.delete(environment);
     this.#revisions.set(environment, this.revision);
     this.#history.set(environment, new Map([...(this.#history.get(environment) ?? []), [this.revision, variables]]));
     for (const id of this.#mirrors.keys()) this.#enqueue(id, environment);
@@ -127,6 +147,7 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     this.#index++;
     const affected = [...this.#mirrors.keys()].filter((id) => this.#selects(id, environment));
     this.#environments.delete(environment);
+    this.#deleted.add(environment);
     for (const id of affected) this.#enqueue(id, environment);
     this.#changed();
   }
@@ -179,17 +200,21 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
     const unreadable = this.unreadable.get(environment);
     if (unreadable !== undefined) return { revision: this.revision, due, held, content: { kind: 'failed', ...unreadable } };
     const variables = this.#selects(mirror, environment) ? this.#environments.get(environment) : undefined;
-    if (variables === undefined) return { revision: this.revision, due, held, content: { kind: 'absent' } };
+    const hasDelivered = this.#rows.get(`${mirror}/${environment}`)?.delivered != null;
+    const isDeleted = this.#deleted.has(environment) && this.#mirrors.get(mirror)?.deleting === false;
+    if (variables === undefined)
+      return { revision: this.revision, due, held, hasDelivered, content: { kind: 'absent', isDeleted } };
     const changed = [...this.#changedRevisions.get(environment)!].map(([name, changedRevision]) => ({ name, changedRevision }));
     const delivered = deliveredVariablesOf(this.#rows.get(`${mirror}/${environment}`) ?? null, changed);
     return {
       revision: this.revision,
       due,
       held,
+      hasDelivered,
       isInherited: held === null,
       content: {
         kind: 'present',
-        variables: plainOf(variables),
+        variables: plainOf(variables, this.plainNames),
         modifyRevision: this.#revisions.get(environment) ?? 0,
         delivered,
       },
@@ -199,7 +224,20 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   async earlier(_mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null> {
     await this.#checkReachable();
     const newest = [...(this.#history.get(environment) ?? [])].findLast(([written]) => written <= revision);
-    return newest === undefined ? null : plainOf(newest[1]);
+    return newest === undefined ? null : plainOf(newest[1], this.plainNames);
+  }
+
+  async recentNames(mirror: number, environment: string): Promise<readonly string[] | null> {
+    await this.#checkReachable();
+    const since = this.#rows.get(`${mirror}/${environment}`)?.delivered?.revision ?? 0;
+    const states = [...(this.#history.get(environment) ?? [])];
+    const recent = states.slice(
+      Math.max(
+        0,
+        states.findLastIndex(([written]) => written <= since),
+      ),
+    );
+    return recent.length === 0 ? null : [...new Set(recent.flatMap(([, variables]) => Object.keys(variables)))];
   }
 
   async deliveredMs(mirror: number, environment: string): Promise<number | null> {
@@ -288,8 +326,8 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   }
 }
 
-function plainOf(variables: Readonly<Record<string, string>>): readonly PlainVariable[] {
-  return Object.entries(variables).map(([name, value]) => ({ name, value: encodeUtf8(value), secret: true }));
+function plainOf(variables: Readonly<Record<string, string>>, plainNames: ReadonlySet<string>): readonly PlainVariable[] {
+  return Object.entries(variables).map(([name, value]) => ({ name, value: encodeUtf8(value), secret: !plainNames.has(name) }));
 }
 
 const defaultDefinition: MirrorDefinition = {

@@ -77,7 +77,7 @@ function requestedOptionsOf(schema: DescMessage, options: readonly TargetOption[
 function requestedValueOf(
   value: unknown,
   { field, parent }: TargetProperty,
-  { choices, requestedMsMin = 0 }: TargetOption,
+  { choices, requestedMsMin = 0, requestedMsMax = durationMsMax }: TargetOption,
 ): string {
   const invalid = (problem: string): InvalidTarget =>
     new InvalidTarget(parent === null ? field.name : `${parent.name}.${field.name}`, problem);
@@ -91,7 +91,8 @@ function requestedValueOf(
   if (typeof value === 'string' || typeof value === 'number') return String(value);
   const { seconds, nanos } = value as Duration;
   const ms = Number(seconds) * 1_000 + Math.ceil(nanos / 1_000_000);
-  if (ms < requestedMsMin || ms > durationMsMax) throw invalid(`must be a duration from ${requestedMsMin / 1_000} s to 24 hours`);
+  if (ms < requestedMsMin || ms > requestedMsMax)
+    throw invalid(`must be a duration from ${requestedMsMin / 1_000} s to ${requestedMsMax / 3_600_000} hours`);
   return String(ms);
 }
 

@@ -32,7 +32,8 @@ export {
   type StepOf,
   stepResults,
 } from './steps.ts';
-export { storedValueOf, variablesOf } from './stored-variables.ts';
+export { managerOfTags } from './managers.ts';
+export { formOf, storedValueOf, variablesOf } from './stored-variables.ts';
 export { optionOf, optionValuesOf, storedOptionsOf } from './stored-options.ts';
 export { matching, oneOf, type TargetOption } from './target-option.ts';
 export { rolloutOptions, type RolloutPolicy, rolloutPolicyOf } from './rollout-options.ts';

@@ -13,7 +13,8 @@ import {
 } from '@env-cli/outbox';
 
 /** The methods of a provider that make calls. */
-export type StoreCalls = Required<Omit<CloudProvider, 'limits' | 'render' | 'objects'>> & Pick<CloudProvider, 'objects'>;
+export type StoreCalls = Required<Omit<CloudProvider, 'limits' | 'render' | 'objects' | 'wasCreated'>> &
+  Pick<CloudProvider, 'objects' | 'wasCreated'>;
 
 /** A target whose limits and rendering need no SDK. The first call loads {@link StoreCalls}, because the SDK of a vendor is large. */
 export class LazyStore implements CloudProvider {
@@ -52,6 +53,10 @@ export class LazyStore implements CloudProvider {
     calls: ReadCalls,
   ): Promise<readonly ImportedVariable[] | null> {
     return (await this.#store()).imported(key, found, variables, calls);
+  }
+
+  async wasCreated(found: ObservedKey, sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    return (await (await this.#store()).wasCreated?.(found, sinceMs, calls)) ?? false;
   }
 
   async countOwned(calls: ReadCalls): Promise<number> {

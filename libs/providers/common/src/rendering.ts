@@ -1,5 +1,5 @@
 import type { MirrorLayout } from '@env-cli/mirroring';
-import type { PlainVariable, RenderedKey } from '@env-cli/outbox';
+import { jsonString, type PlainVariable, type RenderedKey } from '@env-cli/outbox';
 import { decodeUtf8, encodeUtf8, isUtf8 } from '@env-cli/support';
 
 /** The names of a mirror's objects in a store. */
@@ -104,12 +104,8 @@ function renderBlob(
   };
 }
 
-/** A sorted JSON object. `{{` is escaped, because Parameter Store would interpret it as a reference. */
-export function blobOf(variables: readonly PlainVariable[]): Uint8Array {
+/** A JSON object with the variables in their order. */
+export function blobOf(variables: readonly Pick<PlainVariable, 'name' | 'value'>[]): Uint8Array {
   const fields = variables.map(({ name, value }) => `${jsonString(name)}:${jsonString(decodeUtf8(value))}`);
   return encodeUtf8(`{${fields.join(',')}}`);
-}
-
-function jsonString(text: string): string {
-  return JSON.stringify(text).replaceAll('{{', String.raw`\u007b\u007b`);
 }

@@ -1,15 +1,17 @@
-/** The spelling of a variable in a key: unchanged, in lower case, or in lower case with `-` instead of `_` and `.`. */
-export type Spelling = 'as-is' | 'lower' | 'kebab';
+/** The spelling of a variable in a key: unchanged, in lower case, in lower case with `-` instead of `_` and `.`, or with `:` instead of `__`. */
+export type Spelling = 'as-is' | 'lower' | 'kebab' | 'colon';
 
 export const spellings: Readonly<Record<Spelling, (name: string) => string>> = {
   'as-is': (name) => name,
   lower: (name) => name.toLowerCase(),
   kebab: (name) => name.toLowerCase().replaceAll(/[_.]/g, '-'),
+  colon: (name) => name.replaceAll('__', ':'),
 };
 
-/** Converts a spelling back to the usual name of a variable, which is in upper case. */
+/** Converts a spelling back to the usual name of a variable. A name that has lost its case is in upper case. */
 export const usualNames: Readonly<Record<Spelling, (spelled: string) => string>> = {
   'as-is': (spelled) => spelled,
   lower: (spelled) => spelled.toUpperCase(),
   kebab: (spelled) => spelled.toUpperCase().replaceAll('-', '_'),
+  colon: (spelled) => spelled.replaceAll(':', '__'),
 };

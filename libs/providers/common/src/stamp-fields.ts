@@ -1,7 +1,7 @@
 import type { Stamp } from '@env-cli/mirroring';
 
 /** The fields of an ownership stamp. A provider stores each in a tag, a label or an annotation. */
-export type StampField = 'cluster' | 'epoch' | 'mirror' | 'environment' | 'revision' | 'hash' | 'before';
+export type StampField = 'cluster' | 'epoch' | 'mirror' | 'environment' | 'revision' | 'hash' | 'before' | 'origin';
 
 /**
  * The fields of the stamp of a new value. A store that cannot write a value and its stamp in one call gets the stamp first. It then also
@@ -16,6 +16,7 @@ export function stampFieldsOf(stamp: Stamp, before: Stamp | null = null): Readon
     revision: String(stamp.revision),
     hash: stamp.valueHash,
     before: before === null ? '-' : `${before.epoch} ${before.revision} ${before.valueHash}`,
+    origin: stamp.origin ?? '-',
   };
 }
 
@@ -30,7 +31,14 @@ export function stampsOf(field: (name: StampField) => string): readonly Stamp[] 
   const newest = ageOf(`${field('epoch')} ${field('revision')} ${field('hash')}`);
   if (clusterId === '' || mirror === '' || environment === '' || newest === null) return [];
   const before = ageOf(field('before'));
-  return (before === null ? [newest] : [before, newest]).map((age) => ({ clusterId, mirror, environment, ...age }));
+  const origin = (['created', 'adopted'] as const).find((each) => each === field('origin'));
+  return (before === null ? [newest] : [before, newest]).map((age) => ({
+    clusterId,
+    mirror,
+    environment,
+    ...age,
+    ...(origin && { origin }),
+  }));
 }
 
 function ageOf(text: string): Pick<Stamp, 'epoch' | 'revision' | 'valueHash'> | null {

@@ -41,6 +41,7 @@ export interface StepHandlers {
   readonly write: (step: StepOf<'write'>) => Promise<string>;
   readonly mark: (step: StepOf<'mark'>) => Promise<string>;
   readonly delete: (step: StepOf<'delete'>) => Promise<string>;
+  readonly release: (step: StepOf<'release'>) => Promise<string>;
 }
 
 /** Executes steps independently, each by its kind. */
@@ -53,6 +54,8 @@ export function executeSteps(steps: readonly Step[], handlers: StepHandlers): Pr
         return handlers.mark(step);
       case 'delete':
         return handlers.delete(step);
+      case 'release':
+        return handlers.release(step);
       default:
         return unreachable(step);
     }

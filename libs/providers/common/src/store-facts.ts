@@ -13,4 +13,6 @@ export interface StoreFacts {
   readonly acceptsEmptyValues: boolean;
   /** The form of the names of regions, if a mirror can choose the region of the store. Null: the members do not know the region. */
   readonly regionNames: RegExp | null;
+  /** What readers can notice when an object gets or loses its stamp, such as a new version, as a sentence. Absent: only other tags. */
+  readonly stampEffect?: string;
 }

@@ -1,7 +1,8 @@
-import type { ImportedVariable, StoredObject } from '@env-cli/outbox';
+import type { StoredForm } from '@env-cli/mirroring';
+import type { ImportedVariable, KeyedHash, StoredObject } from '@env-cli/outbox';
 import { decodeUtf8, encodeUtf8, isUtf8 } from '@env-cli/support';
 
-import type { ObjectTarget } from './rendering.ts';
+import { blobOf, type ObjectTarget } from './rendering.ts';
 
 /** A target whose keys can be converted back to the names of variables. */
 export interface BrowsableTarget extends ObjectTarget {
@@ -36,6 +37,25 @@ export function storedValueOf(
   return name === null
     ? unreadable('has no name of a variable where the name template expects one')
     : valueOf(target, [name], bytes);
+}
+
+/** The form of an existing object, as a part of its `ObservedKey`. An object that does not consist of variables has none. */
+export function formOf(
+  { layout }: Pick<ObjectTarget, 'layout'>,
+  hash: KeyedHash,
+  bytes: Uint8Array,
+  storage: Pick<StoredForm, 'attributes' | 'isPlain'> = {},
+): { readonly form?: StoredForm } {
+  if (layout !== 'blob') return { form: { ...storage, variablesHash: hash(bytes) } };
+  const variables = isUtf8(bytes) ? fieldsOf(decodeUtf8(bytes)).variables : null;
+  if (variables === null) return {};
+  const fields = variables.map((variable) => ({ name: variable.name, type: typeOf(variable) }));
+  return { form: { ...storage, fields, variablesHash: hash(blobOf(variables.toSorted((a, b) => (a.name < b.name ? -1 : 1)))) } };
+}
+
+function typeOf({ value, isConverted }: ImportedVariable): 'string' | 'number' | 'boolean' {
+  if (!isConverted) return 'string';
+  return ['true', 'false'].includes(decodeUtf8(value)) ? 'boolean' : 'number';
 }
 
 function valueOf(target: ObjectTarget, variables: readonly string[], bytes: Uint8Array): StoredValue {

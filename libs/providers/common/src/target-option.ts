@@ -21,6 +21,8 @@ export interface TargetOption {
   readonly argument?: 'integer' | 'duration' | 'path';
   /** The shortest duration that a request can set. Stored definitions can have a shorter one. Defaults to 0. */
   readonly requestedMsMin?: number;
+  /** The longest duration that a request can set. Defaults to 24 hours. */
+  readonly requestedMsMax?: number;
   /** Whether `env-cli mirror update` can change it. Defaults to false. */
   readonly canUpdate?: true;
 }

@@ -205,7 +205,7 @@ const mirrors = {
   create: { requires: definesMirror, fields: { mirror: 'checked' } },
   update: { requires: definesMirror, fields: { mirror: 'checked' } },
   preview: { requires: definesMirror, fields: { mirror: 'checked' } },
-  delete: { requires: controlsMirrors, fields: { ...named, abandon: 'harmless' } },
+  delete: { requires: controlsMirrors, fields: { ...named, abandon: 'harmless', release: 'harmless' } },
   list: { requires: readsMirrors, fields: { namespace: 'checked', options: 'harmless' } },
   status: {
     requires: readsMirrors,

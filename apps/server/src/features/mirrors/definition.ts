@@ -10,6 +10,7 @@ import { DriftPolicy, type Mirror, MirrorSchema, type MirrorTarget, WithdrawalPo
 import { invalid } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
+import { adoptionOf } from './adoption.ts';
 import { missingRightOfOwner, seesTarget } from './mirror-rights.ts';
 import { regionPolicyOf, wireRegionPolicies } from './region-policy.ts';
 import { refusingInvalidTarget, targetAdapters } from './target-adapters.ts';
@@ -37,6 +38,7 @@ export function definitionOf(mirror: Mirror, current: MirrorDefinition | null, s
     // The commands for creating and updating a mirror ignore this field.
     paused: false,
     ...regionPolicyOf(mirror.regions, current),
+    ...adoptionOf(mirror, current),
   };
 }
 
@@ -61,7 +63,7 @@ export function wireMirrorOf(
     prefix: definition.prefix,
     selector: formatLabelSelector(definition.labels),
     target: { provider: target as MirrorTarget['provider'] },
-    withdrawal: definition.onLeave === 'leave' ? WithdrawalPolicy.LEAVE : WithdrawalPolicy.DELETE,
+    withdrawal: definition.onLeave === 'delete' ? WithdrawalPolicy.DELETE : WithdrawalPolicy.LEAVE,
     drift: driftPolicies[definition.onDrift],
     deleteBrakePercent: definition.deleteShareMaxPercent,
     createRevision: BigInt(createRevision),
@@ -75,6 +77,10 @@ export function wireMirrorOf(
     behind: (verdict === 'pending' || verdict === 'frozen') && pendingCount + failedCount === 0,
     owner: readMirrorOwner(tables, { namespace, mirror: definition.name }) ?? '',
     missingRight: missingRightOfOwner(tables, rights, mirror),
+    // The spellings are names of environments, which other callers may not see.
+    ...(definition.adoption && {
+      adoption: { ...definition.adoption, spellings: seesTarget(rights, mirror) ? [...definition.adoption.spellings] : [] },
+    }),
     ...(definition.regions && {
       regions: wireRegionPolicies[definition.regions],
       standby: isStandby(mirror, facts.federation),

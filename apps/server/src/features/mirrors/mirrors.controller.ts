@@ -128,9 +128,17 @@ export class MirrorsController {
   @GrpcMethod(service, 'Delete')
   async delete(request: MirrorsDeleteRequest, context: CallContext): Promise<Encoded> {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
-    const { name: mirror, abandon } = request;
+    const { name: mirror, abandon, release } = request;
+    if (release && abandon) throw invalid('release', 'cannot be combined with abandon');
     const check = await this.#checked(() => this.#requireControl(context, request));
-    const done = await this.writes.propose(context, { kind: 'delete-mirror', mirror, abandon }, frame, check);
+    if (release && targetAdapters.hasWorkloads(await this.#currentDefinition(context, request)))
+      throw invalid('release', 'would restart the workloads of this mirror: to keep their variables, abandon it instead');
+    const done = await this.writes.propose(
+      context,
+      { kind: 'delete-mirror', mirror, abandon, ...(release && { release }) },
+      frame,
+      check,
+    );
     return responseOf(MirrorsDeleteResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {});
   }
 

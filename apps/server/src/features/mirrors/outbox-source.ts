@@ -43,6 +43,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
 import { OwnerRights } from './owner-rights.ts';
+import { isDeletedByClient, recentNamesOf } from './removals.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
 const readTimeoutMs = 5_000;
@@ -88,7 +89,7 @@ export class MemberOutboxSource implements OutboxSource {
       const federation = this.#federation.read(tables);
       const active = readMirrors(tables, null).filter((mirror) => !isStandby(mirror, federation));
       return active.map((mirror) => {
-        const { id, namespace, definition, deleting } = mirror;
+        const { id, namespace, definition, deleting, sinceMs } = mirror;
         const missingRight = this.#owners.missingRight(tables, accessVersion, mirror);
         const followed = followedHome(mirror, federation);
         const home = followed && { clusterId: federation!.id, epoch: followed.tenure.epoch };
@@ -98,6 +99,7 @@ export class MemberOutboxSource implements OutboxSource {
           namespace,
           definition,
           deleting,
+          sinceMs,
           ...(takenEpoch > 0 && { takenEpoch }),
           ...(home && { home }),
           ...(missingRight === '' ? {} : { missingRight }),
@@ -146,6 +148,7 @@ export class MemberOutboxSource implements OutboxSource {
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
+          hasDelivered: delivery?.delivered != null,
           content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
           ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
@@ -168,6 +171,13 @@ export class MemberOutboxSource implements OutboxSource {
       if (result.kind !== 'found' || result.environment.modifyRevision > revision) return null;
       const content = presentOf(result.environment, this.#secrets);
       return content.kind === 'present' ? content.variables : null;
+    });
+  }
+
+  recentNames(mirror: number, environment: string): Promise<readonly string[] | null> {
+    return this.#read((tables) => {
+      const row = readMirrors(tables, null).find(({ id }) => id === mirror);
+      return row === undefined ? null : recentNamesOf(tables, row, environment);
     });
   }
 
@@ -232,7 +242,7 @@ function contentOf(
   secrets: Secrets,
 ): EnvironmentContent {
   const environment = mirror === null ? null : selectedEnvironment(tables, mirror, name);
-  if (environment === null) return { kind: 'absent' };
+  if (environment === null) return { kind: 'absent', isDeleted: mirror !== null && isDeletedByClient(tables, mirror, name) };
   const content = presentOf(environment, secrets);
   if (content.kind !== 'present' || mirror?.definition.onDrift !== 'report') return content;
   const changed: ChangedVariable[] = [];

@@ -25,6 +25,7 @@ const actions: Readonly<Record<LibraryAction, PlanAction>> = {
   'foreign-changed': PlanAction.FOREIGN_CHANGED,
   foreign: PlanAction.FOREIGN,
   orphan: PlanAction.ORPHAN,
+  release: PlanAction.RELEASE,
 };
 
 /** The environments of a plan. */

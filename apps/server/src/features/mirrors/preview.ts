@@ -34,7 +34,7 @@ const unsaved: Omit<MirrorRow, 'namespace' | 'definition'> = {
   id: 0,
   createRevision: noRevision,
   modifyRevision: noRevision,
-  modifyTimeMs: 0,
+  sinceMs: 0,
   deleting: false,
   pendingCount: 0,
   failedCount: 0,

@@ -116,6 +116,7 @@ export class StoreHarness {
       render: (...args) => provider.render(...args),
       read: (environment, keys, calls, wanted) => provider.read(environment, keys, reading(calls), wanted),
       apply: (steps, calls) => provider.apply(steps, writing(calls)),
+      wasCreated: async (found, sinceMs, calls) => (await provider.wasCreated?.(found, sinceMs, reading(calls))) ?? false,
       countOwned: (calls) => provider.countOwned(reading(calls)),
       ownedEnvironments: (calls) => provider.ownedEnvironments(reading(calls)),
       ...(provider.imported === undefined

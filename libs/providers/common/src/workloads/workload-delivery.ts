@@ -70,6 +70,7 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
 
   /** Executes a step. Returns the version of the workload. Rejects while it restarts, and if it does not become healthy. */
   execute(step: Step, calls: WriteCalls): Promise<string> {
+    if (step.kind === 'release') throw new TargetError('refused', 'a workload cannot be released without a restart');
     return step.kind === 'delete' ? this.#withdraw(step, calls) : this.#deliver(step, calls);
   }
 

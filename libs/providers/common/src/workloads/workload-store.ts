@@ -185,11 +185,19 @@ export class WorkloadStore<Described extends PlatformWorkload> implements StoreC
     const { stamp } = view.marker;
     const { valueHash } = view;
     const landed = valueHash !== stamp.valueHash || this.#delivery.rolloutOf(view).state === 'healthy';
-    return { key, stamps: [stamp], landed, valueHash, version, note: describeWorkloads([this.#delivery.reported(key, view)]) };
+    // The withdrawal from a workload keeps the variables that it had before, so the mirror never has to release it.
+    return {
+      key,
+      stamps: [{ ...stamp, origin: 'created' }],
+      landed,
+      valueHash,
+      version,
+      note: describeWorkloads([this.#delivery.reported(key, view)]),
+    };
   }
 
   #positionOf(step: Step): number {
-    return step.kind === 'delete' ? 0 : keysOf(this.#target, step.stamp.environment).indexOf(step.key);
+    return step.kind === 'delete' || step.kind === 'release' ? 0 : keysOf(this.#target, step.stamp.environment).indexOf(step.key);
   }
 
   #environmentOf(key: string): string | null {

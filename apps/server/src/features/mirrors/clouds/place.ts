@@ -11,13 +11,11 @@ import { namespaceOf } from '../../../calls/requests/requested-names.ts';
 import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
 import { type Demand, forAll, forOne, forSome } from '../../../calls/rights/demand.ts';
 import { type MirrorSelections, selectionOf } from '../../../calls/rights/mirror-selections.ts';
+import { isStoredName, storedNameRule } from '../adoption.ts';
 import { mirrorOf } from '../status.ts';
 import { targetAdapters } from '../target-adapters.ts';
 import type { StoredContent } from './stored-content.ts';
 import { isMirrorStamp } from './stored-environments.ts';
-
-/** Maximum length of the name of an environment in a store. */
-const nameLengthMax = 1_024;
 
 /** A request that names a place in a store. */
 interface PlaceRequest {
@@ -111,14 +109,8 @@ function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings
   }
 }
 
-/**
- * Validates the name of an environment in a store. Stores accept names that the cluster does not. The name becomes a part of paths, so
- * a segment must not start with a dot.
- */
+/** Validates the name of an environment in a store. */
 export function storedName(name: string, field: string): string {
-  if (name.length <= nameLengthMax && /^[A-Za-z0-9_-][A-Za-z0-9_.-]*(?:\/[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$/.test(name)) return name;
-  throw invalid(
-    field,
-    'must consist of segments with letters, digits and _.-, separated by /, and no segment can start with a dot',
-  );
+  if (isStoredName(name)) return name;
+  throw invalid(field, storedNameRule);
 }

@@ -1,0 +1,59 @@
+import type { Manager, ObservedKey } from './observed.ts';
+import type { Claim } from './ownership.ts';
+import { isOwn } from './stamp.ts';
+import type { VariableRefusal } from './wanted.ts';
+
+/** The reason why a key does not get its wanted content. A `PENDING` hold ends after some time, all others need an operator. */
+export interface Hold {
+  readonly state: 'PENDING' | 'UNSYNCED' | 'BLOCKED_BY_POLICY';
+  /** The problem and its solution, without any value. */
+  readonly reason: string;
+  /** The variables that cause the problem. Empty if the key as a whole causes it. */
+  readonly refusals: readonly VariableRefusal[];
+  /** Set if the key is up to date after the step, except for the variables in `refusals`. */
+  readonly partial?: true;
+  /** Whether the mirror's policy skips the key. Then nothing waits for it. */
+  readonly skipped: boolean;
+}
+
+export const changedByOthers: Hold = {
+  state: 'UNSYNCED',
+  reason: 'another program changed it at the target, and the drift policy of the mirror is report',
+  refusals: [],
+  skipped: false,
+};
+
+export const deletedByOthers: Hold = {
+  state: 'UNSYNCED',
+  reason:
+    'another program deleted it at the target, and the drift policy of the mirror is report. ' +
+    'To write it again, change all of its variables or choose the policy overwrite',
+  refusals: [],
+  skipped: false,
+};
+
+export const toBeImported: Hold = {
+  state: 'UNSYNCED',
+  reason: 'another program changed it at the target, and the mirror imports the change',
+  refusals: [],
+  skipped: false,
+};
+
+export function blocked(reason: string): Hold {
+  return { state: 'BLOCKED_BY_POLICY', reason, refusals: [], skipped: false };
+}
+
+export function foreignReason(found: ObservedKey, { writer, ownerlessKeys }: Claim): string {
+  const stamp = found.stamps.at(-1);
+  if (found.remark !== undefined) return `another program owns this key: ${found.remark}`;
+  if (stamp === undefined || (found.valueHash !== null && ownerlessKeys?.has(found.key)))
+    return 'the key exists and has no owner, and its content differs: import it, give it the wanted value, or remove it';
+  if (!isOwn(stamp, writer)) return `the key belongs to mirror ${stamp.mirror} of cluster ${stamp.clusterId}`;
+  return `environment ${stamp.environment} has the same name at the target: rename one of the two`;
+}
+
+export function managedBy({ name }: Manager): Hold {
+  return blocked(
+    `it is managed by ${name}, so the mirror does not change it: unset its variables, or update the mirror with --adopt-managed`,
+  );
+}

@@ -1,0 +1,128 @@
+import {
+  type Claim,
+  type ObservedKey,
+  originOf,
+  plan,
+  type Plan,
+  type PlanItem,
+  type PlanRequest,
+  type WantedKey,
+} from '@env-cli/mirroring';
+
+import { type DeliveryContext, type Job, SourceUnavailable } from './job.ts';
+import { contentHash, type ReadCalls } from './provider.ts';
+import { inStoredForm } from './stored-form.ts';
+
+/** A plan, and the facts from which it was made. */
+export interface Comparison {
+  readonly request: PlanRequest;
+  readonly planned: Plan;
+}
+
+/** Reads the target and plans a delivery. Writes nothing and does not check the delete brake. Rejects with a `TargetError`. */
+export async function compareWithTarget(
+  context: DeliveryContext,
+  environment: string,
+  job: Job,
+  calls: ReadCalls,
+): Promise<Comparison> {
+  const request = await planRequestOf(context, environment, job, calls);
+  const planned = plan(request);
+  const createdKeys = await createdKeysOf(context, planned.kind === 'plan' ? planned.items : [], calls);
+  if (createdKeys.size === 0) return { request, planned };
+  return { request: { ...request, createdKeys }, planned: plan({ ...request, createdKeys }) };
+}
+
+async function planRequestOf(context: DeliveryContext, environment: string, job: Job, calls: ReadCalls): Promise<PlanRequest> {
+  const { mirror, cluster, provider, hash } = context;
+  const { name, onDrift: drift, onLeave, adoption } = mirror.definition;
+  const { source, delivered, hasDelivered, revision } = job;
+  const writer = { ...cluster, mirror: `${mirror.namespace}/${name}`, environment, revision };
+  const policy = { drift, onLeave, delivered, hasDelivered, adoptsManaged: adoption?.managed ?? false };
+  // The source is unknown, so the plan contains only that failure.
+  if (source.kind === 'failed') return { ...policy, writer, source, observed: { keys: [] } };
+
+  const wanted = await wantedKeysOf(context, job, calls);
+  const wantedNames = new Set(wanted.map(({ key }) => key));
+  const unlisted = provider.limits.listsLate ? await recentKeysOf(context, environment) : null;
+  const observed = await provider.read(environment, [...new Set([...wantedNames, ...(unlisted ?? [])])], calls, wanted);
+  const claim: Claim = {
+    writer,
+    ...(mirror.home
+      ? { followsHome: true, isInherited: job.isInherited }
+      : { ownerlessKeys: await ownerlessKeysOf(context, writer, observed.keys) }),
+  };
+  const needsHistory = observed.keys.some((found) => !wantedNames.has(found.key) && originOf(found, claim) !== 'created');
+  const recentKeys = new Set(unlisted ?? (needsHistory ? await recentKeysOf(context, environment) : []));
+  const adopted = new Map(
+    observed.keys.flatMap((found) => (originOf(found, claim) === 'adopted' ? [[found.key, found] as const] : [])),
+  );
+  const rules = { hash, secrets: job.secrets ?? new Set<string>(), encrypts: adoption?.encrypt ?? false };
+  const keys = wanted.map((key) => inStoredForm(key, adopted.get(key.key), rules));
+  return { ...policy, ...claim, observed, recentKeys, source: source.kind === 'wanted' ? { kind: 'wanted', keys } : source };
+}
+
+/** Also renders the keys that can only be written in part. */
+async function wantedKeysOf(
+  { hash }: DeliveryContext,
+  { source, partial }: Job,
+  calls: ReadCalls,
+): Promise<readonly WantedKey[]> {
+  if (source.kind !== 'wanted') return [];
+  if (partial.size === 0) return source.keys;
+  const keys: WantedKey[] = [];
+  for (const key of source.keys) {
+    const rendered = await partial.get(key.key)?.(calls);
+    if (rendered === undefined) keys.push(key);
+    else {
+      const { bytes, attributes = '', reason, refusals } = rendered;
+      const missing = { reason, refusals };
+      keys.push({ ...key, content: { kind: 'value', bytes, attributes, hash: contentHash(hash, bytes, attributes), missing } });
+    }
+  }
+  return keys;
+}
+
+async function recentKeysOf({ provider, source, mirror }: DeliveryContext, environment: string): Promise<readonly string[]> {
+  const names = await source.recentNames(mirror.id, environment).catch(unavailable);
+  if (names === null) return [];
+  // The name of a key does not depend on the value. A key whose name the store refuses was never written, and cannot be read.
+  const variables = names.map((name) => ({ name, value: Uint8Array.of(0x30), secret: false }));
+  return provider.render(environment, variables).flatMap(({ key, content }) => (content.kind === 'value' ? key : []));
+}
+
+/** The keys that a deleted mirror of this cluster has left, or that a user wrote. A later epoch can have mirrors that this one lacks. */
+async function ownerlessKeysOf(
+  { source }: DeliveryContext,
+  writer: Claim['writer'],
+  keys: readonly ObservedKey[],
+): Promise<ReadonlySet<string>> {
+  const ofOthers = keys.filter(({ stamps }) => {
+    const stamp = stamps.at(-1);
+    return stamp?.clusterId === writer.clusterId && stamp.epoch <= writer.epoch && stamp.mirror !== writer.mirror;
+  });
+  if (ofOthers.length === 0) return new Set();
+  const mirrors = await source.mirrors().catch(unavailable);
+  const existing = new Set(mirrors.map(({ namespace, definition }) => `${namespace}/${definition.name}`));
+  return new Set(ofOthers.flatMap(({ key, stamps }) => (existing.has(stamps.at(-1)!.mirror) ? [] : key)));
+}
+
+/** Asks the store about stamps without an origin. It does so before a write too, because that can remove the evidence. */
+async function createdKeysOf(
+  { provider, mirror }: DeliveryContext,
+  items: readonly PlanItem[],
+  calls: ReadCalls,
+): Promise<ReadonlySet<string>> {
+  const created = new Set<string>();
+  if (mirror.definition.onLeave === 'release') return created;
+  for (const { step, found } of items) {
+    if (step === null || found === null || step.kind === 'delete') continue;
+    if ((step.kind === 'release' ? found.stamps.at(-1) : step.stamp)?.origin !== undefined) continue;
+    if (await provider.wasCreated?.(found, mirror.sinceMs ?? Infinity, calls)) created.add(found.key);
+  }
+  return created;
+}
+
+function unavailable(cause: unknown): never {
+  throw new SourceUnavailable('the replicated state could not be read', { cause });
+}

@@ -1,0 +1,77 @@
+import type { ObservedKey, StoredForm, VariableRefusal, WantedKey } from '@env-cli/mirroring';
+import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
+
+import { contentHash, type KeyedHash } from './provider.ts';
+
+const literals = { number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/, boolean: /^(?:true|false)$/ } as const;
+
+const unencrypted =
+  'it is a secret, and programs read its key unencrypted: let them ask for decryption, and then update the mirror with --encrypt-adopted';
+
+interface FormRules {
+  readonly hash: KeyedHash;
+  /** The names of the secret variables. */
+  readonly secrets: ReadonlySet<string>;
+  /** See `Adoption.encrypt`. */
+  readonly encrypts: boolean;
+}
+
+/**
+ * Converts wanted content to the form of an adopted key, so that the programs that read the key notice only new values. Refuses
+ * variables that do not fit this form.
+ */
+export function inStoredForm(
+  wanted: WantedKey,
+  found: ObservedKey | undefined,
+  { hash, secrets, encrypts }: FormRules,
+): WantedKey {
+  const { content } = wanted;
+  if (found?.form === undefined || found.valueHash === null || content.kind !== 'value') return wanted;
+  const { form } = found;
+  const exposed = form.isPlain ? wanted.variables.filter((name) => secrets.has(name)) : [];
+  if (exposed.length > 0 && !encrypts)
+    return refused(
+      wanted,
+      exposed.map((variable) => ({ variable, reason: unencrypted })),
+    );
+  const { bytes, refusals } =
+    form.fields === undefined ? { bytes: content.bytes, refusals: [] } : withFields(content.bytes, form.fields);
+  if (refusals.length > 0) return refused(wanted, refusals);
+  const attributes = (exposed.length === 0 ? form.attributes : undefined) ?? content.attributes;
+  // Other spaces or escapes are no reason for a write. A renewal writes the bytes, so it needs their own hash.
+  const isEqual = attributes === (form.attributes ?? '') && hash(content.bytes) === form.variablesHash;
+  const isKept = isEqual && !(found.needsRenewal && found.stamps.at(-1)?.valueHash === found.valueHash);
+  return {
+    ...wanted,
+    content: { ...content, bytes, attributes, hash: isKept ? found.valueHash : contentHash(hash, bytes, attributes) },
+  };
+}
+
+/** Gives a JSON object of strings the order and the types of existing fields. New fields follow as strings. */
+function withFields(
+  rendered: Uint8Array,
+  fields: NonNullable<StoredForm['fields']>,
+): { readonly bytes: Uint8Array; readonly refusals: readonly VariableRefusal[] } {
+  const values = new Map(Object.entries(JSON.parse(decodeUtf8(rendered)) as Record<string, string>));
+  const types = new Map(fields.map(({ name, type }) => [name, type]));
+  const refusals: VariableRefusal[] = [];
+  const written = [...new Set([...types.keys(), ...values.keys()])].flatMap((variable) => {
+    const [value, type = 'string'] = [values.get(variable), types.get(variable)];
+    if (value === undefined) return [];
+    if (type !== 'string' && !literals[type].test(value)) {
+      const next = `set a ${type}, or unset the variable and set it again after the delivery`;
+      refusals.push({ variable, reason: `programs read this JSON field as a ${type}: ${next}` });
+    }
+    return `${jsonString(variable)}:${type === 'string' ? jsonString(value) : value}`;
+  });
+  return { bytes: encodeUtf8(`{${written.join(',')}}`), refusals };
+}
+
+/** A string of JSON. `{{` is escaped, because Parameter Store would interpret it as a reference. */
+export function jsonString(text: string): string {
+  return JSON.stringify(text).replaceAll('{{', String.raw`\u007b\u007b`);
+}
+
+function refused(wanted: WantedKey, refusals: readonly VariableRefusal[]): WantedKey {
+  return { ...wanted, content: { kind: 'refused', reason: 'the existing key keeps its type', refusals, skipped: false } };
+}
