@@ -6,6 +6,10 @@
  * - filters with `*`, `,` and `\`: "Key-values", "Supported filters"
  * - equal content keeps its etag, 409 for a locked key: "Key-values", "Lock" and the source of the service's emulator
  * - 10 KiB for key, label, value and tags: "FAQ", "Are there any size limitations on keys and values?"
+ * - the filter `\0` for no label, `/revisions` and `Accept-Datetime`: types of `@azure/app-configuration`; 7 days of history: "FAQ"
+ * - a value can be null: Azure/AppConfiguration-JavaScriptProvider#9
+ * - `description` exists from version 2026-04-01: Azure/azure-sdk-for-java#49351
+ * - a page token is in base64: the example of a link in the source of `@azure/app-configuration`
  */
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
@@ -15,22 +19,29 @@ import type { FakeRequest, FakeResponse } from './fake-http.ts';
 interface Setting {
   readonly key: string;
   readonly label: string;
-  readonly value: string;
+  readonly value: string | null;
+  readonly description?: string | undefined;
   readonly content_type: string | null;
   readonly tags: Readonly<Record<string, string>>;
   readonly etag: string;
-  readonly last_modified: string;
+  last_modified: string;
   locked: boolean;
 }
 
 /** Versions that the emulator of Microsoft knows. It lacks those of 2025 and later. */
 const apiVersions = ['1.0', '2023-10-01', '2023-11-01', '2024-09-01'];
+const descriptionVersion = '2026-04-01';
+const historyMs = 7 * 86_400_000;
 const pageMax = 100;
 const settingBytesMax = 10_240;
 
 /** The key-values of one store. */
 export class AppConfigurationFake {
   readonly #settings = new Map<string, Setting>();
+  /** Oldest first. */
+  readonly #revisions: Setting[] = [];
+  /** False for a store that knows only the versions of the emulator. */
+  hasDescriptions = true;
   readonly #changes = new EventEmitter();
   /** The keys in the order in which they were written or deleted. */
   readonly writes: string[] = [];
@@ -38,7 +49,7 @@ export class AppConfigurationFake {
   /** The values of one label by their keys. */
   values(label: string): Record<string, string> {
     const found = [...this.#settings.values()].filter((setting) => setting.label === label);
-    return Object.fromEntries(found.map(({ key, value }) => [key, value]));
+    return Object.fromEntries(found.map(({ key, value }) => [key, value ?? '']));
   }
 
   setting(label: string, key: string): Readonly<Setting> | null {
@@ -46,9 +57,19 @@ export class AppConfigurationFake {
   }
 
   /** Changes a value as another program does. It sends the tags back. */
-  put(label: string, key: string, value: string): void {
+  put(
+    label: string,
+    key: string,
+    value: string | null,
+    more: Partial<Pick<Setting, 'content_type' | 'tags' | 'description'>> = {},
+  ): void {
     const before = this.#settings.get(nameOf(label, key));
-    this.#store({ key, label, value, content_type: before?.content_type ?? null, tags: before?.tags ?? {} });
+    this.#store({ content_type: null, tags: {}, ...before, key, label, value, ...more });
+  }
+
+  /** Makes all revisions older. */
+  age(ms: number): void {
+    for (const each of this.#revisions) each.last_modified = new Date(Date.parse(each.last_modified) - ms).toISOString();
   }
 
   /** Deletes a key-value as another program does. */
@@ -66,12 +87,26 @@ export class AppConfigurationFake {
   }
 
   handle(request: FakeRequest): FakeResponse {
-    if (!apiVersions.includes(request.query.get('api-version') ?? ''))
+    const version = request.query.get('api-version') ?? '';
+    if (version === descriptionVersion && this.hasDescriptions) return this.#handle(request);
+    if (!apiVersions.includes(version))
       return { status: 400, body: { type: 'https://azconfig.io/errors/invalid-argument', name: 'api-version', status: 400 } };
+    const { body = '', ...response } = this.#handle(request);
+    return { ...response, body: JSON.parse(JSON.stringify(body, (name, value) => (name === 'description' ? undefined : value))) };
+  }
+
+  #handle(request: FakeRequest): FakeResponse {
     const key = decodeURIComponent(request.path.slice('/kv/'.length));
-    if (request.method === 'GET' && request.path === '/kv') return this.#list(request);
+    if (request.method === 'GET' && request.path === '/kv') return this.#list(request, [...this.#settings.values()]);
+    if (request.method === 'GET' && request.path === '/revisions') {
+      return this.#list(
+        request,
+        this.#revisions.filter((each) => Date.now() - Date.parse(each.last_modified) <= historyMs).toReversed(),
+      );
+    }
     const label = request.query.get('label') ?? '';
-    const found = this.#settings.get(nameOf(label, key)) ?? null;
+    const at = request.header('accept-datetime');
+    const found = at === '' ? this.setting(label, key) : this.#earlier(label, key, Date.parse(at));
     const isExpected = (name: string) =>
       [found === null ? '' : `"${found.etag}"`, found === null ? '' : '*'].includes(request.header(name));
     if (request.method === 'GET') return found === null ? { status: 404, body: '' } : responseOf(found);
@@ -86,37 +121,54 @@ export class AppConfigurationFake {
       return responseOf(found);
     }
     if (request.method !== 'PUT') return problem(405, 'method-not-allowed', '');
-    const { value = '', content_type = null, tags = {} } = JSON.parse(request.body) as Partial<Setting>;
+    const { value = null, content_type = null, tags = {}, description } = JSON.parse(request.body) as Partial<Setting>;
     if (key === '.' || key === '..' || key.includes('%')) return problem(400, 'invalid-argument', '');
     const bytes = Buffer.byteLength(JSON.stringify([key, label, value, tags]));
     if (bytes > settingBytesMax) return problem(413, 'too-large', '');
     if (
       found !== null &&
-      JSON.stringify([found.value, found.content_type, found.tags]) === JSON.stringify([value, content_type, tags])
+      JSON.stringify([found.value, found.content_type, found.tags, found.description]) ===
+        JSON.stringify([value, content_type, tags, description])
     ) {
       return responseOf(found);
     }
-    return responseOf(this.#store({ key, label, value, content_type, tags }));
+    return responseOf(this.#store({ key, label, value, content_type, tags, description }));
   }
 
-  #store(parts: Pick<Setting, 'key' | 'label' | 'value' | 'content_type' | 'tags'>): Setting {
+  /** This is not exact, because it ignores deletions. */
+  #earlier(label: string, key: string, atMs: number): Setting | null {
+    return (
+      this.#revisions.findLast((each) => each.label === label && each.key === key && Date.parse(each.last_modified) <= atMs) ??
+      null
+    );
+  }
+
+  #store(parts: Pick<Setting, 'key' | 'label' | 'value' | 'content_type' | 'tags' | 'description'>): Setting {
     const setting = { ...parts, etag: randomUUID(), last_modified: new Date().toISOString(), locked: false };
     this.#settings.set(nameOf(parts.label, parts.key), setting);
+    this.#revisions.push(setting);
     this.writes.push(parts.key);
     this.#changes.emit('change');
     return setting;
   }
 
-  #list({ query }: FakeRequest): FakeResponse {
+  #list({ query, path }: FakeRequest, settings: readonly Setting[]): FakeResponse {
     const [key, label] = [query.get('key') ?? '*', query.get('label') ?? '*'];
-    const found = [...this.#settings.values()]
-      .filter((setting) => matches(key, setting.key) && matches(label, setting.label))
+    const found = settings
+      .filter((setting) => matches(key, setting.key) && matches(label, setting.label || '\0'))
       .toSorted((a, b) => (nameOf(a.key, a.label) < nameOf(b.key, b.label) ? -1 : 1));
-    const from = Number(query.get('after') ?? 0);
-    const rest = new URLSearchParams({ 'api-version': query.get('api-version')!, key, label, after: String(from + pageMax) });
-    const next = from + pageMax < found.length ? { '@nextLink': `/kv?${rest}` } : {};
+    const token = query.get('after') ?? tokenOf(0);
+    const from = Number(Buffer.from(token, 'base64').subarray(3).toString());
+    if (token !== tokenOf(from)) return problem(400, 'invalid-argument', 'the token is not valid');
+    const rest = new URLSearchParams({ 'api-version': query.get('api-version')!, key, label, after: tokenOf(from + pageMax) });
+    const next = from + pageMax < found.length ? { '@nextLink': `${path}?${rest}` } : {};
     return { status: 200, body: { items: found.slice(from, from + pageMax), ...next } };
   }
+}
+
+/** Each token contains a +, which a client must not send unescaped. */
+function tokenOf(position: number): string {
+  return btoa(`>>>${position}`);
 }
 
 function nameOf(label: string, key: string): string {

@@ -8,6 +8,9 @@
  * - soft delete, the three codes of 409, names that stay reserved: "Soft-delete overview", azure-sdk-for-net#26027
  * - `SecretDisabled` with status 403: azure-sdk-for-js#24756
  * - the order of versions by their random IDs: nagyesta/lowkey-vault#467
+ * - a new version has none of the tags, content type and times of the one before: Azure/AzureKeyVault#17, "Set Secret" in the REST reference
+ * - the secret of a certificate is `managed` and read-only: "About Azure Key Vault certificates"
+ * - policies that require a content type and a limited validity: Azure/Azure-Landing-Zones#188 and #217
  */
 import { randomBytes } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
@@ -23,7 +26,12 @@ interface Version {
   enabled: boolean;
   contentType?: string;
   tags: Record<string, string>;
+  exp?: number;
+  nbf?: number;
+  managed?: true;
 }
+
+type Properties = Pick<Version, 'contentType' | 'exp' | 'nbf' | 'managed'>;
 
 interface Secret {
   readonly name: string;
@@ -46,6 +54,8 @@ export class KeyVaultFake {
   readonly #changes = new EventEmitter();
   /** Number of reads for which each deletion and recovery stays incomplete. */
   pendingReads = 0;
+  /** The longest validity that an Azure Policy allows, which then also requires a content type. Null: there is no policy. */
+  policyDaysMax: number | null = null;
 
   constructor(host: string) {
     this.#host = host;
@@ -59,12 +69,12 @@ export class KeyVaultFake {
 
   /** All versions of a secret, oldest first. */
   versions(name: string): readonly Readonly<Version>[] {
-    return this.#secrets.get(name)?.versions ?? [];
+    return this.#secrets.get(name.toLowerCase())?.versions ?? [];
   }
 
   /** Writes a new version as another program does: without the tags of the version before. */
-  put(name: string, value: string, tags: Record<string, string> = {}): string {
-    return this.#add(name, { value, tags }).id;
+  put(name: string, value: string, tags: Record<string, string> = {}, properties: Properties = {}): string {
+    return this.#add(name, { value, tags, ...properties }).id;
   }
 
   /** Waits until the newest value of a secret is the given one. Null: until it is deleted. */
@@ -82,11 +92,13 @@ export class KeyVaultFake {
     this.#recover(this.#secrets.get(name.toLowerCase()));
   }
 
-  /** Makes the versions of a secret an hour older. Key Vault knows their time only to the second. */
-  age(name: string): void {
+  /** Makes the versions of a secret older, by default an hour. Key Vault knows their time only to the second. */
+  age(name: string, ageSeconds = 3_600): void {
     for (const version of this.#secrets.get(name.toLowerCase())!.versions) {
-      version.created -= 3_600;
-      version.updated -= 3_600;
+      version.created -= ageSeconds;
+      version.updated -= ageSeconds;
+      if (version.exp !== undefined) version.exp -= ageSeconds;
+      if (version.nbf !== undefined) version.nbf -= ageSeconds;
     }
   }
 
@@ -103,6 +115,8 @@ export class KeyVaultFake {
       return azureError(400, 'BadParameter', 'The request URI contains an invalid name.');
     const secret = this.#secrets.get(name.toLowerCase());
     const action = `${request.method} ${collection}${name === '' ? '' : '/name'}${version === 'versions' || version === 'recover' ? `/${version}` : ''}`;
+    if (request.method !== 'GET' && secret?.versions.at(-1)?.managed)
+      return azureError(403, 'Forbidden', 'The secret is managed.');
     switch (action) {
       case 'GET secrets':
         return this.#list(request);
@@ -159,11 +173,20 @@ export class KeyVaultFake {
       value,
       tags = {},
       contentType,
-    } = JSON.parse(body) as { value?: unknown; tags?: Record<string, string>; contentType?: string };
+      attributes = {},
+    } = JSON.parse(body) as {
+      value?: unknown;
+      tags?: Record<string, string>;
+      contentType?: string;
+      attributes?: Pick<Version, 'exp' | 'nbf'>;
+    };
     if (typeof value !== 'string' || Buffer.byteLength(value) > 25_000)
       return azureError(400, 'BadParameter', `the value ${String(value)} is not valid`);
     if (!validTags(tags)) return azureError(400, 'BadParameter', 'the tags are not valid');
-    const written = this.#add(name, { value, tags, ...(contentType === undefined ? {} : { contentType }) });
+    const validDays = ((attributes.exp ?? Infinity) - (attributes.nbf ?? seconds())) / 86_400;
+    if (this.policyDaysMax !== null && (!contentType || validDays > this.policyDaysMax))
+      return azureError(403, 'Forbidden', `Secret ${name} was disallowed by policy.`, 'ForbiddenByGovernancePolicy');
+    const written = this.#add(name, { value, tags, ...attributes, ...(contentType === undefined ? {} : { contentType }) });
     return { status: 200, body: this.#bundle(this.#secrets.get(name.toLowerCase())!, written) };
   }
 
@@ -201,7 +224,7 @@ export class KeyVaultFake {
     return { status: 200, body: this.#bundle(secret, secret.versions.at(-1)!) };
   }
 
-  #add(name: string, parts: Pick<Version, 'value' | 'tags' | 'contentType'>): Version {
+  #add(name: string, parts: Pick<Version, 'value' | 'tags'> & Properties): Version {
     const secret = this.#secrets.get(name.toLowerCase()) ?? { name, versions: [], deletedAtMs: null, pendingReads: 0 };
     const version = {
       id: randomBytes(16).toString('hex'),
@@ -231,9 +254,17 @@ export class KeyVaultFake {
     };
   }
 
-  #item({ tags, contentType, enabled, created, updated }: Version) {
-    const attributes = { enabled, created, updated, recoveryLevel: 'Recoverable+Purgeable', recoverableDays: retentionDays };
-    return { attributes, tags, ...(contentType === undefined ? {} : { contentType }) };
+  #item({ tags, contentType, enabled, created, updated, exp, nbf, managed }: Version) {
+    const attributes = {
+      enabled,
+      created,
+      updated,
+      exp,
+      nbf,
+      recoveryLevel: 'Recoverable+Purgeable',
+      recoverableDays: retentionDays,
+    };
+    return { attributes, tags, managed, ...(contentType === undefined ? {} : { contentType }) };
   }
 
   #id(...parts: readonly string[]): string {

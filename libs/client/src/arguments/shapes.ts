@@ -245,6 +245,7 @@ const mirrorTargetShape: Shape = {
       properties: {
         provider: { values: ['azure-key-vault'] },
         'vault?': 'string',
+        'validityMs?': 'number',
         'prefix?': 'string',
         'layout?': mirrorLayoutShape,
         'nameTemplate?': 'string',

@@ -29,6 +29,11 @@ export interface AzureOptions extends ObjectOptions, AzureIdentityOptions {
 export interface AzureKeyVaultOptions extends AzureOptions {
   /** The name of the vault, or its host outside the public Azure cloud. Defaults to the configuration of the member that handles the call. */
   readonly vault?: string;
+  /**
+   * Time after which a version of a secret expires, in milliseconds, from 1 to 3,650 days. The mirror renews it after two thirds. Defaults to
+   * 0: none. Needs feature level 6.
+   */
+  readonly validityMs?: number;
 }
 
 /** Options of mirrors to App Configuration. */

@@ -31,7 +31,7 @@ export function wireTarget(target: MirrorTarget): WireProvider {
   return { case: field.localName, value: targetInitOf(field.message!, ({ name }) => options[name]) } as WireProvider;
 }
 
-/** Converts the target of a response. The result has all options. */
+/** Converts the target of a response. The result has all options that have a value. */
 export function targetOf(target: WireTarget | undefined): MirrorTarget {
   const provider = target?.provider;
   if (provider?.case === undefined) return { provider: 'unknown' };
@@ -40,7 +40,10 @@ export function targetOf(target: WireTarget | undefined): MirrorTarget {
     property.name,
     propertyValueOf(provider.value, property) ?? defaultsMs[property.name],
   ]);
-  return { provider: providerOf(field), ...Object.fromEntries(options) } as MirrorTarget;
+  return {
+    provider: providerOf(field),
+    ...Object.fromEntries(options.filter(([, value]) => value !== undefined)),
+  } as MirrorTarget;
 }
 
 /** The field `aws_ssm` has the target of the provider `aws-ssm`. */

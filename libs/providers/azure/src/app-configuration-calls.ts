@@ -14,9 +14,10 @@ import {
 import {
   changedMeanwhile,
   executeSteps,
+  formOf,
+  managerOfTags,
   type StepOf,
   type StoreCalls,
-  storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
@@ -26,25 +27,26 @@ import { reasonOf } from './failure.ts';
 import type { RenewedClient } from './renewed-client.ts';
 import { readCall, writeCall } from './sdk-call.ts';
 import { SettingNames } from './setting-names.ts';
+import { objectOf, referenceMediaType, secretTag } from './setting-objects.ts';
+import { SettingReader } from './setting-reader.ts';
 import { referenceAttributesOf, secretHashOf } from './setting-rendering.ts';
-import { marks, stampOf, type Tags, tagsOf } from './stamp-tags.ts';
+import { foreignTagsOf, marks, stampOf, tagsOf } from './stamp-tags.ts';
 
-const referenceMediaType = 'application/vnd.microsoft.appconfig.keyvaultref+json';
 const referenceType = `${referenceMediaType};charset=utf-8`;
 const blobType = 'application/json';
-/** The tag with the hash of the secret to which a key-value refers. */
-const secretTag = 'env-cli-secret';
 
 /** Time for which the number of keys is kept, in milliseconds. The store allows few calls, and each deletion asks for the number. */
 const countMsMax = 60_000;
 
-type ChangeStep = Exclude<Step, { kind: 'delete' }>;
+/** What a write changes in a key-value. An empty content type removes it. */
+type Change = Pick<ConfigurationSetting, 'value' | 'tags' | 'contentType'>;
 
 /** The key-values of one store below a prefix. Each environment is a label. */
 export class AppConfigurationCalls implements StoreCalls {
   readonly #target: AppConfigurationTarget;
   readonly #context: ProviderContext;
   readonly #clients: RenewedClient<AppConfigurationClient>;
+  readonly #store: SettingReader;
   /** The vault with the secrets; null if the mirror refuses secrets. */
   readonly #vaults: RenewedClient<SecretClient> | null;
   /** The number of keys with the stamp of this mirror, and when they were counted on the clock of `performance.now`. */
@@ -59,24 +61,29 @@ export class AppConfigurationCalls implements StoreCalls {
     this.#target = target;
     this.#context = context;
     this.#clients = clients;
+    this.#store = new SettingReader(target, clients);
     this.#vaults = vaults;
   }
 
   async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
-    const { owner } = this.#context;
+    const { owner, hash } = this.#context;
+    const wanted = new Set(keys);
     const observed: ObservedKey[] = [];
-    for await (const settings of this.#pages(environment, calls)) {
+    for await (const settings of this.#store.pages(environment, calls)) {
       for (const setting of settings) {
         const key = SettingNames.nameOf(environment, setting.key);
         const stamp = stampOf(setting.tags);
         const isOurs = isOwnFor(stamp, owner, environment);
-        if (!isOurs && !keys.includes(key)) continue;
+        if (!isOurs && !wanted.has(key)) continue;
+        const manager = managerOfTags(setting.tags);
         observed.push({
           key,
           stamps: stamp === null ? [] : [stamp],
           landed: true,
           valueHash: this.#hashOf(setting),
           version: setting.etag ?? '',
+          ...(manager && { manager }),
+          ...(setting.contentType !== referenceType && formOf(this.#target, hash, encodeUtf8(setting.value ?? ''))),
           ...(setting.isReadOnly ? { remark: 'it is read-only' } : {}),
         });
       }
@@ -85,17 +92,22 @@ export class AppConfigurationCalls implements StoreCalls {
   }
 
   async apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
-    const isSentinel = ({ key }: Step) => this.#target.sentinel !== '' && SettingNames.partsOf(key).key === this.#target.sentinel;
     const results = await this.#execute(
-      steps.filter((step) => !isSentinel(step)),
+      steps.filter((step) => !this.#isSentinel(step.key)),
       calls,
     );
-    const sentinels = steps.filter(isSentinel);
+    const sentinels = steps.filter((step) => this.#isSentinel(step.key));
     // Readers refresh when the sentinel changes, so all other keys must be up to date. A refused key will not change soon.
     const waiting = results.find(({ failure }) => failure !== null && failure.class !== 'refused');
     if (waiting !== undefined) return [...results, ...sentinels.map(({ key }) => ({ ...waiting, key }))];
-    if (sentinels.length === 0 && steps[0]?.kind === 'delete') await this.#touchSentinel(steps[0].key, calls);
+    const deletion = steps.find(({ kind }) => kind === 'delete');
+    if (sentinels.length === 0 && deletion !== undefined) await this.#touchSentinel(deletion.key, calls);
     return [...results, ...(await this.#execute(sentinels, calls))];
+  }
+
+  async wasCreated({ key }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    // The value of the sentinel is a keyed hash, which no other program can have written.
+    return this.#isSentinel(key) || this.#store.wasCreatedBy(this.#context.owner, key, calls);
   }
 
   async imported(
@@ -104,7 +116,7 @@ export class AppConfigurationCalls implements StoreCalls {
     variables: readonly string[],
     calls: ReadCalls,
   ): Promise<readonly ImportedVariable[] | null> {
-    const setting = await this.#get(key, calls);
+    const setting = await this.#store.get(key, calls);
     if (setting === null || setting.etag !== found.version) throw changedMeanwhile(key);
     if (variables.length === 0 || setting.contentType === referenceType) return null;
     return variablesOf(this.#target, variables, encodeUtf8(setting.value ?? ''));
@@ -131,25 +143,10 @@ export class AppConfigurationCalls implements StoreCalls {
   }
 
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
-    for await (const settings of this.#pages(environment, calls)) {
-      for (const { key: name, label, value, contentType, tags, lastModified } of settings) {
-        if (name === this.#target.sentinel) continue;
-        const key = SettingNames.nameOf(label ?? '', name);
-        const stamp = stampOf(tags);
-        const isReference = contentType?.startsWith(referenceMediaType) === true;
-        const variable = isReference ? this.#target.names.variableOf(key) : null;
-        // The hashes of another cluster have another key.
-        const valueHash = stamp?.clusterId === this.#context.owner.clusterId ? (tags?.[secretTag] ?? null) : null;
-        yield {
-          key,
-          environment: label ?? null,
-          changedMs: lastModified?.getTime() ?? null,
-          secret: false,
-          ...storedValueOf(this.#target, key, withValues && !isReference ? encodeUtf8(value ?? '') : null),
-          ...(isReference ? { problem: 'is a reference to Key Vault' } : {}),
-          ...(variable === null ? {} : { reference: { variable, valueHash } }),
-          stamps: async () => (stamp === null ? [] : [stamp]),
-        };
+    for await (const settings of this.#store.pages(environment, calls)) {
+      for (const setting of settings) {
+        if (setting.key !== this.#target.sentinel)
+          yield objectOf(this.#target, this.#context.owner.clusterId, setting, withValues);
       }
     }
   }
@@ -157,42 +154,16 @@ export class AppConfigurationCalls implements StoreCalls {
   async close(): Promise<void> {}
 
   async *#owned(calls: ReadCalls): AsyncGenerator<readonly ConfigurationSetting[]> {
-    for await (const page of this.#pages(null, calls)) yield page.filter(({ tags }) => marks(tags, this.#context.owner));
+    for await (const page of this.#store.pages(null, calls)) yield page.filter(({ tags }) => marks(tags, this.#context.owner));
   }
 
-  /** The key-values below the prefix with one label, or with any label. */
-  async *#pages(environment: string | null, calls: ReadCalls): AsyncGenerator<readonly ConfigurationSetting[]> {
-    const filters = {
-      keyFilter: `${escaped(this.#target.prefix)}*`,
-      labelFilter: environment === null ? '*' : escaped(environment),
-    };
-    let continuationToken: string | undefined;
-    do {
-      const page = await readCall(calls, `listing the key-values of ${this.#target.host}`, async (abortSignal) => {
-        const pages = this.#clients.current.listConfigurationSettings({ ...filters, abortSignal });
-        const settings = continuationToken === undefined ? {} : { continuationToken };
-        const { value } = await pages.byPage(settings)[Symbol.asyncIterator]().next();
-        return value as { readonly items: ConfigurationSetting[]; readonly continuationToken?: string };
-      });
-      yield page.items;
-      continuationToken = page.continuationToken;
-    } while (continuationToken !== undefined);
+  #isSentinel(name: string): boolean {
+    return this.#target.sentinel !== '' && SettingNames.partsOf(name).key === this.#target.sentinel;
   }
 
-  async #get(name: string, calls: ReadCalls): Promise<ConfigurationSetting | null> {
-    return readCall(calls, `reading ${name}`, async (abortSignal) => {
-      try {
-        return await this.#clients.current.getConfigurationSetting(SettingNames.partsOf(name), { abortSignal });
-      } catch (error) {
-        if (isNotFound(error)) return null;
-        throw error;
-      }
-    });
-  }
-
-  #hashOf({ value = '', contentType, tags }: ConfigurationSetting): string {
+  #hashOf({ value, contentType, tags }: ConfigurationSetting): string {
     const attributes = contentType === referenceType ? referenceAttributesOf(tags?.[secretTag] ?? '') : '';
-    return contentHash(this.#context.hash, encodeUtf8(value), attributes);
+    return contentHash(this.#context.hash, encodeUtf8(value ?? ''), attributes);
   }
 
   #execute(steps: readonly Step[], calls: WriteCalls): Promise<StepResult[]> {
@@ -200,6 +171,7 @@ export class AppConfigurationCalls implements StoreCalls {
       write: (step) => this.#write(step, calls),
       mark: (step) => this.#mark(step, calls),
       delete: (step) => this.#delete(step.key, step.found, calls),
+      release: (step) => this.#release(step, calls),
     });
   }
 
@@ -214,44 +186,56 @@ export class AppConfigurationCalls implements StoreCalls {
       ...tagsOf(step.stamp, step.variables, before?.tags),
       ...(secretHash === null ? {} : { [secretTag]: secretHash }),
     };
-    return this.#set(key, { value, tags, ...(contentType === undefined ? {} : { contentType }) }, found?.version ?? null, calls);
+    return this.#set(key, before, { value, tags, contentType }, calls);
   }
 
-  #contentTypeOf({ variables }: ChangeStep, secretHash: string | null, before: ConfigurationSetting | null): string | undefined {
+  #contentTypeOf({ variables, stamp }: StepOf<'write'>, secretHash: string | null, before: ConfigurationSetting | null): string {
     if (secretHash !== null) return referenceType;
-    if (this.#target.layout === 'blob' && variables.length > 0) return blobType;
-    return before?.contentType === referenceType ? undefined : before?.contentType;
+    const kept = before?.contentType?.startsWith(referenceMediaType) ? '' : (before?.contentType ?? '');
+    // Readers split a value with a JSON type into several settings, so a key-value of another program must not get one.
+    const isOwnBlob = this.#target.layout === 'blob' && variables.length > 0 && (before === null || stamp.origin === 'created');
+    return isOwnBlob ? kept || blobType : kept;
   }
 
   async #mark({ key, found, stamp, variables }: StepOf<'mark'>, calls: WriteCalls): Promise<string> {
-    const { value = '', contentType, tags } = await this.#unchanged(key, found, calls);
-    const secretHash = tags?.[secretTag];
-    const marked = { ...tagsOf(stamp, variables, tags), ...(secretHash === undefined ? {} : { [secretTag]: secretHash }) };
-    const setting = { value, tags: marked, ...(contentType === undefined ? {} : { contentType }) };
-    return this.#set(key, setting, found.version, calls);
+    const before = await this.#unchanged(key, found, calls);
+    const secretHash = before.tags?.[secretTag];
+    const tags = { ...tagsOf(stamp, variables, before.tags), ...(secretHash === undefined ? {} : { [secretTag]: secretHash }) };
+    return this.#set(key, before, { tags }, calls);
   }
 
-  /** Writes a key-value if it still has this etag. Null: if it does not exist. */
-  async #set(
-    name: string,
-    setting: { readonly value: string; readonly tags: Tags; readonly contentType?: string },
-    found: string | null,
-    calls: WriteCalls,
-  ): Promise<string> {
-    const written = { ...SettingNames.partsOf(name), ...setting, tags: { ...setting.tags } };
+  async #release({ key }: StepOf<'release'>, calls: WriteCalls): Promise<string> {
+    const before = await this.#store.get(key, calls);
+    if (before === null || !marks(before.tags, this.#context.owner)) return before?.etag ?? '';
+    return this.#set(key, before, { tags: foreignTagsOf(before.tags) }, calls);
+  }
+
+  /** Changes a key-value if it is still `before`, and keeps its other fields. With null, it must not exist. */
+  async #set(name: string, before: ConfigurationSetting | null, change: Change, calls: WriteCalls): Promise<string> {
+    const { value, tags = {}, contentType, description } = { ...before, ...change };
+    const fields = {
+      ...(value !== undefined && { value }),
+      ...(contentType && { contentType }),
+      ...(description && { description }),
+    };
+    const written = { ...SettingNames.idOf(name), ...fields, tags };
     const { etag } = await writeCall(calls, `writing ${name}`, (abortSignal) =>
-      found === null
+      before === null
         ? this.#clients.current.addConfigurationSetting(written, { abortSignal })
-        : this.#clients.current.setConfigurationSetting({ ...written, etag: found }, { abortSignal, onlyIfUnchanged: true }),
+        : this.#clients.current.setConfigurationSetting(
+            { ...written, etag: before.etag ?? '' },
+            { abortSignal, onlyIfUnchanged: true },
+          ),
     );
-    if (found === null && this.#counted !== null) this.#counted.keys++;
+    const { owner } = this.#context;
+    if (this.#counted !== null) this.#counted.keys += Number(marks(tags, owner)) - Number(marks(before?.tags, owner));
     return etag ?? '';
   }
 
   async #delete(name: string, { version }: ObservedKey, calls: WriteCalls): Promise<string> {
     await writeCall(calls, `deleting ${name}`, (abortSignal) =>
       this.#clients.current.deleteConfigurationSetting(
-        { ...SettingNames.partsOf(name), etag: version },
+        { ...SettingNames.idOf(name), etag: version },
         { abortSignal, onlyIfUnchanged: true },
       ),
     );
@@ -261,7 +245,7 @@ export class AppConfigurationCalls implements StoreCalls {
 
   /** The key-value that a step replaces. Its tags of other programs must survive. */
   async #unchanged(name: string, found: ObservedKey, calls: ReadCalls): Promise<ConfigurationSetting> {
-    const setting = await this.#get(name, calls);
+    const setting = await this.#store.get(name, calls);
     if (setting === null || setting.etag !== found.version) throw changedMeanwhile(name);
     return setting;
   }
@@ -273,11 +257,11 @@ export class AppConfigurationCalls implements StoreCalls {
   async #touchSentinel(deleted: string, calls: WriteCalls): Promise<void> {
     if (this.#target.sentinel === '') return;
     const name = SettingNames.nameOf(SettingNames.partsOf(deleted).label, this.#target.sentinel);
-    const setting = await this.#get(name, calls);
+    const setting = await this.#store.get(name, calls);
     if (setting === null || !marks(setting.tags, this.#context.owner)) return;
     const count = Number(setting.tags?.['env-cli-deletions'] ?? 0) + 1;
     const tags = { ...setting.tags, 'env-cli-deletions': String(count) };
-    await this.#set(name, { value: setting.value ?? '', tags }, setting.etag ?? '', calls);
+    await this.#set(name, setting, { tags }, calls);
   }
 
   /** A reference must not lead to a missing or an old secret. The mirror to Key Vault delivers independently of this one. */
@@ -297,15 +281,4 @@ export class AppConfigurationCalls implements StoreCalls {
     const problem = `${name} waits for the secret ${secretName}: a mirror to azure-key-vault must write its newest value first`;
     throw new TargetError('unavailable', problem);
   }
-}
-
-/** Escapes the special characters of a filter. */
-function escaped(text: string): string {
-  return text.replaceAll(/[*,\\]/g, String.raw`\$&`);
-}
-
-function isNotFound(error: unknown): boolean {
-  return (
-    typeof error === 'object' && error !== null && 'statusCode' in error && error.statusCode === 404 && reasonOf(error) === ''
-  );
 }

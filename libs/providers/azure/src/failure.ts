@@ -20,6 +20,14 @@ const failuresByCode: Readonly<Record<string, Row>> = {
   'key-locked': ['refused', 'it is read-only at the target: unlock it'],
   ForbiddenByRbac: ['refused', permission],
   ForbiddenByPolicy: ['refused', permission],
+  ForbiddenByGovernancePolicy: [
+    'refused',
+    'an Azure Policy denies it, whatever the role allows: if the policy limits the validity of secrets, set --validity',
+  ],
+  RequestDisallowedByPolicy: [
+    'refused',
+    'an Azure Policy denies it, whatever the role allows: the activity log names the policy',
+  ],
   AccessDenied: ['refused', permission],
   AuthorizationFailed: ['refused', workloadPermission],
   SubscriptionNotFound: ['refused', 'the subscription does not exist, or the identity cannot see it'],

@@ -26,6 +26,8 @@ export interface KeyVaultTarget extends ObjectTarget {
   /** The prefix of all names, with a `-` at its end unless it is empty. */
   readonly prefix: string;
   readonly identity: AzureIdentityOptions;
+  /** How long each version is valid, in milliseconds. Null: the mirror adds no expiry. */
+  readonly validityMs: number | null;
 }
 
 /** Names of secrets ignore case, so that all names are in lower case. */
@@ -61,6 +63,7 @@ export function keyVaultTargetOf({ options, layout }: Pick<TargetDefinition, 'op
     ...objectPoliciesOf(layout, values),
     names: new FlatNames(prefix, values['name_template']!, layout, nameRules),
     identity: identityOf(values),
+    validityMs: Number(values['validity_ms']) || null,
   };
 }
 

@@ -9,7 +9,7 @@ const dataActions: readonly (readonly [RegExp, string])[] = [
   [/^PATCH \/secrets\//, `${secrets}/update/action`],
   [/^DELETE \/secrets\//, `${secrets}/delete`],
   [/^POST \/deletedsecrets\//, `${secrets}/recover/action`],
-  [/^GET \/kv\b/, `${keyValues}/read`],
+  [/^GET \/(kv|revisions)\b/, `${keyValues}/read`],
   [/^PUT \/kv\b/, `${keyValues}/write`],
   [/^DELETE \/kv\b/, `${keyValues}/delete`],
 ];

@@ -32,6 +32,8 @@ export const azureAppConfiguration = {
     totalBytesMax: null,
     acceptsEmptyValues: true,
     regionNames: null,
+    stampEffect:
+      'App Configuration records a change of tags as a revision with a new ETag, so programs that watch a key read its value again.',
   },
   describe: ({ store, prefix, layout }) => `azure-app-configuration:${store}/${prefix} (${layout})`,
   load: async () => (await import('./app-configuration-adapter.ts')).appConfigurationAdapter,

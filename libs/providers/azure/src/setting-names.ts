@@ -1,5 +1,8 @@
 import type { FlatNames, ObjectNames } from '@env-cli/provider-common';
 
+/** The environment of key-values without a label. No environment of a cluster can have this name. */
+export const noLabel = '_';
+
 /**
  * The names of key-values: the environment is the label, and a `:` separates it from the key, as in `payments/prod:DB_URL`. Names of environments
  * contain no `:`.
@@ -15,6 +18,11 @@ export class SettingNames implements ObjectNames {
     return SettingNames.nameOf(environment, this.#keys.key(environment, variable));
   }
 
+  /** The SDK does not escape a label in a URL. */
+  problem(environment: string): string | null {
+    return /[:&+#%]/.test(environment) ? 'a mirror cannot use a label with one of :&+#%' : null;
+  }
+
   /** The variable of a key; null if the key does not match the template. */
   variableOf(name: string): string | null {
     return this.#keys.variableOf(SettingNames.partsOf(name).key);
@@ -22,6 +30,12 @@ export class SettingNames implements ObjectNames {
 
   static nameOf(label: string, key: string): string {
     return `${label}:${key}`;
+  }
+
+  /** A key-value as the SDK identifies it. */
+  static idOf(name: string): { readonly label?: string; readonly key: string } {
+    const { label, key } = SettingNames.partsOf(name);
+    return label === noLabel ? { key } : { label, key };
   }
 
   static partsOf(name: string): { readonly label: string; readonly key: string } {

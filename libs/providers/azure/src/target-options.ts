@@ -9,6 +9,7 @@ const identity: readonly TargetOption[] = [
     property: 'credential',
     flag: '--azure-credential <kind>',
     text: 'credentials for Azure; default uses the configuration, or else the default chain of the Azure SDK',
+    canUpdate: true,
     default: 'default',
     ...oneOf('default', 'environment', 'workload-identity', 'managed-identity', 'azure-cli'),
   },
@@ -17,6 +18,7 @@ const identity: readonly TargetOption[] = [
     property: 'tenantId',
     flag: '--tenant-id <id>',
     text: 'Microsoft Entra tenant of the identity',
+    canUpdate: true,
     default: '',
     defaultText: '`tenant_id` of the configuration',
     ...matching(uuid, 'the ID of a tenant in lower case, such as 72f988bf-86f1-41af-91ab-2d7cd011db47'),
@@ -26,6 +28,7 @@ const identity: readonly TargetOption[] = [
     property: 'clientId',
     flag: '--client-id <id>',
     text: 'client ID of a managed identity or workload identity, if the members have several',
+    canUpdate: true,
     default: '',
     defaultText: 'none',
     ...matching(uuid, 'the client ID of an identity in lower case'),
@@ -40,6 +43,13 @@ const identity: readonly TargetOption[] = [
     ...matching(uuid, 'the ID of a subscription in lower case'),
   },
 ];
+
+/** The subscription is a part of the place of workloads, but not of a store. */
+const storeIdentity = identity.map((option): TargetOption => ({ ...option, canUpdate: true }));
+
+/** Scans renew secrets, so a shorter validity would leave too little time after a failure. */
+const validityMsMin = 86_400_000;
+const validityMsMax = 3_650 * 86_400_000;
 
 const vaultAllowed = 'the name of a vault such as payments-prod, or its host such as payments-prod.vault.azure.cn';
 /** Only hosts of Azure. The member sends a token to the host, and every client that creates a mirror can choose it. */
@@ -59,7 +69,21 @@ const keyVault: readonly TargetOption[] = [
   },
   { ...targetPrefixOption, defaultText: 'none', ...matching(/^[a-z0-9-]{0,100}$/, 'at most 100 letters, digits and -') },
   ...objectOptions,
-  ...identity,
+  {
+    key: 'validity_ms',
+    property: 'validityMs',
+    flag: '--validity <duration>',
+    text: 'time after which a version of a secret expires, from 1d to 3650d; the mirror renews it after two thirds',
+    default: '0',
+    defaultText: '`0s`: none',
+    argument: 'duration',
+    requestedMsMax: validityMsMax,
+    canUpdate: true,
+    isValid: (value) =>
+      value === '0' || (/^\d+$/.test(value) && Number(value) >= validityMsMin && Number(value) <= validityMsMax),
+    allowed: 'a duration from 1 to 3,650 days, such as 90d, or 0s for none',
+  },
+  ...storeIdentity,
 ];
 
 const appConfiguration: readonly TargetOption[] = [
@@ -78,6 +102,7 @@ const appConfiguration: readonly TargetOption[] = [
     property: 'secrets',
     flag: '--secrets <policy>',
     text: 'handling of secrets: not written, or written as references to Key Vault',
+    canUpdate: true,
     default: 'refuse',
     ...oneOf('refuse', 'reference'),
   },
@@ -86,6 +111,7 @@ const appConfiguration: readonly TargetOption[] = [
     property: 'secretsVault',
     flag: '--secrets-vault <name>',
     text: 'vault with the secrets, which a mirror to Key Vault writes',
+    canUpdate: true,
     default: '',
     defaultText: '`key_vault_name` of the configuration',
     isValid: (value) => value === '' || vaultPattern.test(value),
@@ -96,6 +122,7 @@ const appConfiguration: readonly TargetOption[] = [
     property: 'secretsPrefix',
     flag: '--secrets-prefix <prefix>',
     text: 'prefix of the mirror that writes the secrets',
+    canUpdate: true,
     default: '',
     defaultText: 'none',
     ...matching(/^[a-z0-9-]{0,100}$/, 'at most 100 letters, digits and -'),
@@ -105,11 +132,12 @@ const appConfiguration: readonly TargetOption[] = [
     property: 'sentinel',
     flag: '--sentinel <key>',
     text: 'key that the mirror writes after all others of an environment, so that readers can watch it',
+    canUpdate: true,
     default: '',
     defaultText: 'none',
     ...matching(/^[A-Za-z0-9_-]{0,100}$/, 'at most 100 letters, digits and _-'),
   },
-  ...identity,
+  ...storeIdentity,
 ];
 
 const resourceGroup: TargetOption = {
@@ -152,6 +180,7 @@ const containerInstances: readonly TargetOption[] = [
     property: 'plainValues',
     flag: '--plain-values',
     text: 'write values that everyone who can read the container group can see, instead of secure values',
+    canUpdate: true,
     default: 'off',
     defaultText: 'off',
     ...oneOf('off', 'on'),

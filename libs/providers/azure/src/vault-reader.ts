@@ -1,12 +1,23 @@
 import type { DeletedSecret, KeyVaultSecret, SecretClient, SecretProperties } from '@azure/keyvault-secrets';
-import type { ReadCalls } from '@env-cli/outbox';
+import type { Stamp } from '@env-cli/mirroring';
+import { type ReadCalls, TargetDenial } from '@env-cli/outbox';
+import { changedMeanwhile } from '@env-cli/provider-common';
+import { encodeUtf8 } from '@env-cli/support';
 
 import { reasonOf } from './failure.ts';
 import type { RenewedClient } from './renewed-client.ts';
 import { readCall } from './sdk-call.ts';
+import { stampOf } from './stamp-tags.ts';
 
 /** Stands for a secret or version that is disabled, so that its value cannot be read. As a hash, it is equal to no real one. */
 export const disabled = 'disabled';
+
+/** The newest version of a secret. `value` is null if the version is disabled. */
+export interface Current {
+  readonly version: string;
+  readonly value: Uint8Array | null;
+  readonly properties: SecretProperties;
+}
 
 /** The secrets of one vault. An error never means that a secret is missing. */
 export class VaultReader {
@@ -38,6 +49,24 @@ export class VaultReader {
         throw error;
       }
     });
+  }
+
+  /** The newest version of a secret; null if there is no such secret. */
+  async current(key: string, calls: ReadCalls): Promise<Current | null> {
+    const secret = await this.get(key, '', calls);
+    if (secret === null) return null;
+    if (secret === disabled) {
+      const [newest] = await this.versions(key, calls);
+      if (newest === undefined) throw changedMeanwhile(key);
+      return { version: newest.version ?? '', value: null, properties: newest };
+    }
+    return { version: secret.properties.version ?? '', value: encodeUtf8(secret.value ?? ''), properties: secret.properties };
+  }
+
+  /** The newest stamp in the versions of a secret. Another program that writes a new version does not copy the tags. */
+  async lastStamp(key: string, calls: ReadCalls): Promise<Stamp | null> {
+    const stamps = (await this.versions(key, calls)).flatMap(({ tags }) => stampOf(tags) ?? []);
+    return stamps.toSorted((a, b) => b.epoch - a.epoch || b.revision - a.revision)[0] ?? null;
   }
 
   /** A deleted secret without its value. Null: there is none with this name. */
@@ -80,6 +109,16 @@ async function* pagesOf<Item>(
     if (page.done === true) return;
     yield page.value;
   }
+}
+
+/** Returns a denial, and throws all other errors again. A condition of a role can deny single secrets. */
+export function denialOf(error: unknown): TargetDenial {
+  if (error instanceof TargetDenial) return error;
+  throw error;
+}
+
+export function updatedMsOf({ updatedOn }: SecretProperties): number {
+  return updatedOn?.getTime() ?? 0;
 }
 
 export function createdMsOf({ createdOn }: SecretProperties): number {

@@ -100,10 +100,12 @@ function storedValueOf(
   definition: TargetDefinition,
   options: readonly TargetOption[],
   { name, field }: TargetProperty,
-): PropertyValue {
+): PropertyValue | undefined {
   if (name === 'layout') return definition.layout;
   const option = options.find(({ property }) => property === name)!;
   const value = optionOf(definition)(option.key!) || (option.default ?? '');
+  // Clients send a target back, and earlier members refuse fields that they do not know.
+  if (option.argument === 'duration' && option.default === '0' && value === '0') return undefined;
   if (field.scalar === ScalarType.BOOL) return value === option.choices![1];
   return field.scalar === ScalarType.INT32 ? Number(value) : value;
 }

@@ -1,0 +1,96 @@
+import type { SecretProperties } from '@azure/keyvault-secrets';
+import { type ObjectsRequest, type ReadCalls, type StoredObject, TargetDenial } from '@env-cli/outbox';
+import { storedValueOf } from '@env-cli/provider-common';
+
+import type { KeyVaultTarget } from './key-vault-target.ts';
+import { managerOf } from './secret-properties.ts';
+import { secretTagsProblem, stampOf } from './stamp-tags.ts';
+import { denialOf, updatedMsOf, type VaultReader } from './vault-reader.ts';
+
+/** The secrets of all programs below the prefix of a mirror. */
+export class VaultObjects {
+  readonly #target: KeyVaultTarget;
+  readonly #clusterId: string;
+  readonly #vault: VaultReader;
+
+  constructor(target: KeyVaultTarget, clusterId: string, vault: VaultReader) {
+    this.#target = target;
+    this.#clusterId = clusterId;
+    this.#vault = vault;
+  }
+
+  async *listed({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
+    const { names, prefix } = this.#target;
+    const part = environment === null ? null : names.environmentPart(names.key(environment, 'x'));
+    let denial: TargetDenial | null = null;
+    let hasReadOne = false;
+    for await (const secrets of this.#vault.secrets(calls)) {
+      for (const secret of secrets) {
+        const key = secret.name.toLowerCase();
+        if (!key.startsWith(prefix) || (part !== null && names.environmentPart(key) !== part)) continue;
+        if (part === '' && (stampOf(secret.tags)?.environment ?? environment) !== environment) continue;
+        const current = withValues ? await this.#vault.current(key, calls).catch(denialOf) : null;
+        if (current instanceof TargetDenial) {
+          denial = current;
+          yield { ...this.#objectOf(secret, null, calls), problem: problemOf(current) };
+        } else {
+          hasReadOne = true;
+          yield this.#objectOf(secret, current?.value ?? null, calls);
+        }
+      }
+    }
+    // The cause is then the role of the identity, and not a single secret.
+    if (denial !== null && !hasReadOne) throw denial;
+  }
+
+  async *named(keys: readonly string[], withValues: boolean, calls: ReadCalls): AsyncGenerator<StoredObject> {
+    for (const key of keys.map((each) => each.toLowerCase())) {
+      if (!key.startsWith(this.#target.prefix)) continue;
+      const current = await this.#vault.current(key, calls).catch(denialOf);
+      if (current instanceof TargetDenial) {
+        const environment = this.#target.names.environmentOf(key);
+        yield {
+          key,
+          environment,
+          changedMs: null,
+          secret: true,
+          variables: null,
+          problem: problemOf(current),
+          stamps: async () => [],
+        };
+      } else if (current !== null) yield this.#objectOf(current.properties, withValues ? current.value : null, calls);
+    }
+  }
+
+  #objectOf(secret: SecretProperties, value: Uint8Array | null, calls: ReadCalls): StoredObject {
+    const key = secret.name.toLowerCase();
+    const stamp = stampOf(secret.tags);
+    return {
+      key,
+      environment: stamp?.environment ?? this.#target.names.environmentOf(key),
+      changedMs: updatedMsOf(secret),
+      secret: true,
+      ...storedValueOf(this.#target, key, value),
+      ...(secret.enabled === false && { problem: 'is disabled' }),
+      stamps: async () => (stamp === null ? [] : [stamp]),
+      obstacle: () => this.#obstacleOf(key, secret, calls),
+    };
+  }
+
+  async #obstacleOf(key: string, secret: SecretProperties, calls: ReadCalls): ReturnType<Required<StoredObject>['obstacle']> {
+    const manager = managerOf(secret);
+    if (secret.managed === true) return { problem: `is managed by ${manager!.name}, and cannot be written` };
+    const problem = secretTagsProblem(secret.tags);
+    if (problem !== null) return { problem };
+    const earlier = stampOf(secret.tags) === null ? await this.#vault.lastStamp(key, calls).catch(denialOf) : null;
+    if (earlier instanceof TargetDenial) return { problem: problemOf(earlier) };
+    if (earlier !== null && earlier.clusterId !== this.#clusterId) {
+      return { problem: `has an earlier version from the mirror ${earlier.mirror} of the cluster ${earlier.clusterId}` };
+    }
+    return manager === undefined ? null : { manager };
+  }
+}
+
+function problemOf({ permission }: TargetDenial): string {
+  return `cannot be read without ${permission}`;
+}
