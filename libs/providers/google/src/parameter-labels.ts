@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import type { Stamp, StampOwner } from '@env-cli/mirroring';
+import { userOwner } from '@env-cli/outbox';
 
 import { labelHash } from './label-hash.ts';
 
@@ -16,6 +17,12 @@ export const liveLabel = 'env-cli-live';
 const adoptedLabel = 'env-cli-adopted';
 /** Followed by a number: a part of the name of the environment. */
 const nameLabel = 'env-cli-name-';
+/** Followed by a number: a part of the cluster and the mirror. Versions up to 0.5.0 wrote only their hash. */
+const ownerLabel = 'env-cli-owner-';
+const originLabel = 'env-cli-origin';
+
+/** Maximum number of labels of a mirror: 5 single ones, 3 for an environment that fits the name of a parameter, and 6 for the owner. */
+export const stampLabelsMax = 14;
 
 /** Maximum length of a part, in hexadecimal digits. A label can have 63 characters. */
 const partDigitsMax = 62;
@@ -44,16 +51,14 @@ export function fitsLabel(id: string): boolean {
   return /^[a-z0-9_-]{1,63}$/.test(id);
 }
 
-/** The labels of an owned parameter. `live` is null until its first version exists. */
+/** The labels of an owned parameter. `live` is null until it has a version whose ID fits a label. */
 export function ownerLabelsOf(stamp: Stamp, live: string | null): Labels {
-  const parts =
-    Buffer.from(stamp.environment)
-      .toString('hex')
-      .match(new RegExp(`.{1,${partDigitsMax}}`, 'g')) ?? [];
   return {
     [mirrorLabel]: ownerHash(stamp),
     [stampLabel]: versionIdOf(stamp),
-    ...Object.fromEntries(parts.map((part, index) => [`${nameLabel}${index}`, part])),
+    ...partsOf(nameLabel, stamp.environment),
+    ...partsOf(ownerLabel, `${stamp.clusterId} ${stamp.mirror}`),
+    ...(stamp.origin && { [originLabel]: stamp.origin }),
     ...(live === null ? {} : { [liveLabel]: live }),
   };
 }
@@ -70,6 +75,16 @@ export function isOwnVersion(id: string, labels: Labels): boolean {
   return isMirrorVersion(id) || labels[adoptedLabel] === labelHash(id) || labels[liveLabel] === id;
 }
 
+/** The ID of the version with the value of the mirror; empty if an adopted one is deleted. Undefined: the first write is not complete. */
+export function labelledVersionOf(labels: Labels, ids: readonly string[]): string | undefined {
+  return labels[liveLabel] ?? (hasAdopted(labels) ? (ids.find((id) => labelHash(id) === labels[adoptedLabel]) ?? '') : undefined);
+}
+
+/** Whether the mirror took over a version of another program. */
+export function hasAdopted(labels: Labels): boolean {
+  return labels[adoptedLabel] !== undefined;
+}
+
 /** Removes the labels of mirrors, so that those of other programs are left. */
 export function foreignLabelsOf(labels: Labels): Labels {
   return Object.fromEntries(Object.entries(labels).filter(([name]) => !name.startsWith('env-cli-')));
@@ -77,19 +92,22 @@ export function foreignLabelsOf(labels: Labels): Labels {
 
 /**
  * The stamp in the labels; null if there is none. `valueHash` is the hash of the value of the parameter, because the labels contain only a part of
- * the hash. The stamp of another mirror names no mirror.
+ * the hash. Cluster and mirror are empty if the labels have only the hash of another owner.
  */
 export function stampOf(labels: Labels, owner: StampOwner, valueHash: string | null): Stamp | null {
   const [, epoch, revision, digits = ''] = /^r(\d+)-(\d+)-([0-9a-f]+)$/.exec(labels[stampLabel] ?? '') ?? [];
   const mirror = labels[mirrorLabel];
   if (epoch === undefined || revision === undefined || mirror === undefined) return null;
-  const isOwn = mirror === ownerHash(owner);
+  const [clusterId = '', name = ''] = joined(ownerLabel, labels).split(' ');
+  const known = [owner, { ...owner, mirror: userOwner }, { clusterId, mirror: name }].find((each) => ownerHash(each) === mirror);
+  const origin = labels[originLabel];
   return {
-    clusterId: isOwn ? owner.clusterId : '',
-    mirror: isOwn ? owner.mirror : '',
+    clusterId: known?.clusterId ?? '',
+    mirror: known?.mirror ?? '',
+    ...((origin === 'created' || origin === 'adopted') && { origin }),
     epoch: Number(epoch),
     revision: Number(revision),
-    environment: environmentOf(labels),
+    environment: joined(nameLabel, labels),
     valueHash: valueHash?.startsWith(digits) === true ? valueHash : digits,
   };
 }
@@ -99,10 +117,18 @@ export function parameterFilterOf(owner: StampOwner): string {
   return `labels.${mirrorLabel}=${ownerHash(owner)}`;
 }
 
-function environmentOf(labels: Labels): string {
-  let name = '';
-  for (let index = 0; labels[`${nameLabel}${index}`] !== undefined; index++) name += labels[`${nameLabel}${index}`];
-  return Buffer.from(name, 'hex').toString();
+function partsOf(label: string, text: string): Labels {
+  const parts =
+    Buffer.from(text)
+      .toString('hex')
+      .match(new RegExp(`.{1,${partDigitsMax}}`, 'g')) ?? [];
+  return Object.fromEntries(parts.map((part, index) => [`${label}${index}`, part]));
+}
+
+function joined(label: string, labels: Labels): string {
+  let digits = '';
+  for (let index = 0; labels[`${label}${index}`] !== undefined; index++) digits += labels[`${label}${index}`];
+  return Buffer.from(digits, 'hex').toString();
 }
 
 function ownerHash({ clusterId, mirror }: StampOwner): string {

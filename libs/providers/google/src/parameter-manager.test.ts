@@ -195,11 +195,11 @@ test('labels of other programs survive an update', async () => {
   expect(labels).toMatchObject({ team: 'payments' });
 });
 
-test('a version with upper-case letters is copied when the mirror takes over its parameter, because no label can name it', async () => {
+test('a version with upper-case letters is adopted without a copy, although no label can name it', async () => {
   await raw.put(key, '{"A":"1"}', 'Version-1');
   await delivered({ A: '1' });
   expect(harness.cluster.heldOf(1)).toMatchObject([{ failed: false }]);
-  expect(await raw.versions(key)).toEqual(['Version-1', expect.stringMatching(/^r1-1-/)]);
+  expect(await raw.versions(key)).toEqual(['Version-1']);
 });
 
 test('a list without all locations is no complete read, and deletes nothing', async () => {

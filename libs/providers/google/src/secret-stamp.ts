@@ -10,6 +10,12 @@ export const stampAnnotation = 'env-cli.stamp';
 const mirrorLabel = 'env-cli-mirror';
 const environmentLabel = 'env-cli-environment';
 
+/** The labels and annotations of a secret. */
+export interface Marks {
+  readonly labels?: Readonly<Record<string, string>> | null;
+  readonly annotations?: Readonly<Record<string, string>> | null;
+}
+
 /** The content of the annotation. */
 export interface SecretStamp {
   /** The stamp of the previous value and the stamp of the latest write. Empty: no mirror owns the secret. */
@@ -18,6 +24,8 @@ export interface SecretStamp {
   readonly oldVersions: readonly number[];
   /** The version that existed before the mirror owned the secret. The mirror never destroys it. 0: there was none. */
   readonly adoptedVersion: number;
+  /** The number that the latest write expected for its version. 0: it added none. Null: a version up to 0.5.0 wrote the stamp. */
+  readonly expectedVersion: number | null;
   /** The variable in the secret. Null if the secret contains a whole environment, or if no mirror owns it. */
   readonly variable: string | null;
 }
@@ -30,33 +38,43 @@ interface NewStamp {
   readonly variables: readonly string[];
   readonly oldVersions: readonly number[];
   readonly adoptedVersion: number;
+  readonly expectedVersion: number;
 }
 
-export function annotationOf({ stamp, before, variables, oldVersions, adoptedVersion }: NewStamp): string {
+export function annotationOf({ stamp, before, variables, oldVersions, adoptedVersion, expectedVersion }: NewStamp): string {
   return JSON.stringify({
     ...stampFieldsOf(stamp, before),
     // The names of a whole environment would be too long for an annotation.
     ...(variables.length === 1 ? { variable: variables[0] } : {}),
     versions: oldVersions.join(' '),
     adopted: String(adoptedVersion),
+    expected: String(expectedVersion),
   });
 }
 
-/** Reads an annotation. An incomplete or edited one contains no stamp. */
-export function readAnnotation(text: string | null | undefined): SecretStamp {
-  const fields = fieldsOf(text ?? '');
-  const field = (name: StampField | 'versions' | 'adopted' | 'variable') =>
+/** Reads the annotation of a secret. An incomplete or edited one contains no stamp. */
+export function readAnnotation({ annotations }: Marks): SecretStamp {
+  const fields = fieldsOf(annotations?.[stampAnnotation] ?? '');
+  const field = (name: StampField | 'versions' | 'adopted' | 'expected' | 'variable') =>
     typeof fields[name] === 'string' ? fields[name] : '';
   return {
     stamps: stampsOf(field),
     oldVersions: field('versions').split(' ').map(Number).filter(isVersion),
     adoptedVersion: Number(field('adopted')) || 0,
+    expectedVersion: field('expected') === '' ? null : Number(field('expected')) || 0,
     variable: field('variable') === '' ? null : field('variable'),
   };
 }
 
 export function labelsOf({ clusterId, mirror, environment }: StampOwner & { readonly environment: string }) {
   return { [mirrorLabel]: labelHash(`${clusterId}/${mirror}`), [environmentLabel]: labelHash(environment) };
+}
+
+/** The labels and annotations of other programs. */
+export function foreignMarksOf(marks: Marks) {
+  const { [mirrorLabel]: _mirror, [environmentLabel]: _environment, ...labels } = marks.labels ?? {};
+  const { [stampAnnotation]: _stamp, ...annotations } = marks.annotations ?? {};
+  return { labels, annotations };
 }
 
 /** A filter for the secrets of a mirror, or of one of its environments (cloud.google.com/secret-manager/docs/filtering). */

@@ -4,6 +4,7 @@ import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 import type { Connection } from './connection.ts';
 import { crc32c } from './crc32c.ts';
 import { failedPrecondition, notFound, versionRefused } from './failure.ts';
+import { KeyUnusable } from './obstacles.ts';
 
 type Access = protos.google.cloud.secretmanager.v1.IAccessSecretVersionResponse;
 type Version = protos.google.cloud.secretmanager.v1.ISecretVersion;
@@ -31,9 +32,9 @@ export class SecretVersions {
    * minutes, but never by its number.
    */
   async newest(name: string, key: string, knownNumber: number, calls: ReadCalls): Promise<NewestVersion> {
-    const latest = await this.#version(name, key, 'latest', calls);
+    const latest = await this.read(name, key, 'latest', calls);
     if (latest.number >= knownNumber) return latest;
-    const known = await this.#version(name, key, String(knownNumber), calls);
+    const known = await this.read(name, key, String(knownNumber), calls);
     // The secret was deleted and created again, so its numbers started again.
     return known.kind === 'none' ? latest : known;
   }
@@ -64,7 +65,8 @@ export class SecretVersions {
     await calls.write((signal) => this.#connection.attempt(call, signal), 'write');
   }
 
-  async #version(name: string, key: string, id: string, calls: ReadCalls): Promise<NewestVersion> {
+  /** Reads a version by its number, or `latest`. */
+  async read(name: string, key: string, id: string, calls: ReadCalls): Promise<NewestVersion> {
     const version = `${name}/versions/${id}`;
     const doing = `reading ${key}`;
     const access = {
@@ -96,7 +98,7 @@ function keyUnusable({ customerManagedEncryption, replicationStatus }: Version, 
     keys.length === 0
       ? 'the version is enabled, but Google does not return its value'
       : `Google cannot use the KMS key ${keys.join(', ')}: enable the key, and check the rights of the service agent of Secret Manager`;
-  return new TargetError('unavailable', `${doing}: FAILED_PRECONDITION: ${problem}`);
+  return new KeyUnusable('unavailable', `${doing}: FAILED_PRECONDITION: ${problem}`);
 }
 
 function valueOf({ name, payload }: Access, doing: string): NewestVersion {

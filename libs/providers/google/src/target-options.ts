@@ -30,6 +30,7 @@ const serviceAccount: TargetOption = {
   text: 'Google service account that the members impersonate',
   default: '',
   defaultText: 'none',
+  canUpdate: true,
   ...matching(/^([a-z0-9-]{1,63}@[a-z0-9.-]{1,190})?$/, 'the email address of a service account'),
 };
 
@@ -53,6 +54,7 @@ const replicaLocations: TargetOption = {
   text: 'regions that store global secrets, separated by commas',
   default: '',
   defaultText: 'Google chooses them',
+  canUpdate: true,
   isValid: (value) => {
     const regions = value === '' ? [] : value.split(',');
     return (
@@ -77,6 +79,7 @@ const common: readonly TargetOption[] = [
     text: 'full name of the Cloud KMS key that encrypts the values',
     default: '',
     defaultText: 'a key of Google',
+    canUpdate: true,
     ...matching(
       /^(projects\/[^/\s]{1,128}\/locations\/[^/\s]{1,63}\/keyRings\/[\w-]{1,63}\/cryptoKeys\/[\w-]{1,63})?$/,
       'the name of a key, such as projects/my-project/locations/global/keyRings/ring/cryptoKeys/key',
@@ -89,6 +92,7 @@ const common: readonly TargetOption[] = [
     flag: '--keep-versions <count>',
     text: 'versions of a secret or parameter that the mirror keeps for rollbacks; it removes older ones',
     default: '2',
+    canUpdate: true,
     argument: 'integer',
     isValid: (value) => /^\d{1,3}$/.test(value) && Number(value) >= 1 && Number(value) <= 100,
     allowed: '1 to 100',

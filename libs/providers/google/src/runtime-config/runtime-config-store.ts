@@ -16,28 +16,18 @@ import {
   type StoredObject,
   type WriteCalls,
 } from '@env-cli/outbox';
-import {
-  blobOf,
-  changedMeanwhile,
-  executeSteps,
-  type StampField,
-  stampFieldsOf,
-  stampOfValue,
-  stampsOf,
-  type StepOf,
-  type StoreCalls,
-  storedValueOf,
-} from '@env-cli/provider-common';
+import { blobOf, changedMeanwhile, executeSteps, stampOfValue, type StepOf, type StoreCalls } from '@env-cli/provider-common';
+import { isUtf8 } from '@env-cli/support';
 
 import { notFound } from '../failure.ts';
 import type { GoogleSettings } from '../google-settings.ts';
+import { problemOf } from '../obstacles.ts';
 import { RestApi, type RestCall } from '../rest-api.ts';
+import { documentOf, stampsIn, withoutStamp } from './config-description.ts';
 import type { RuntimeConfigTarget } from './runtime-config-target.ts';
 
 /** Number of entries that the mirror asks for in a page. */
 const pageSize = 100;
-/** The stamp follows the description of other programs. */
-const stampStart = 'env-cli mirror ';
 
 /** A config (RuntimeConfig in google/cloud/runtimeconfig/v1beta1/resources.proto). */
 interface Config {
@@ -58,7 +48,14 @@ interface Page {
   readonly nextPageToken?: string;
 }
 
-type Variables = ReadonlyMap<string, string>;
+interface Content {
+  readonly bytes: Buffer;
+  readonly field: 'text' | 'value';
+}
+
+type Variables = ReadonlyMap<string, Content>;
+
+const binary = { variables: null, problem: 'contains binary data, and a variable needs text in UTF-8' } as const;
 
 /**
  * The configs of a project below a prefix. Each contains the variables of an environment, and its description contains the stamp.
@@ -92,6 +89,8 @@ export class RuntimeConfigStore implements StoreCalls {
       write: (step) => this.#write(step, calls),
       mark: (step) => this.#mark(step, calls),
       delete: (step) => this.#delete(step, calls),
+      release: async ({ key, found }) =>
+        this.#writeDescription(key, await this.#requireUnchanged(key, found, calls), false, calls),
     });
   }
 
@@ -102,7 +101,7 @@ export class RuntimeConfigStore implements StoreCalls {
     calls: ReadCalls,
   ): Promise<readonly ImportedVariable[] | null> {
     await this.#requireUnchanged(key, found, calls);
-    return [...(await this.#variables(key, calls))].map(([name, value]) => ({ name, value: Buffer.from(value) }));
+    return valueOf(await this.#variables(key, calls)).variables;
   }
 
   async countOwned(calls: ReadCalls): Promise<number> {
@@ -120,17 +119,19 @@ export class RuntimeConfigStore implements StoreCalls {
     }
   }
 
-  async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
+  async *objects({ environment, withValues, keys }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const { names } = this.#target;
     const wanted = environment === null ? null : names.key(environment, '');
-    for await (const { key, stamp } of this.#configs(calls)) {
+    for await (const { key, stamp } of keys === undefined ? this.#configs(calls) : this.#named(keys, calls)) {
       if (wanted !== null && key !== wanted) continue;
       yield {
         key,
         environment: stamp?.environment ?? names.environmentOf(key),
         changedMs: null,
         secret: false,
-        ...storedValueOf(this.#target, key, withValues ? bytesOf(await this.#variables(key, calls)) : null),
+        ...(withValues
+          ? await this.#variables(key, calls).then(valueOf, (error: unknown) => ({ variables: null, ...problemOf(error) }))
+          : { variables: null }),
         stamps: async () => (stamp === null ? [] : [stamp]),
       };
     }
@@ -146,8 +147,8 @@ export class RuntimeConfigStore implements StoreCalls {
     const valueHash = contentHash(this.#context.hash, bytes, '');
     const stamps = stampsIn(description);
     const version = this.#context.hash(Buffer.from(`${description}\0${valueHash}`));
-    const isWriting = description.endsWith(' writing');
-    const base = { key, stamps, landed: !isWriting, version, foreign: description.split(stampStart, 1)[0]! };
+    const isWriting = stamps.length > 0 && description.endsWith(' writing');
+    const base = { key, stamps, landed: !isWriting, version, foreign: withoutStamp(description) };
     if (!isWriting || stamps.some((stamp) => stamp.valueHash === valueHash)) return { ...base, valueHash };
     // A part of the variables is written. The mirror still owns them.
     const [before] = stamps;
@@ -162,9 +163,11 @@ export class RuntimeConfigStore implements StoreCalls {
     const current = await this.#variables(key, calls);
     const path = `${this.#pathOf(key)}/variables`;
     for (const [name, text] of wanted) {
-      const variable = { name: `${this.#resourceOf(key)}/variables/${name}`, text };
+      // Programs read only the field that the variable has had.
+      const content = current.get(name)?.field === 'value' ? { value: Buffer.from(text).toString('base64') } : { text };
+      const variable = { name: `${this.#resourceOf(key)}/variables/${name}`, ...content };
       if (!current.has(name)) await this.#change({ method: 'POST', path, body: variable }, key, calls);
-      else if (current.get(name) !== text) {
+      else if (current.get(name)!.bytes.toString() !== text) {
         await this.#change({ method: 'PUT', path: `${path}/${encodeURIComponent(name)}`, body: variable }, key, calls);
       }
     }
@@ -202,15 +205,30 @@ export class RuntimeConfigStore implements StoreCalls {
   }
 
   async #variables(key: string, calls: ReadCalls): Promise<Variables> {
-    const variables = new Map<string, string>();
+    const variables = new Map<string, Content>();
     const path = `${this.#pathOf(key)}/variables`;
     for await (const page of this.#pages(path, { returnValues: 'true' }, key, calls)) {
-      for (const { name, text, value = '' } of page.variables ?? []) {
+      for (const { name, text = '', value } of page.variables ?? []) {
         const own = name.slice(`${this.#resourceOf(key)}/variables/`.length);
-        variables.set(own, text ?? Buffer.from(value, 'base64').toString());
+        variables.set(
+          own,
+          value === undefined
+            ? { field: 'text', bytes: Buffer.from(text) }
+            : { field: 'value', bytes: Buffer.from(value, 'base64') },
+        );
       }
     }
     return variables;
+  }
+
+  async *#named(
+    keys: readonly string[],
+    calls: ReadCalls,
+  ): AsyncGenerator<{ readonly key: string; readonly stamp: Stamp | null }> {
+    for (const key of keys) {
+      const { response } = await this.#read<Config>({ path: this.#pathOf(key), expected: [notFound] }, key, calls);
+      if (response !== null) yield { key, stamp: stampsIn(response.description ?? '').at(-1) ?? null };
+    }
   }
 
   /** All configs below the prefix. */
@@ -257,20 +275,10 @@ export class RuntimeConfigStore implements StoreCalls {
 /** The variables in the form in which the mirror renders an environment, so that their hashes can be compared. */
 function bytesOf(variables: Variables): Uint8Array {
   const sorted = [...variables].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return blobOf(sorted.map(([name, value]) => ({ name, value: Buffer.from(value), secret: true })));
+  return blobOf(sorted.map(([name, { bytes }]) => ({ name, value: Buffer.from(bytes.toString()), secret: true })));
 }
 
-function documentOf(stamp: Stamp, before: Stamp | null): string {
-  return `${stampStart}${JSON.stringify(stampFieldsOf(stamp, before))}`;
-}
-
-/** The stamps in a description. Other texts contain none. */
-function stampsIn(description: string): readonly Stamp[] {
-  const [, json = ''] = /env-cli mirror (\{.*\})/.exec(description) ?? [];
-  try {
-    const fields = JSON.parse(json) as Partial<Record<StampField, unknown>>;
-    return stampsOf((name) => (typeof fields[name] === 'string' ? fields[name] : ''));
-  } catch {
-    return [];
-  }
+function valueOf(contents: Variables): Pick<StoredObject, 'variables' | 'problem'> {
+  const variables = [...contents].map(([name, { bytes }]) => ({ name, value: bytes }));
+  return variables.every(({ value }) => isUtf8(value)) ? { variables } : binary;
 }
