@@ -41,6 +41,7 @@ export function openDockerTarget(
     render: (environment, variables) => renderObjects(target, environment, variables),
     read: (environment, keys, calls) => store.read(environment, keys, calls),
     apply: (...args) => store.apply(...args),
+    wasCreated: (...args) => store.wasCreated(...args),
     imported: (...args) => store.imported(...args),
     countOwned: (...args) => store.countOwned(...args),
     ownedEnvironments: (...args) => store.ownedEnvironments(...args),

@@ -1,4 +1,4 @@
-import type { ObservedKey, ObservedTarget, Step, StepResult } from '@env-cli/mirroring';
+import { isOwnFor, type ObservedKey, type ObservedTarget, type Step, type StepResult } from '@env-cli/mirroring';
 import {
   contentHash,
   type ImportedVariable,
@@ -12,6 +12,7 @@ import {
 import {
   changedMeanwhile,
   executeSteps,
+  formOf,
   type StepOf,
   type StoreCalls,
   storedValueOf,
@@ -21,12 +22,16 @@ import {
 import type { DockerTarget } from './docker-target.ts';
 import type { Rollouts } from './rollouts.ts';
 import {
+  foreignLabelsOf,
   groupedByKey,
+  isOriginal,
   type KeyObjects,
   keyObjectsOf,
   keyOf,
   labelsOf,
+  managerOf,
   nameOfRevision,
+  originalLabel,
   type SwarmObject,
   variableIn,
 } from './swarm-object.ts';
@@ -63,8 +68,15 @@ export class ObjectStore implements StoreCalls {
       const { key, own } = objects;
       const current = currentOf(objects);
       if (current === undefined || (own.length === 0 && !keys.includes(key))) return [];
-      const { stamp } = current;
-      const common = { key, valueHash: this.#hashOf(current), version: current.id };
+      const { stamp, value } = current;
+      const manager = managerOf(current);
+      const common = {
+        key,
+        valueHash: this.#hashOf(current),
+        version: current.id,
+        ...(manager && { manager }),
+        ...(value !== null && formOf(this.#target, this.#context.hash, value)),
+      };
       if (stamp === undefined) return [{ ...common, stamps: [], landed: true, ...this.#remarkOn(current) }];
       return [{ ...common, stamps: [stamp], landed: own.length === 0 || isLanded(key) }];
     });
@@ -79,8 +91,10 @@ export class ObjectStore implements StoreCalls {
       write: (step) => this.#write(step, found, calls),
       mark: (step) => this.#mark(step, found, calls),
       delete: (step) => this.#delete(step, found, calls),
+      release: (step) => this.#release(step, found, calls),
     });
-    if (steps.some(({ kind }) => kind === 'delete') || results.some(({ failure }) => failure !== null)) return results;
+    if (steps.some(({ kind }) => kind === 'delete' || kind === 'release') || results.some(({ failure }) => failure !== null))
+      return results;
     try {
       const running = await this.#rollouts.advance(environment, await this.#find(environment, calls), calls);
       // The next read confirms the rollout, and the status then names the services.
@@ -90,6 +104,17 @@ export class ObjectStore implements StoreCalls {
       if (!(error instanceof TargetError)) throw error;
       return results.map(({ key }) => ({ key, failure: error.failure, version: '' }));
     }
+  }
+
+  /** A mirror cannot adopt a secret, and names its own configs by the revision in their stamps. */
+  async wasCreated({ key, stamps }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    if (this.#target.kind === 'secret') return true;
+    const first = (await this.#find(stamps.at(-1)?.environment ?? '', calls)).get(key)?.own[0];
+    return (
+      first !== undefined &&
+      !isOriginal(first) &&
+      `${first.name}.`.startsWith(`${nameOfRevision(key, first.stamp.revision, [])}.`)
+    );
   }
 
   async imported(
@@ -113,7 +138,7 @@ export class ObjectStore implements StoreCalls {
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const { names, prefix, kind } = this.#target;
     const spelled = environment === null ? null : names.environmentOf(names.key(environment, 'x'));
-    const all = await this.#objects.startingWith(prefix, calls);
+    const all = await this.#objects.startingWith(environment === null ? prefix : this.#startOf(environment), calls);
     for (const [key, objects] of groupedByKey(all)) {
       const current = objects.at(-1)!;
       const { stamp, value, createdMs } = current;
@@ -127,6 +152,11 @@ export class ObjectStore implements StoreCalls {
         secret: kind === 'secret',
         ...storedValueOf(this.#target, key, withValues ? value : null, variableIn(current)),
         stamps: async () => (stamp === undefined ? [] : [stamp]),
+        obstacle: async () => {
+          if (value === null) return { problem: 'is a secret, whose value Docker shows only to tasks' };
+          const manager = managerOf(current);
+          return manager === undefined ? null : { manager };
+        },
       };
     }
   }
@@ -137,28 +167,52 @@ export class ObjectStore implements StoreCalls {
 
   /** All objects with names of the environment, by key. */
   async #find(environment: string, calls: ReadCalls): Promise<Found> {
+    return keyObjectsOf(await this.#objects.startingWith(this.#startOf(environment), calls), this.#context.owner, environment);
+  }
+
+  /** The start of all names of an environment. */
+  #startOf(environment: string): string {
     const { names, prefix } = this.#target;
-    const start = names.environmentPart(names.key(environment, 'x')) || prefix;
-    return keyObjectsOf(await this.#objects.startingWith(start, calls), this.#context.owner, environment);
+    return names.environmentPart(names.key(environment, 'x')) || prefix;
   }
 
   async #write(step: StepOf<'write'>, found: Found, calls: WriteCalls): Promise<string> {
     const { key, stamp, bytes, variables } = step;
-    expected(key, step.found, found);
+    const current = expected(key, step.found, found);
     const objects = found.get(key);
     const name = nameOfRevision(key, stamp.revision, [...(objects?.own ?? []), ...(objects?.others ?? [])]);
-    return this.#objects.create(name, bytes, labelsOf(stamp, this.#variableOf(variables)), calls);
+    const labels = { ...(current && foreignLabelsOf(current)), ...labelsOf(stamp, this.#variableOf(variables)) };
+    return this.#objects.create({ name, labels, templating: current?.templating }, bytes, calls);
   }
 
   /** Writes a stamp to an object with the wanted value. It has one already if only a rollout is not complete. */
   async #mark(step: StepOf<'mark'>, found: Found, calls: WriteCalls): Promise<string> {
     const { key, stamp, variables } = step;
     const current = expected(key, step.found, found)!;
-    const isOwn = found.get(key)?.own.includes(current as KeyObjects['own'][number]) === true;
-    if (!isOwn || current.stamp?.valueHash !== stamp.valueHash) {
-      await this.#objects.relabel(current, { ...current.labels, ...labelsOf(stamp, this.#variableOf(variables)) }, calls);
-    }
+    const { own, others } = found.get(key)!;
+    const isOwn = own.length > 0;
+    if (isOwn && current.stamp?.valueHash === stamp.valueHash) return current.id;
+    const previous = isOwn ? undefined : current.stamp;
+    // An older object with the stamp of the previous owner would count as current after a release.
+    if (previous !== undefined)
+      await this.#unlabel(
+        others.slice(0, -1).filter((each) => isOwnFor(each.stamp, previous, previous.environment)),
+        calls,
+      );
+    const kept = isOwn ? current.labels : { ...foreignLabelsOf(current), [originalLabel]: 'true' };
+    await this.#objects.relabel(current, { ...kept, ...labelsOf(stamp, this.#variableOf(variables)) }, calls);
     return current.id;
+  }
+
+  async #release(step: StepOf<'release'>, found: Found, calls: WriteCalls): Promise<string> {
+    expected(step.key, step.found, found);
+    await this.#unlabel(found.get(step.key)!.own, calls);
+    return '';
+  }
+
+  /** `objects` starts with the oldest one. Without stamps, the order of these calls decides which one is current. */
+  async #unlabel(objects: readonly SwarmObject[], calls: WriteCalls): Promise<void> {
+    for (const object of objects) await this.#objects.relabel(object, foreignLabelsOf(object), calls);
   }
 
   async #delete(step: StepOf<'delete'>, found: Found, calls: WriteCalls): Promise<string> {
@@ -202,5 +256,5 @@ function expected(key: string, wanted: ObservedKey | null, found: Found): SwarmO
 }
 
 function environmentOf(step: Step): string {
-  return step.kind === 'delete' ? (step.found.stamps.at(-1)?.environment ?? '') : step.stamp.environment;
+  return 'stamp' in step ? step.stamp.environment : (step.found.stamps.at(-1)?.environment ?? '');
 }

@@ -10,7 +10,7 @@ import {
 
 import { formatMark, parseMark, phaseOf, targetOf, type UpdateMark, type UpdatePhase } from './service-update.ts';
 import { endsByItself, type Service, type Services } from './services.ts';
-import { type KeyObjects, labelPrefix, type StampedObject, type SwarmObject } from './swarm-object.ts';
+import { isOriginal, type KeyObjects, labelPrefix, type StampedObject, type SwarmObject } from './swarm-object.ts';
 import type { SwarmObjects } from './swarm-objects.ts';
 
 /** Time between two checks of an update, in milliseconds. */
@@ -278,9 +278,11 @@ const decisions: Readonly<Record<Exclude<UpdatePhase, 'outdated'>, Partial<Workl
   refused: failed,
 };
 
-/** The old objects of an environment that are not in `used`. */
+/** The old objects of an environment that the mirror created and that are not in `used`. */
 function unusedOf(found: Found, used: ReadonlySet<string>): readonly StampedObject[] {
-  return [...found.values()].flatMap(({ own }) => own.slice(0, -1)).filter(({ id }) => !used.has(id));
+  return [...found.values()]
+    .flatMap(({ own }) => own.slice(0, -1))
+    .filter((object) => !used.has(object.id) && !isOriginal(object));
 }
 
 function describe(readers: readonly Reader[]): string {

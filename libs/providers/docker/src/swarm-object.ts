@@ -1,10 +1,12 @@
-import { isOwnFor, type Stamp, type StampOwner } from '@env-cli/mirroring';
-import { stampFieldsOf, stampsOf } from '@env-cli/provider-common';
+import { isOwnFor, type Manager, type Stamp, type StampOwner } from '@env-cli/mirroring';
+import { managerOfTags, stampFieldsOf, stampsOf } from '@env-cli/provider-common';
 
 /** The prefix of all labels of mirrors. */
 export const labelPrefix = 'env-cli.';
 /** The label with the name of the variable, because the name of the object loses its spelling. */
 const variableLabel = `${labelPrefix}variable`;
+/** The label of an object that another program created. Its successors have the same origin in their stamps, but not this label. */
+export const originalLabel = `${labelPrefix}original`;
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -16,6 +18,8 @@ export interface SwarmObject {
   readonly name: string;
   readonly labels: Labels;
   readonly createdMs: number;
+  /** The driver that expands the value as a template. Undefined: there is none. */
+  readonly templating: object | undefined;
   /** Null: the engine never shows the value of a secret. */
   readonly value: Uint8Array | null;
   /** Undefined: no mirror owns the object. */
@@ -32,7 +36,7 @@ export interface RawObject {
   readonly ID: string;
   readonly Version: { readonly Index: number };
   readonly CreatedAt: string;
-  readonly Spec: { readonly Name: string; readonly Labels?: Labels | null; readonly Data?: string };
+  readonly Spec: { readonly Name: string; readonly Labels?: Labels | null; readonly Data?: string; readonly Templating?: object };
 }
 
 export function swarmObjectOf({ ID, Version, CreatedAt, Spec }: RawObject): SwarmObject {
@@ -42,6 +46,7 @@ export function swarmObjectOf({ ID, Version, CreatedAt, Spec }: RawObject): Swar
     version: Version.Index,
     name: Spec.Name,
     labels,
+    templating: Spec.Templating,
     createdMs: Date.parse(CreatedAt),
     value: Spec.Data === undefined ? null : Buffer.from(Spec.Data, 'base64'),
     stamp: stampsOf((field) => labels[`${labelPrefix}${field}`] ?? '').at(-1),
@@ -53,6 +58,23 @@ export function labelsOf(stamp: Stamp, variable: string | null): Labels {
   const { before: _none, ...fields } = stampFieldsOf(stamp);
   const labels = Object.entries(fields).map(([name, value]) => [`${labelPrefix}${name}`, value] as const);
   return { ...Object.fromEntries(labels), ...(variable === null ? {} : { [variableLabel]: variable }) };
+}
+
+/** The labels of other programs. */
+export function foreignLabelsOf({ labels }: SwarmObject): Labels {
+  return Object.fromEntries(Object.entries(labels).filter(([name]) => !name.startsWith(labelPrefix)));
+}
+
+/** Whether another program created the object. Versions up to 0.5.0 wrote no label for that. */
+export function isOriginal({ name, labels }: SwarmObject): boolean {
+  return labels[originalLabel] !== undefined || !endsWithRevision(name);
+}
+
+/** The other system that manages an object; undefined if there is none. */
+export function managerOf({ labels }: SwarmObject): Manager | undefined {
+  return labels['com.docker.stack.namespace'] === undefined
+    ? managerOfTags(labels)
+    : { name: 'docker stack', writesValue: false };
 }
 
 /** The variable that the mirror wrote; null if the object has no label with its name. */

@@ -31,9 +31,13 @@ export class SwarmObjects {
   }
 
   /** Returns the ID of the new object. Rejects as `conflict` if the name exists. */
-  async create(name: string, value: Uint8Array, labels: Labels, calls: WriteCalls): Promise<string> {
+  async create(
+    { name, labels, templating }: Pick<SwarmObject, 'name' | 'labels' | 'templating'>,
+    value: Uint8Array,
+    calls: WriteCalls,
+  ): Promise<string> {
     const doing = `creating the ${this.kind} ${name}`;
-    const body = { Name: name, Labels: labels, Data: Buffer.from(value).toString('base64') };
+    const body = { Name: name, Labels: labels, Templating: templating, Data: Buffer.from(value).toString('base64') };
     const path = `/${this.kind}s/create`;
     const response = await calls.write((signal) => this.#api.send({ method: 'POST', path, body, doing }, signal));
     if (response.status === 409) throw changedMeanwhile(name);

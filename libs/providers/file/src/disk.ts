@@ -1,7 +1,8 @@
 import { type BigIntStats, constants } from 'node:fs';
-import { link, lstat, mkdir, open, readdir, readlink, realpath, rmdir, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, link, lstat, mkdir, open, readdir, readlink, realpath, rmdir, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
+import { TargetError } from '@env-cli/outbox';
 import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 /** The type and version of a path. A symbolic link is `other` and is never followed. */
@@ -12,6 +13,16 @@ export interface FileStatus {
   readonly sizeBytes: number;
   /** The time of the last write in milliseconds since 1970. */
   readonly modifiedMs: number;
+  /** The time of the creation in milliseconds since 1970. Null: it is unknown. */
+  readonly createdMs: number | null;
+  readonly access: FileAccess;
+}
+
+/** The permission bits, owner and group of a file. */
+export interface FileAccess {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
 }
 
 /** The file system calls of the provider. A crash can happen between any two of them. They throw the errors of Node.js. */
@@ -25,8 +36,8 @@ export interface Disk {
   read(path: string, bytesMax: number): Promise<{ readonly bytes: Uint8Array | null; readonly status: FileStatus } | null>;
   /** The names in a folder; empty if the folder does not exist. */
   list(path: string): Promise<string[]>;
-  /** Writes and syncs a new file with mode 0600. Fails with `EEXIST` if the path exists. */
-  create(path: string, bytes: Uint8Array): Promise<void>;
+  /** Writes and syncs a new file, by default with mode 0600. Fails with `EEXIST` if the path exists. */
+  create(path: string, bytes: Uint8Array, access?: FileAccess): Promise<void>;
   /** Creates a folder with mode 0700. Returns false if the path exists. */
   makeFolder(path: string): Promise<boolean>;
   /** Creates the folder of the target and missing parent folders with mode 0700. Fails with `ENOTDIR` if that is not possible. */
@@ -64,11 +75,12 @@ export const nodeDisk: Disk = {
 
   list: async (path) => (await nullIfMissing(() => readdir(path))) ?? [],
 
-  async create(path, bytes) {
+  async create(path, bytes, access) {
     const file = await open(path, 'wx', 0o600);
     try {
+      if (access !== undefined) await changeOwner(file, access);
       // The umask of the process can have removed permissions of the owner.
-      await file.chmod(0o600);
+      await file.chmod(access?.mode ?? 0o600);
       await file.writeFile(bytes);
       await file.sync();
     } catch (error) {
@@ -139,6 +151,20 @@ export const nodeDisk: Disk = {
   syncFolder: syncDirectoryIfSupported,
 };
 
+/** Rejects if readers of the previous file could lose their access, or if another group could gain it. */
+async function changeOwner(file: FileHandle, { mode, uid, gid }: FileAccess): Promise<void> {
+  const current = await file.stat();
+  if (current.uid === uid && current.gid === gid) return;
+  await file.chown(uid, gid).catch((error: unknown) => {
+    if (codeOf(error) !== 'EPERM') throw error;
+    if ((mode & constants.S_IROTH) !== 0) return;
+    throw new TargetError(
+      'refused',
+      `the member cannot keep the owner ${uid}:${gid} of the adopted file: give the file to the member's user and one of its groups`,
+    );
+  });
+}
+
 function cannotCreateFolder(path: string): Error {
   return Object.assign(new Error(`cannot create a folder at ${path}`), { code: 'ENOTDIR' });
 }
@@ -146,7 +172,10 @@ function cannotCreateFolder(path: string): Error {
 function fileStatusOf(stats: BigIntStats): FileStatus {
   const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
   const version = [stats.dev, stats.ino, stats.size, stats.mtimeNs, stats.ctimeNs].map((part) => part.toString(36)).join('.');
-  return { kind, version, sizeBytes: Number(stats.size), modifiedMs: Number(stats.mtimeMs) };
+  // Without a time of creation, Node.js reports 0 or the time of the last change.
+  const createdMs = stats.birthtimeNs === 0n || stats.birthtimeNs === stats.ctimeNs ? null : Number(stats.birthtimeMs);
+  const access = { mode: Number(stats.mode) & 0o777, uid: Number(stats.uid), gid: Number(stats.gid) };
+  return { kind, version, sizeBytes: Number(stats.size), modifiedMs: Number(stats.mtimeMs), createdMs, access };
 }
 
 async function nullIfMissing<T>(call: () => Promise<T>): Promise<T | null> {

@@ -1,5 +1,3 @@
-import { dirname } from 'node:path';
-
 import {
   isOwn,
   type MirrorDefinition,
@@ -25,15 +23,17 @@ import {
   type TargetLimits,
   type WriteCalls,
 } from '@env-cli/outbox';
-import { encodeUtf8, unreachable } from '@env-cli/support';
-import type { StepOf } from '@env-cli/provider-common';
+import { encodeUtf8 } from '@env-cli/support';
+import { changedMeanwhile } from '@env-cli/provider-common';
 
-import { codeOf, type Disk, nodeDisk, type FileStatus } from './disk.ts';
+import { codeOf, type Disk, nodeDisk } from './disk.ts';
 import { type FileVariable, utf8StringOf } from './dotenv.ts';
 import { targetErrorOf } from './failure.ts';
+import { wasCreated } from './file-origin.ts';
 import { fileTargetOf } from './file-target.ts';
+import { FileWriter } from './file-writer.ts';
 import { type FileFormat, fileFormats } from './format.ts';
-import { Manifest, type ManifestEntry } from './manifest.ts';
+import { Manifest } from './manifest.ts';
 import { nameProblem } from './names.ts';
 import { Tree } from './tree.ts';
 
@@ -101,16 +101,7 @@ export async function problemOfFileTarget(
   }
 }
 
-/**
- * A folder with one file per environment. Each write consists of durable steps:
- *
- * - The manifest gets the stamp of the new value.
- * - The new file gets a temporary name.
- * - The file gets its final name.
- * - The manifest confirms the write.
- *
- * After a crash at any point, the mirror recognises its own files by their values.
- */
+/** A folder with one file per environment. */
 class FileProvider implements CloudProvider {
   readonly limits = limits;
   readonly #format: FileFormat;
@@ -120,7 +111,7 @@ class FileProvider implements CloudProvider {
   readonly #manifest: Manifest;
   readonly #directory: string;
   readonly #problemOf: FolderProblem;
-  #isPrepared = false;
+  readonly #writer: FileWriter;
 
   constructor(directory: string, format: FileFormat, disk: Disk, context: ProviderContext, problemOf: FolderProblem) {
     this.#directory = directory;
@@ -130,6 +121,7 @@ class FileProvider implements CloudProvider {
     this.#context = context;
     this.#tree = new Tree(directory, disk);
     this.#manifest = new Manifest(this.#tree, disk);
+    this.#writer = new FileWriter(disk, this.#tree, this.#manifest);
   }
 
   render(environment: string, variables: readonly PlainVariable[]): readonly RenderedKey[] {
@@ -215,7 +207,7 @@ class FileProvider implements CloudProvider {
     for (const step of steps) {
       try {
         const doing = `${step.kind === 'delete' ? 'removing' : 'writing'} ${this.#tree.pathOf(step.key)}`;
-        const version = await calls.write((signal) => this.#withTargetErrors(doing, () => this.#execute(step, signal)));
+        const version = await calls.write((signal) => this.#withTargetErrors(doing, () => this.#writer.execute(step, signal)));
         results.push({ key: step.key, failure: null, version });
       } catch (error) {
         if (!(error instanceof TargetError)) throw error;
@@ -223,6 +215,11 @@ class FileProvider implements CloudProvider {
       }
     }
     return results;
+  }
+
+  wasCreated(found: ObservedKey, sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    const doing = `reading ${this.#tree.pathOf(found.key)}`;
+    return calls.read(() => this.#withTargetErrors(doing, () => wasCreated(this.#disk, this.#tree, found, sinceMs)));
   }
 
   imported(
@@ -352,7 +349,18 @@ class FileProvider implements CloudProvider {
     if (found === null) return entry === null ? null : { ...head, stamps, valueHash: null };
     // A link or a folder has no value. The program that put it there owns it.
     if (found.status.kind !== 'file') return { ...head, stamps: [], valueHash: noValue };
-    return { ...head, stamps, valueHash: found.bytes === null ? noValue : this.#hashOf(file, found.bytes, stamps) };
+    if (found.bytes === null) return { ...head, stamps, valueHash: noValue };
+    return { ...head, stamps, valueHash: this.#hashOf(file, found.bytes, stamps), ...this.#formOf(found.bytes) };
+  }
+
+  /** Only JSON has one meaning for all readers. In the other formats, a write could drop an `export` or end the expansion of a `$`. */
+  #formOf(bytes: Uint8Array): Pick<ObservedKey, 'form'> {
+    const values = this.#format === fileFormats.json ? this.#format.read(utf8StringOf(bytes) ?? '') : null;
+    if (values === null) return {};
+    const variables = Object.keys(values)
+      .toSorted()
+      .map((name) => ({ name, value: values[name]! }));
+    return { form: { variablesHash: this.#context.hash(this.#format.bytes('', variables)) } };
   }
 
   /**
@@ -366,100 +374,4 @@ class FileProvider implements CloudProvider {
     const format = Object.values(fileFormats).find(({ extension }) => file.endsWith(extension)) ?? this.#format;
     return this.#context.hash(format.renewed(bytes));
   }
-
-  /** Returns the new version of the file. */
-  async #execute(step: Step, signal: AbortSignal): Promise<string> {
-    const file = step.key;
-    await this.#prepare();
-    const entry = await this.#manifest.read(file);
-    if (!isAsFound(entry, step.found)) throw changedMeanwhile(file);
-    switch (step.kind) {
-      case 'write':
-        return this.#write(step, entry, signal);
-      case 'mark':
-        await this.#checkUnchanged(file, step.found);
-        await this.#manifest.write(file, { landed: true, stamps: [...(entry?.stamps ?? []), step.stamp] });
-        return step.found.version;
-      case 'delete':
-        await this.#delete(step, entry);
-        return '';
-      default:
-        return unreachable(step);
-    }
-  }
-
-  async #write(step: StepOf<'write'>, entry: ManifestEntry | null, signal: AbortSignal): Promise<string> {
-    const file = step.key;
-    const path = this.#tree.pathOf(file);
-    const landed = entry?.landed ?? false;
-    const stamps: readonly Stamp[] = [...(entry?.stamps ?? []), step.stamp];
-    await this.#tree.makeFoldersOf(file);
-    await this.#manifest.write(file, { landed, stamps });
-    const temporary = await this.#manifest.temporary(step.bytes);
-    try {
-      const status = await this.#checkUnchanged(file, step.found);
-      if (signal.aborted) throw new TargetError('timed-out', `writing ${path} took too long`);
-      if (status === null) await this.#place(temporary, path);
-      else await this.#disk.rename(temporary, path);
-    } catch (error) {
-      await this.#disk.unlink(temporary).catch(() => {});
-      throw error;
-    }
-    await this.#disk.syncFolder(dirname(path));
-    if (!landed) await this.#manifest.write(file, { landed: true, stamps });
-    return (await this.#disk.stat(path))?.version ?? '';
-  }
-
-  /** Moves a new file to its final name. A rename could replace a file that another program just created. */
-  async #place(temporary: string, path: string): Promise<void> {
-    try {
-      await this.#disk.link(temporary, path);
-    } catch (error) {
-      // Some file systems have no hard links, such as exFAT and shared folders of virtual machines.
-      if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EMLINK'].includes(codeOf(error))) throw error;
-      return this.#disk.rename(temporary, path);
-    }
-    await this.#disk.unlink(temporary);
-  }
-
-  async #delete(step: StepOf<'delete'>, entry: ManifestEntry | null): Promise<void> {
-    const file = step.key;
-    if (step.found.valueHash !== null) {
-      const path = this.#tree.pathOf(file);
-      await this.#checkUnchanged(file, step.found);
-      // Another program can create a file after the deletion. It must not count as a file of the mirror.
-      await this.#manifest.write(file, { landed: false, stamps: entry?.stamps ?? [] });
-      await this.#checkUnchanged(file, step.found);
-      await this.#disk.unlink(path);
-      await this.#disk.syncFolder(dirname(path));
-    }
-    await this.#manifest.remove(file);
-    await this.#tree.removeFoldersOf(file);
-  }
-
-  /** Rejects as `conflict` if the file is no longer the one that was found. */
-  async #checkUnchanged(file: string, found: ObservedKey | null): Promise<FileStatus | null> {
-    const status = await this.#disk.stat(this.#tree.pathOf(file));
-    if ((status?.version ?? '') !== (found?.version ?? '')) throw changedMeanwhile(file);
-    return status;
-  }
-
-  /** Runs once, before the first change. */
-  async #prepare(): Promise<void> {
-    if (this.#isPrepared) return;
-    await this.#tree.makeRoot();
-    await this.#manifest.removeTemporaries();
-    this.#isPrepared = true;
-  }
-}
-
-function isAsFound(entry: ManifestEntry | null, found: ObservedKey | null): boolean {
-  return (
-    JSON.stringify(entry?.stamps ?? []) === JSON.stringify(found?.stamps ?? []) &&
-    (entry?.landed ?? false) === (found?.landed ?? false)
-  );
-}
-
-function changedMeanwhile(file: string): TargetError {
-  return new TargetError('conflict', `${file} was changed after it was read`);
 }

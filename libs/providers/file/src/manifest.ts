@@ -5,7 +5,7 @@ import type { Stamp } from '@env-cli/mirroring';
 import { TargetError } from '@env-cli/outbox';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
-import type { Disk } from './disk.ts';
+import type { Disk, FileAccess } from './disk.ts';
 import { fileOfStamp, stampName } from './names.ts';
 import type { Tree } from './tree.ts';
 
@@ -86,10 +86,10 @@ export class Manifest {
   }
 
   /** Writes a file with a temporary name durably, and returns its path. */
-  async temporary(bytes: Uint8Array): Promise<string> {
+  async temporary(bytes: Uint8Array, access?: FileAccess): Promise<string> {
     const path = this.#tree.manifestPathOf(`${this.#incarnation}-${this.#temporaries++}.tmp`);
     this.#writers.add(this.#incarnation);
-    await this.#disk.create(path, bytes);
+    await this.#disk.create(path, bytes, access);
     return path;
   }
 

@@ -21,6 +21,7 @@ export const file = {
       flag: '--format <format>',
       text: 'format of the files',
       default: 'dotenv',
+      canUpdate: true,
       ...oneOf('dotenv', 'json', 'env-file'),
     },
   ],

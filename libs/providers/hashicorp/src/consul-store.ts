@@ -17,29 +17,22 @@ import {
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
-import { batchesOf, changedMeanwhile, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
+import { batchesOf, changedMeanwhile, formOf, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
 import { decodeUtf8 } from '@env-cli/support';
 
-import {
-  bytesOf,
-  type Entry,
-  type Operation,
-  operationsMax,
-  readEntries,
-  refusedBy,
-  sendTransaction,
-} from './consul-transaction.ts';
+import { operationsOf, type PlannedStep, stateOf, transactionsOf, versionOf } from './consul-steps.ts';
+import { type Entry, type Operation, operationsMax, readEntries, refusedBy, sendTransaction } from './consul-transaction.ts';
 import type { HashicorpTarget } from './hashicorp-target.ts';
 import type { HttpApi } from './http-api.ts';
 import { SharedTransactions } from './shared-transactions.ts';
-import { stampDocument, stampsInDocument } from './stamp-document.ts';
+import { stampsInDocument } from './stamp-document.ts';
 
-/** Maximum size of the operations in a transaction, in bytes of Base64. Consul accepts requests of 512 KiB. */
-const transactionBytesMax = 515_000;
 /** Consul has no tags, so that each key has a second one with its stamp, in this folder below the prefix. */
 const stampFolder = '.env-cli/';
 /** Time in milliseconds for which a successful check of the permission counts. Without it, each new environment would need a check. */
 const permissionMs = 10_000;
+
+const locked = { manager: { name: 'a session of Consul', writesValue: true } } as const;
 
 /** Keys below a prefix in Consul. A key and its stamp change in one transaction. */
 export class ConsulStore implements StoreCalls {
@@ -83,10 +76,18 @@ export class ConsulStore implements StoreCalls {
   /** Writes as many steps as possible in one transaction, so that readers never see half of an environment. */
   async apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
     const results: StepResult[] = [];
-    for (const batch of transactionsOf(steps.map((step) => ({ step, operations: this.#operationsOf(step) })))) {
+    for (const batch of transactionsOf(
+      steps.map((step) => ({ step, operations: operationsOf(step, this.#stampKey(step.key)) })),
+    )) {
       results.push(...(await this.#commit(batch, calls)));
     }
     return results;
+  }
+
+  /** A mirror creates a key and its stamp in one transaction. */
+  async wasCreated({ key }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    const [value, stamp] = (await this.#entries([key, this.#stampKey(key)], calls)).values();
+    return stamp !== undefined && stamp.createdIndex === value?.createdIndex;
   }
 
   async imported(
@@ -96,7 +97,7 @@ export class ConsulStore implements StoreCalls {
     calls: ReadCalls,
   ): Promise<readonly ImportedVariable[] | null> {
     const entry = (await this.#entries([key], calls)).get(key);
-    if (entry === undefined || entry.index !== indexesOf(found).value) throw changedMeanwhile(key);
+    if (entry === undefined || entry.index !== stateOf(found).value) throw changedMeanwhile(key);
     return variablesOf(this.#target, variables, entry.bytes);
   }
 
@@ -135,6 +136,7 @@ export class ConsulStore implements StoreCalls {
           changedMs: null,
           secret: true,
           ...storedValueOf(this.#target, key, withValues && entry !== undefined ? entry.bytes : null),
+          obstacle: async () => ((entry ?? (await this.#entries([key], calls)).get(key))?.isLocked === true ? locked : null),
           stamps: async () => {
             const stampKey = this.#stampKey(key);
             const stamp = (await this.#entries([stampKey], calls)).get(stampKey);
@@ -211,23 +213,10 @@ export class ConsulStore implements StoreCalls {
       stamps: stamp === undefined ? [] : stampsOf(stamp.bytes),
       landed: true,
       valueHash: value === undefined ? null : contentHash(this.#context.hash, value.bytes, ''),
-      version: `${value?.index ?? 0} ${stamp?.index ?? 0}`,
+      version: versionOf(value, stamp),
+      ...(value !== undefined && formOf(this.#target, this.#context.hash, value.bytes)),
+      ...(value?.isLocked === true && locked),
     };
-  }
-
-  #operationsOf(step: Step): readonly Operation[] {
-    const { key } = step;
-    const { value, stamp } = indexesOf(step.found);
-    const stampKey = this.#stampKey(key);
-    if (step.kind === 'delete') {
-      return [
-        ...(value === 0 ? [] : [{ Verb: 'delete-cas', Key: key, Index: value } as const]),
-        ...(stamp === 0 ? [] : [{ Verb: 'delete-cas', Key: stampKey, Index: stamp } as const]),
-      ];
-    }
-    const mark = { Verb: 'cas', Key: stampKey, Value: base64(stampDocument(step.stamp)), Index: stamp } as const;
-    if (step.kind === 'mark') return [{ Verb: 'check-index', Key: key, Index: value }, mark];
-    return [{ Verb: 'cas', Key: key, Value: base64(step.bytes), Index: value }, mark];
   }
 
   /** Commits the steps of a transaction. Steps whose keys have changed fail, and the others are committed without them. */
@@ -244,8 +233,8 @@ export class ConsulStore implements StoreCalls {
         );
         if (result.kind === 'committed') {
           for (const { step } of planned) {
-            const indexes = [step.key, this.#stampKey(step.key)].map((key) => result.entries.get(key)?.index ?? 0);
-            results.push({ key: step.key, failure: null, version: step.kind === 'delete' ? '' : indexes.join(' ') });
+            const version = versionOf(result.entries.get(step.key), result.entries.get(this.#stampKey(step.key)));
+            results.push({ key: step.key, failure: null, version: 'stamp' in step ? version : '' });
           }
           return results;
         }
@@ -268,40 +257,6 @@ export class ConsulStore implements StoreCalls {
   }
 }
 
-interface PlannedStep {
-  readonly step: Step;
-  readonly operations: readonly Operation[];
-}
-
-/** Groups steps into transactions that Consul accepts. */
-function transactionsOf(steps: readonly PlannedStep[]): PlannedStep[][] {
-  const transactions: PlannedStep[][] = [];
-  let operations = operationsMax;
-  let bytes = 0;
-  for (const planned of steps) {
-    const size = bytesOf(planned.operations);
-    if (operations + planned.operations.length > operationsMax || bytes + size > transactionBytesMax) {
-      transactions.push([]);
-      operations = 0;
-      bytes = 0;
-    }
-    transactions.at(-1)!.push(planned);
-    operations += planned.operations.length;
-    bytes += size;
-  }
-  return transactions;
-}
-
-/** The indexes of a key and of its stamp. 0: it does not exist. */
-function indexesOf(found: ObservedKey | null): { readonly value: number; readonly stamp: number } {
-  const [value = 0, stamp = 0] = (found?.version ?? '').split(' ').map(Number);
-  return { value, stamp };
-}
-
 function stampsOf(bytes: Uint8Array): readonly Stamp[] {
   return stampsInDocument(decodeUtf8(bytes));
-}
-
-function base64(value: Uint8Array | string): string {
-  return Buffer.from(value).toString('base64');
 }

@@ -15,12 +15,20 @@ export interface Operation {
   readonly Value?: string;
   /** 0: the key must not exist. */
   readonly Index?: number;
+  /** In decimal digits. A write without them sets the flags to 0. */
+  readonly Flags?: string;
 }
 
 /** A key of Consul with its value. */
 export interface Entry {
   readonly bytes: Uint8Array;
   readonly index: number;
+  /** The index of the transaction that created the key. */
+  readonly createdIndex: number;
+  /** A number that programs keep with the key, in decimal digits. Empty for 0. */
+  readonly flags: string;
+  /** Whether a session holds the key. */
+  readonly isLocked: boolean;
 }
 
 /** Why an operation prevented its transaction. */
@@ -68,7 +76,7 @@ export async function sendTransaction(
 ): Promise<TransactionResult> {
   // The operations can belong to several environments, and the status of one must not name the keys of another.
   const doing = operations[0]?.Verb === 'get' ? 'reading keys' : 'writing keys';
-  const body = JSON.stringify(operations.map((KV) => ({ KV })));
+  const body = JSON.stringify(operations.map((KV) => ({ KV }))).replaceAll(/"Flags":"(\d+)"/g, '"Flags":$1');
   return resultOf(await api.send({ method: 'PUT', path: `/v1/txn${query}`, body, doing }, signal), doing);
 }
 
@@ -84,9 +92,17 @@ export function refusedBy(doing: string, permission: 'key:read' | 'key:write'): 
   );
 }
 
+interface RawEntry {
+  readonly Key: string;
+  readonly Value: string | null;
+  readonly CreateIndex: number;
+  readonly ModifyIndex: number;
+  readonly Flags?: string | 0;
+  readonly Session?: string;
+}
+
 interface TransactionBody {
-  readonly Results?:
-    readonly { readonly KV?: { readonly Key: string; readonly Value: string | null; readonly ModifyIndex: number } }[] | null;
+  readonly Results?: readonly { readonly KV?: RawEntry }[] | null;
   readonly Errors?: readonly { readonly OpIndex: number; readonly What: string }[] | null;
 }
 
@@ -110,6 +126,7 @@ function problemOf(message: string): OperationProblem {
   return /doesn't exist/.test(message) ? 'missing' : 'changed';
 }
 
-function entryOf({ Value, ModifyIndex }: { readonly Value: string | null; readonly ModifyIndex: number }): Entry {
-  return { bytes: Value ? new Uint8Array(Buffer.from(Value, 'base64')) : noBytes, index: ModifyIndex };
+function entryOf({ Value, CreateIndex, ModifyIndex, Flags, Session = '' }: RawEntry): Entry {
+  const bytes = Value ? new Uint8Array(Buffer.from(Value, 'base64')) : noBytes;
+  return { bytes, index: ModifyIndex, createdIndex: CreateIndex, flags: Flags || '', isLocked: Session !== '' };
 }

@@ -108,7 +108,8 @@ export class HttpApi {
 function parsed(text: string): unknown {
   if (text === '') return null;
   try {
-    return JSON.parse(text);
+    // The flags of a key in Consul have 64 bits, and a number would lose digits.
+    return JSON.parse(text.replaceAll(/"Flags": ?([1-9]\d*)/g, '"Flags":"$1"'));
   } catch {
     return null;
   }

@@ -6,10 +6,19 @@ import {
   type ProviderContext,
   type ReadCalls,
   type StoredObject,
+  TargetDenial,
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
-import { blobOf, changedMeanwhile, stepResults, type StoreCalls, storedValueOf, variablesOf } from '@env-cli/provider-common';
+import {
+  blobOf,
+  changedMeanwhile,
+  executeSteps,
+  type StepOf,
+  type StoreCalls,
+  storedValueOf,
+  variablesOf,
+} from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import type { HashicorpTarget } from './hashicorp-target.ts';
@@ -21,11 +30,26 @@ export const stampItem = 'ENV_CLI_MIRROR';
 /** Number of variables in a page of a list. */
 const pageSize = 1_000;
 
+const denied = { problem: 'cannot be read without the permission variables:read for its path' } as const;
+const locked = { manager: { name: 'the holder of a lock in Nomad', writesValue: true } } as const;
+
 interface Variable {
   /** Without the stamp. */
   readonly items: Readonly<Record<string, string>>;
   readonly stamp: string;
   readonly index: number;
+  readonly createdIndex: number;
+  readonly createdMs: number;
+  readonly isLocked: boolean;
+}
+
+interface RawVariable {
+  readonly Items?: Readonly<Record<string, string>> | null;
+  readonly ModifyIndex?: number;
+  readonly CreateIndex?: number;
+  /** Nanoseconds since 1970. */
+  readonly CreateTime?: number;
+  readonly Lock?: object | null;
 }
 
 interface ListedVariable {
@@ -58,7 +82,23 @@ export class NomadStore implements StoreCalls {
   }
 
   apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
-    return stepResults(steps, (step) => this.#execute(step, calls));
+    return executeSteps(steps, {
+      write: (step) => this.#put(step, { ...itemsOf(step.bytes), [stampItem]: stampDocument(step.stamp) }, calls),
+      mark: async (step) =>
+        this.#put(step, { ...(await this.#currentItems(step, calls)), [stampItem]: stampDocument(step.stamp) }, calls),
+      delete: (step) => this.#delete(step, calls),
+      release: async (step) => {
+        const items = await this.#currentItems(step, calls);
+        // Nomad accepts no variable without items.
+        return Object.keys(items).length === 0 ? this.#delete(step, calls) : this.#put(step, items, calls);
+      },
+    });
+  }
+
+  /** A variable that never changed has had its stamp from the start. */
+  async wasCreated({ key }: ObservedKey, sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    const variable = await this.#variable(key, calls);
+    return variable !== null && (variable.createdIndex === variable.index || variable.createdMs >= sinceMs);
   }
 
   async imported(
@@ -79,25 +119,47 @@ export class NomadStore implements StoreCalls {
   }
 
   async *ownedEnvironments(calls: ReadCalls): AsyncGenerator<string> {
-    for await (const key of this.#paths(calls)) {
-      const newest = this.#observed(key, await this.#variable(key, calls))?.stamps.at(-1);
+    let denial: TargetDenial | null = null;
+    let hasReadable = false;
+    for await (const { Path: key } of this.#listed(this.#target.prefix, calls)) {
+      const variable = await this.#variableOrDenial(key, calls);
+      if (variable instanceof TargetDenial) {
+        denial = variable;
+        continue;
+      }
+      hasReadable = true;
+      const newest = stampsInDocument(variable?.stamp ?? '').at(-1);
       if (newest !== undefined && isOwn(newest, this.#context.owner)) yield newest.environment;
     }
+    // A policy can protect single variables of other programs. If it denies all, the token lacks a permission.
+    if (denial !== null && !hasReadable) throw denial;
   }
 
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const { names } = this.#target;
     const wanted = environment === null ? null : names.key(environment, '');
-    for await (const { Path: key, ModifyTime } of this.#listed(calls)) {
+    for await (const { Path: key, ModifyTime } of this.#listed(wanted ?? this.#target.prefix, calls)) {
       if (wanted !== null && key !== wanted) continue;
-      const variable = withValues ? await this.#variable(key, calls) : null;
+      let reading: Promise<Variable | TargetDenial | null> | undefined;
+      const read = () => (reading ??= this.#variableOrDenial(key, calls));
+      const variable = withValues ? await read() : null;
       yield {
         key,
         environment: names.environmentOf(key),
         changedMs: ModifyTime === undefined ? null : Math.floor(ModifyTime / 1_000_000),
         secret: true,
-        ...storedValueOf(this.#target, key, variable === null ? null : bytesOf(variable)),
-        stamps: async () => stampsInDocument((variable ?? (await this.#variable(key, calls)))?.stamp ?? ''),
+        ...(variable instanceof TargetDenial
+          ? { variables: null, ...denied }
+          : storedValueOf(this.#target, key, variable === null ? null : bytesOf(variable))),
+        stamps: async () => {
+          const found = await read();
+          return found instanceof TargetDenial ? [] : stampsInDocument(found?.stamp ?? '');
+        },
+        obstacle: async () => {
+          const found = await read();
+          if (found instanceof TargetDenial) return denied;
+          return found?.isLocked === true ? locked : null;
+        },
       };
     }
   }
@@ -106,13 +168,12 @@ export class NomadStore implements StoreCalls {
     this.#api.close();
   }
 
-  async *#paths(calls: ReadCalls): AsyncGenerator<string> {
-    for await (const { Path } of this.#listed(calls)) yield Path;
+  #variableOrDenial(key: string, calls: ReadCalls): Promise<Variable | TargetDenial | null> {
+    return this.#variable(key, calls).catch((error: unknown) => (error instanceof TargetDenial ? error : Promise.reject(error)));
   }
 
   /** Lists do not contain items. */
-  async *#listed(calls: ReadCalls): AsyncGenerator<ListedVariable> {
-    const { prefix } = this.#target;
+  async *#listed(prefix: string, calls: ReadCalls): AsyncGenerator<ListedVariable> {
     const doing = `listing ${prefix}`;
     let token = '';
     do {
@@ -132,13 +193,18 @@ export class NomadStore implements StoreCalls {
       this.#api.send({ method: 'GET', path: this.#variablePath(key), doing, permission: 'variables:read' }, signal),
     );
     if (response.status === 404) return null;
-    const { Items, ModifyIndex } = (response.body ?? {}) as {
-      readonly Items?: Record<string, string>;
-      readonly ModifyIndex?: number;
-    };
+    const { Items, ModifyIndex, CreateIndex = 0, CreateTime = 0, Lock = null } = (response.body ?? {}) as RawVariable;
     if (response.status !== 200 || Items === undefined || ModifyIndex === undefined) throw unexpected(response, doing);
-    const { [stampItem]: stamp = '', ...items } = Items;
-    return { items, stamp, index: ModifyIndex };
+    // A lock needs no items.
+    const { [stampItem]: stamp = '', ...items } = Items ?? {};
+    return {
+      items,
+      stamp,
+      index: ModifyIndex,
+      createdIndex: CreateIndex,
+      createdMs: CreateTime / 1_000_000,
+      isLocked: Lock !== null,
+    };
   }
 
   #observed(key: string, variable: Variable | null): ObservedKey | null {
@@ -149,25 +215,25 @@ export class NomadStore implements StoreCalls {
       landed: true,
       valueHash: contentHash(this.#context.hash, bytesOf(variable), ''),
       version: String(variable.index),
+      ...(variable.isLocked && locked),
     };
   }
 
-  async #execute(step: Step, calls: WriteCalls): Promise<string> {
-    const { key } = step;
-    const cas = step.found?.version ?? '0';
-    const path = this.#variablePath(key, { cas });
-    if (step.kind === 'delete') {
-      const doing = `deleting ${key}`;
-      const response = await calls.write((signal) =>
-        this.#api.send({ method: 'DELETE', path, doing, permission: 'variables:destroy' }, signal),
-      );
-      if (response.status === 409) throw changedMeanwhile(key);
-      if (response.status !== 200 && response.status !== 204) throw unexpected(response, doing);
-      return '';
-    }
+  async #delete({ key, found }: StepOf<'delete' | 'release'>, calls: WriteCalls): Promise<string> {
+    const path = this.#variablePath(key, { cas: found.version });
+    const doing = `deleting ${key}`;
+    const response = await calls.write((signal) =>
+      this.#api.send({ method: 'DELETE', path, doing, permission: 'variables:destroy' }, signal),
+    );
+    if (response.status === 409) throw changedMeanwhile(key);
+    if (response.status !== 200 && response.status !== 204) throw unexpected(response, doing);
+    return '';
+  }
+
+  async #put({ key, found }: Step, items: Variable['items'], calls: WriteCalls): Promise<string> {
+    const path = this.#variablePath(key, { cas: found?.version ?? '0' });
     const doing = `writing ${key}`;
-    const items = step.kind === 'mark' ? await this.#currentItems(key, cas, calls) : itemsOf(step.bytes);
-    const body = JSON.stringify({ Path: key, Items: { ...items, [stampItem]: stampDocument(step.stamp) } });
+    const body = JSON.stringify({ Path: key, Items: items });
     const response = await calls.write((signal) =>
       this.#api.send({ method: 'PUT', path, body, doing, permission: 'variables:write' }, signal),
     );
@@ -177,9 +243,9 @@ export class NomadStore implements StoreCalls {
     return String(ModifyIndex);
   }
 
-  async #currentItems(key: string, index: string, calls: ReadCalls): Promise<Readonly<Record<string, string>>> {
+  async #currentItems({ key, found }: StepOf<'mark' | 'release'>, calls: ReadCalls): Promise<Readonly<Record<string, string>>> {
     const variable = await this.#variable(key, calls);
-    if (variable === null || String(variable.index) !== index) throw changedMeanwhile(key);
+    if (variable === null || String(variable.index) !== found.version) throw changedMeanwhile(key);
     return variable.items;
   }
 

@@ -31,6 +31,8 @@ export const nomadVariables = {
     features: ['compare-and-set', 'secrets'],
     valueBytesMax: null,
     totalBytesMax: nomadItemsBytesMax,
+    stampEffect:
+      'Nomad has no tags, so each variable gets the item ENV_CLI_MIRROR. Jobs whose templates read all items can restart.',
     acceptsEmptyValues: true,
     regionNames: null,
   },

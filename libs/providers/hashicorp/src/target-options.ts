@@ -23,6 +23,7 @@ const callsPerSecond: TargetOption = {
   flag: '--calls-per-second <count>',
   text: 'maximum number of calls per second',
   default: '200',
+  canUpdate: true,
   argument: 'integer',
   ...matching(/^([1-9]\d{0,4}|100000)$/, 'a number from 1 to 100,000'),
 };

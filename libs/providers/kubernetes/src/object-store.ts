@@ -6,6 +6,7 @@ import {
   type ProviderContext,
   type ReadCalls,
   type StoredObject as ListedObject,
+  TargetDenial,
   TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
@@ -13,6 +14,7 @@ import { type StepOf, stepResults, type StoreCalls } from '@env-cli/provider-com
 import { isUtf8 } from '@env-cli/support';
 
 import type { KubernetesTarget } from './kubernetes-target.ts';
+import { managerOf } from './object-manager.ts';
 import type { Objects } from './objects.ts';
 import { RollbackCopies } from './rollback-copies.ts';
 import type { Rollouts } from './rollouts.ts';
@@ -22,10 +24,14 @@ import {
   dataOf,
   deliveredDataOf,
   type ObjectData,
+  type ObjectMetadata,
   ownDataOf,
   stampOf,
   type StoredObject,
 } from './stamped-object.ts';
+
+/** Stands for the hash of data that is not text. No real hash is equal to it. */
+const binaryHash = 'binary';
 
 /**
  * Secrets or ConfigMaps of one namespace, one for each environment. Variables that other programs add to an object stay. Annotations of the
@@ -56,12 +62,14 @@ export class ObjectStore implements StoreCalls {
       const isOurs = isOwnFor(stamp, this.#context.owner, environment);
       if (!isOurs && !keys.includes(key)) continue;
       const valueHash = this.#hashOf(deliveredDataOf(object));
+      const manager = managerOf(object);
       const found = {
         key,
         stamps: stamp === undefined ? [] : [stamp],
         landed: true,
         valueHash,
         version: object.metadata.resourceVersion,
+        ...(manager && { manager }),
       };
       if (!isOurs || stamp.valueHash !== valueHash) observed.push(found);
       // Restarts can be switched off during a rollout. The next write then deletes the content for a rollback.
@@ -73,7 +81,12 @@ export class ObjectStore implements StoreCalls {
   }
 
   apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
-    return stepResults(steps, (step) => (step.kind === 'delete' ? this.#delete(step, calls) : this.#write(step, calls)));
+    return stepResults(steps, (step) => ('stamp' in step ? this.#write(step, calls) : this.#withdraw(step, calls)));
+  }
+
+  async wasCreated({ key }: ObservedKey, _sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    const object = await this.#objects.get(key, calls);
+    return object !== null && this.#objects.isCreatorOf(object);
   }
 
   async imported(
@@ -96,22 +109,11 @@ export class ObjectStore implements StoreCalls {
   }
 
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<ListedObject> {
-    const { names, object: kind } = this.#target;
-    const wanted = environment === null ? null : names.key(environment, '');
-    for await (const page of this.#objects.list('', calls)) {
+    const { names } = this.#target;
+    const name = environment === null ? null : names.key(environment, '');
+    for await (const page of this.#objects.list(name === null ? {} : { fieldSelector: `metadata.name=${name}` }, calls)) {
       for (const metadata of page) {
-        const { name: key } = metadata;
-        if (names.environmentOf(key) === null || (wanted !== null && key !== wanted)) continue;
-        const stamp = stampOf(metadata);
-        const found = withValues ? await this.#objects.get(key, calls) : null;
-        yield {
-          key,
-          environment: stamp?.environment ?? names.environmentOf(key),
-          changedMs: null,
-          secret: kind === 'secret',
-          variables: found === null ? null : variablesIn(found.data ?? {}, this.#objects.codec),
-          stamps: async () => (stamp === undefined ? [] : [stamp]),
-        };
+        if (names.environmentOf(metadata.name) !== null) yield await this.#listed(metadata, withValues, calls);
       }
     }
   }
@@ -120,10 +122,45 @@ export class ObjectStore implements StoreCalls {
     this.#objects.close();
   }
 
-  async #write(step: Exclude<Step, { kind: 'delete' }>, calls: WriteCalls): Promise<string> {
+  async #listed(metadata: ObjectMetadata, withValues: boolean, calls: ReadCalls): Promise<ListedObject> {
+    const { name: key } = metadata;
+    const stamp = stampOf(metadata);
+    // A Role can allow single names.
+    const read = () =>
+      this.#objects.get(key, calls).catch((error: unknown) => {
+        if (!(error instanceof TargetDenial)) throw error;
+        return { problem: `cannot be read without the permission ${error.permission}` };
+      });
+    const found = withValues ? await read() : null;
+    return {
+      key,
+      environment: stamp?.environment ?? this.#target.names.environmentOf(key),
+      changedMs: null,
+      secret: this.#target.object === 'secret',
+      ...(found === null || 'problem' in found ? { variables: null, ...found } : this.#valueOf(found)),
+      stamps: async () => (stamp === undefined ? [] : [stamp]),
+      obstacle: async () => {
+        const object = found ?? (await read());
+        if (object === null || 'problem' in object) return object;
+        if (object.immutable === true) return { problem: 'is immutable' };
+        const manager = managerOf(object);
+        return manager === undefined ? null : { manager };
+      },
+    };
+  }
+
+  #valueOf({ data }: StoredObject): Pick<ListedObject, 'variables' | 'problem'> {
+    const variables = variablesIn(data ?? {}, this.#objects.codec);
+    return variables === null
+      ? { variables, problem: 'contains binary data, and a variable needs text in UTF-8' }
+      : { variables };
+  }
+
+  async #write(step: StepOf<'write' | 'mark'>, calls: WriteCalls): Promise<string> {
     const { key } = step;
     const found = step.found === null ? null : await this.#objects.getFound(key, step.found, calls);
-    const current = found === null ? undefined : stampOf(found.metadata);
+    const previous = found === null ? undefined : stampOf(found.metadata);
+    const current = isOwnFor(previous, step.stamp, step.stamp.environment) ? previous : undefined;
     const delivered = found === null ? {} : deliveredDataOf(found);
     const wanted = step.kind === 'mark' ? delivered : dataOf(step.bytes, this.#objects.codec);
     const taken = takenNames(found, wanted);
@@ -136,6 +173,8 @@ export class ObjectStore implements StoreCalls {
       const isIntact = found !== null && current?.valueHash === this.#hashOf(delivered);
       if (isIntact) await this.#rollouts?.refuseFailed({ key, stamp: current }, found, stamp, calls);
       if (isIntact) await this.#rollouts?.prepare({ key, stamp: current }, found, calls);
+    }
+    if (!isWritten || current.origin !== stamp.origin) {
       version = (await this.#objects.write(key, { data, stamp, found }, calls)).resourceVersion;
     }
     if (this.#rollouts === null) await this.#copies.delete({ key, stamp }, calls);
@@ -149,16 +188,18 @@ export class ObjectStore implements StoreCalls {
     return version;
   }
 
-  async #delete({ key, found }: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
+  async #withdraw({ kind, key, found }: StepOf<'delete' | 'release'>, calls: WriteCalls): Promise<string> {
     const object = await this.#objects.getFound(key, found, calls);
     const stamp = stampOf(object.metadata);
     if (stamp !== undefined) await this.#copies.delete({ key, stamp }, calls);
-    await this.#objects.delete(key, object, calls);
+    if (kind === 'delete') await this.#objects.delete(key, object, calls);
+    else await this.#objects.release(object.metadata, [], calls);
     return '';
   }
 
   #hashOf(data: ObjectData): string {
-    return contentHash(this.#context.hash, bytesOf(data, this.#objects.codec), '');
+    const { codec } = this.#objects;
+    return variablesIn(data, codec) === null ? binaryHash : contentHash(this.#context.hash, bytesOf(data, codec), '');
   }
 }
 

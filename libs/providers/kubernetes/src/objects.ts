@@ -10,6 +10,7 @@ import {
   annotationsOf,
   configMapCodec,
   type DataCodec,
+  managedByLabel,
   mirrorIdOf,
   mirrorLabel,
   type ObjectData,
@@ -85,19 +86,22 @@ export class Objects {
 
   /** The stamps of all objects of the mirror, in pages. The list contains only metadata, so that no value leaves the cluster for it. */
   async *ownStamps(calls: ReadCalls): AsyncGenerator<readonly Stamp[]> {
-    for await (const objects of this.list(`${mirrorLabel}=${mirrorIdOf(this.#owner)}`, calls)) {
+    for await (const objects of this.list({ labelSelector: `${mirrorLabel}=${mirrorIdOf(this.#owner)}` }, calls)) {
       const stamps = objects.flatMap((metadata) => stampOf(metadata) ?? []);
       yield stamps.filter((stamp) => isOwn(stamp, this.#owner));
     }
   }
 
-  /** The metadata of all objects with these labels, in pages. An empty selector matches all. */
-  async *list(labelSelector: string, calls: ReadCalls): AsyncGenerator<readonly ObjectMetadata[]> {
+  /** The metadata of all objects that match the selectors, in pages. */
+  async *list(
+    selectors: { readonly labelSelector?: string; readonly fieldSelector?: string },
+    calls: ReadCalls,
+  ): AsyncGenerator<readonly ObjectMetadata[]> {
     const doing = `listing ${this.#path}`;
     const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
     let next = '';
     do {
-      const query = queryOf({ labelSelector, limit: String(pageSize), ...(next === '' ? {} : { continue: next }) });
+      const query = queryOf({ ...selectors, limit: String(pageSize), ...(next === '' ? {} : { continue: next }) });
       const path = `${this.#path}?${query}`;
       const { status, body } = await calls.read((signal) => this.#api.send({ method: 'GET', path, accept, doing }, signal));
       const { items, metadata } = body as {
@@ -121,8 +125,14 @@ export class Objects {
     const names = Object.keys(data);
     const ownNames = names.filter((name) => !isShared(name));
     const annotations = { ...annotationsOf(stamp, ownNames, names.filter(isShared)), ...content.annotations };
-    const labels = isListed ? this.#labels : {};
-    if (found === null) return this.#create(key, { labels, annotations, data }, calls);
+    const labels = isListed ? { [mirrorLabel]: mirrorIdOf(this.#owner) } : {};
+    if (found === null) {
+      return this.#create(
+        key,
+        { labels: { ...labels, ...(isListed && { [managedByLabel]: 'env-cli' }) }, annotations, data },
+        calls,
+      );
+    }
     const removed = Object.keys(own).filter((name) => !Object.hasOwn(data, name));
     const changes = {
       labels,
@@ -133,14 +143,10 @@ export class Objects {
   }
 
   /** Deletes an object, or only the variables of the mirror if another program added others. */
-  async delete(key: string, { metadata, data }: StoredObject, calls: WriteCalls): Promise<void> {
-    const own = Object.keys(ownDataOf({ metadata, data: data ?? {} }));
-    if (Object.keys(data ?? {}).length > own.length) {
-      const annotations = nothingIn(mirrorAnnotationsOf(metadata));
-      const labels = nothingIn(Object.keys(this.#labels));
-      await this.#change(key, metadata, { data: nothingIn(own), annotations, labels }, calls);
-      return;
-    }
+  async delete(key: string, object: StoredObject, calls: WriteCalls): Promise<void> {
+    const { metadata, data, binaryData } = object;
+    const own = Object.keys(ownDataOf(object));
+    if (Object.keys({ ...data, ...binaryData }).length > own.length) return this.release(metadata, own, calls);
     const doing = `deleting ${this.kind} ${key}`;
     const { uid, resourceVersion } = metadata;
     const request = {
@@ -154,12 +160,23 @@ export class Objects {
     if (status !== 404 && status >= 300) throw rejected(status, doing);
   }
 
-  close(): void {
-    this.#api.close();
+  /** Removes the labels and annotations of the mirror, and the variables in `removed`. */
+  async release(metadata: ObjectMetadata, removed: readonly string[], calls: WriteCalls): Promise<void> {
+    const annotations = nothingIn(mirrorAnnotationsOf(metadata));
+    const labels = nothingIn([mirrorLabel, ...(metadata.labels?.[managedByLabel] === 'env-cli' ? [managedByLabel] : [])]);
+    await this.#change(metadata.name, metadata, { data: nothingIn(removed), annotations, labels }, calls);
   }
 
-  get #labels(): Readonly<Record<string, string>> {
-    return { [mirrorLabel]: mirrorIdOf(this.#owner), 'app.kubernetes.io/managed-by': 'env-cli' };
+  /** Whether this mirror created an object. Kubernetes records which client set the type of a Secret, and which one started each map. */
+  isCreatorOf({ metadata, type }: StoredObject): boolean {
+    const fields = metadata.managedFields?.find(({ manager }) => manager === this.#fieldManager)?.fieldsV1 ?? {};
+    if (type !== undefined) return fields['f:type'] !== undefined;
+    const maps = [fields['f:data'], fields['f:metadata']?.['f:labels'], fields['f:metadata']?.['f:annotations']];
+    return maps.every((map) => map?.['.'] !== undefined);
+  }
+
+  close(): void {
+    this.#api.close();
   }
 
   async #create(key: string, fields: ObjectFields, calls: WriteCalls): Promise<ObjectMetadata> {
@@ -187,6 +204,9 @@ export class Objects {
     const response = await calls.write((signal) => this.#api.send({ ...request, body }, signal));
     const isOther = hasCause(response, 'FieldValueInvalid', 'metadata.uid');
     if (response.status === 404 || response.status === 409 || isOther) throw changedMeanwhile(key);
+    if (hasCause(response, 'FieldValueForbidden', 'data')) {
+      throw new TargetError('refused', `${doing}: it is immutable. Create it again without that field`);
+    }
     return objectOf(response, doing).metadata;
   }
 }

@@ -140,7 +140,12 @@ export class Rollouts {
     const found = await this.#objects.get(key, calls);
     if (found === null || stampOf(found.metadata)?.valueHash !== stamp.valueHash) throw changedMeanwhile(key);
     const annotations = { [failedAnnotation]: `${stamp.valueHash} ${stamp.revision} ${workload}` };
-    await this.#objects.write(key, { data: deliveredDataOf(previous), stamp: earlier, annotations, found }, calls);
+    // The earlier stamp can lack the origin.
+    await this.#objects.write(
+      key,
+      { data: deliveredDataOf(previous), stamp: { ...stamp, ...earlier }, annotations, found },
+      calls,
+    );
     return true;
   }
 

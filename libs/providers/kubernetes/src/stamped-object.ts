@@ -12,6 +12,7 @@ const namesAnnotation = `${annotationPrefix}variables`;
 const sharedAnnotation = `${annotationPrefix}shared-variables`;
 /** The label that selects the objects of a mirror in lists. */
 export const mirrorLabel = `${annotationPrefix}mirror-id`;
+export const managedByLabel = 'app.kubernetes.io/managed-by';
 
 /** The fields of every object of Kubernetes that the mirror reads. */
 export interface ObjectMetadata {
@@ -19,6 +20,14 @@ export interface ObjectMetadata {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[];
+  /** The fields that each client has set. The key `.` stands for a map itself. */
+  readonly managedFields?: readonly { readonly manager?: string; readonly fieldsV1?: FieldSet }[];
+}
+
+interface FieldSet {
+  readonly [field: string]: FieldSet;
 }
 
 /** A Secret or ConfigMap. */
@@ -26,6 +35,10 @@ export interface StoredObject {
   readonly metadata: ObjectMetadata;
   /** In Base64 for a Secret. */
   readonly data?: Readonly<Record<string, string>> | null;
+  /** Further values of a ConfigMap. A mirror writes none. */
+  readonly binaryData?: Readonly<Record<string, string>> | null;
+  readonly type?: string;
+  readonly immutable?: boolean;
 }
 
 /** Values of variables by name, in the encoding of the object. */

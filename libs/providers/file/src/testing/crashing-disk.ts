@@ -32,7 +32,7 @@ export class CrashingDisk {
       stat: (path) => step('look', () => nodeDisk.stat(path)),
       read: (path, bytesMax) => step('read', () => nodeDisk.read(path, bytesMax)),
       list: (path) => step('list', () => nodeDisk.list(path)),
-      create: (path, bytes) => step(`create ${path}`, () => nodeDisk.create(path, bytes)),
+      create: (path, bytes, access) => step(`create ${path}`, () => nodeDisk.create(path, bytes, access)),
       makeFolder: (path) => step(`makeFolder ${path}`, () => nodeDisk.makeFolder(path)),
       makeRoot: (path) => step(`makeRoot ${path}`, () => nodeDisk.makeRoot(path)),
       realPath: (path) => step('realPath', () => nodeDisk.realPath(path)),

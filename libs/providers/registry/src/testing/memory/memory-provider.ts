@@ -124,7 +124,7 @@ export class MemoryProvider implements CloudProvider {
     }
     const bytes = step.kind === 'write' ? step.bytes : current!.bytes;
     const next = String(++version);
-    this.#objects.set(key, { bytes, stamp: step.stamp, version: next });
+    this.#objects.set(key, { bytes, stamp: step.kind === 'release' ? null : step.stamp, version: next });
     return next;
   }
 

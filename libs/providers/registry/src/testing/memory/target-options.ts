@@ -15,6 +15,7 @@ export const memoryOptions: readonly TargetOption[] = [
     flag: '--empty-values <policy>',
     text: 'what happens to empty values',
     default: 'refuse',
+    canUpdate: true,
     ...oneOf('refuse', 'skip', 'replace'),
   },
 ];
