@@ -12,7 +12,7 @@ import {
   versionOf,
 } from '../../apps/server/src/features/mirrors/clouds/stored-change.ts';
 import { storedContentOf } from '../../apps/server/src/features/mirrors/clouds/stored-content.ts';
-import { storeUnderTest as awsUnderTest } from '../../libs/providers/aws/src/testing/aws-stores.ts';
+import { storeUnderTest as awsUnderTest } from '../../libs/providers/aws/src/testing/store-under-test.ts';
 import { storeUnderTest as settingsUnderTest } from '../../libs/providers/azure/src/testing/azure-settings.ts';
 import { vaultUnderTest } from '../../libs/providers/azure/src/testing/azure-stores.ts';
 import { FakeParameterManager } from '../../libs/providers/google/src/testing/fake-parameter-manager.ts';

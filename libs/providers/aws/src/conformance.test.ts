@@ -1,14 +1,15 @@
-import { conformanceCases } from '@env-cli/outbox/testing';
+import { conformanceCases, inUseCases } from '@env-cli/outbox/testing';
 import { storyCases } from '@env-cli/provider-common/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../../test/support/full-run.ts';
 import { emulatorOrSkip } from '../../../../test/support/aws-emulators.ts';
-import { type AwsTestEndpoint, realAws, storeUnderTest } from './testing/aws-stores.ts';
+import { type AwsTestEndpoint, realAws } from './testing/aws-stores.ts';
 import { RawServices } from './testing/ecs-services.ts';
 import { type EmulatedAccount, startAccount } from './testing/emulated-account.ts';
 import { RawFunctions } from './testing/lambda-functions.ts';
 import { manualPolicy } from './testing/policy.ts';
+import { storeUnderTest } from './testing/store-under-test.ts';
 import { workloadsUnderTest } from './testing/workloads-under-test.ts';
 
 const real = realAws();
@@ -32,6 +33,10 @@ describe.each(isComplete ? runs : [runs[1], runs[2]])(
   (store, layout, emulated) => {
     const found = real === null ? emulatorOrSkip(emulated) : null;
     const against = real === null ? `the emulator ${emulated}` : `AWS itself, account ${real.account}, ${real.region}`;
+    const inUse = [
+      ...inUseCases('adoption', 'manage', 'addNeighbours', 'denyWrites'),
+      ...(store === 'aws-ssm' ? [] : inUseCases('delayLists')),
+    ];
     const timeoutMs = real === null ? 60_000 : 3_600_000;
     let account: EmulatedAccount | null = null;
     let place: AwsTestEndpoint;
@@ -41,9 +46,10 @@ describe.each(isComplete ? runs : [runs[1], runs[2]])(
       place = real ?? account!;
     }, 60_000);
     afterAll(async () => account?.close());
+    afterEach(() => account?.proxy.reset());
 
     (real === null && found === null ? describe.skip : describe)(`against ${against}`, () => {
-      test.each(conformanceCases)(
+      test.each([...conformanceCases, ...(real === null ? inUse : [])])(
         '$title',
         async ({ run }) => {
           const target = storeUnderTest(store, layout, place);
@@ -94,9 +100,10 @@ if (isComplete)
       place = account;
     }, 60_000);
     afterAll(async () => account?.close());
+    afterEach(() => account?.proxy.reset());
 
     (ministack === null ? describe.skip : describe)(`against the emulator ministack${how}`, () => {
-      test.each(conformanceCases)(
+      test.each([...conformanceCases, ...inUseCases('workloads', 'denyWrites')])(
         '$title',
         async ({ run }) => {
           const target = await workloadsUnderTest(provider, place, open(place), options);

@@ -23,6 +23,11 @@ const failuresByName: Readonly<Record<string, readonly [FailureClass, string]>> 
   ParameterLimitExceeded: ['refused', 'the account cannot have more parameters: raise its quota, or use the layout blob'],
   ParameterMaxVersionLimitExceeded: ['refused', 'its oldest version has a label and blocks new versions: move the label'],
   HierarchyLevelLimitExceededException: ['refused', 'its name has too many levels'],
+  HierarchyTypeMismatchException: [
+    'refused',
+    'AWS does not change its type, and it may be older than the mirror: create it again with the new type',
+  ],
+  TooManyTagsError: ['refused', 'it has no space for the tags of a stamp: remove some of its tags'],
   ParameterPatternMismatchException: ['refused', 'the value does not match the pattern that the parameter allows'],
   // The SDK classifies this name as throttling. Secrets Manager uses it for quotas that do not recover.
   LimitExceededException: ['refused', 'a quota of the account is exhausted: raise it, or use the layout blob'],
@@ -113,6 +118,12 @@ export function targetErrorOf(error: unknown, doing: string): unknown {
   // The response was truncated, or another program sent it.
   if (name === 'SyntaxError' || status > 0) return failed('connection-lost', unreadableResponse);
   return error;
+}
+
+/** Returns an error that another attempt would not change, such as a denial. Throws all others. */
+export function refusalOf(error: unknown): TargetError {
+  if (error instanceof TargetError && error.class === 'refused') return error;
+  throw error;
 }
 
 /** Whether AWS rejected the credentials of a call, so that new credentials can succeed. */

@@ -4,7 +4,7 @@ import { probeTarget } from '@env-cli/outbox/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
 import { emulatorOrSkip, RunningEmulator } from '../../../../test/support/aws-emulators.ts';
-import { storeUnderTest } from './testing/aws-stores.ts';
+import { storeUnderTest } from './testing/store-under-test.ts';
 import { FaultyProxy } from './testing/faulty-proxy.ts';
 
 const manual = readFileSync(new URL('../../../../docs/mirrors-aws.md', import.meta.url), 'utf8');

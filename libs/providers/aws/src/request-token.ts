@@ -24,3 +24,8 @@ export function requestToken(key: string, stamp: Stamp): string {
   const hex = digest.toString('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join('-');
 }
+
+/** Whether the ID of a version can be a {@link requestToken}. The tools of AWS generate random UUIDs, of version 4. */
+export function canBeRequestToken(versionId: string): boolean {
+  return /^[0-9a-f]{8}-[0-9a-f]{4}-5/.test(versionId);
+}

@@ -11,7 +11,7 @@ import { changedMeanwhile, type StepOf } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
 import { nameOfError } from './failure.ts';
-import { requestToken } from './request-token.ts';
+import { canBeRequestToken, requestToken } from './request-token.ts';
 import { readCall, writeCall } from './sdk-call.ts';
 
 /** The staging label of the version that readers get. */
@@ -36,14 +36,16 @@ export class SecretVersions {
   async write(step: StepOf<'write'>, secret: DescribeSecretCommandOutput, calls: WriteCalls): Promise<string> {
     const { key, stamp, bytes } = step;
     const token = requestToken(key, stamp);
-    const existing = await this.#existingVersion(key, [token, versionWith(previous, secret)], stamp.valueHash, secret, calls);
+    const isBinary = stamp.origin !== 'created' && isBinaryVersion(await this.#version(key, currentVersionOf(secret), calls));
+    const ids = [token, versionWith(previous, secret)].filter((id) => id !== currentVersionOf(secret));
+    const existing = await this.#existingVersion(key, ids, { valueHash: stamp.valueHash, isBinary }, calls);
     if (existing !== null) {
       await this.#moveCurrent(key, { to: existing, from: currentVersionOf(secret) }, calls);
       return existing;
     }
     const command = new PutSecretValueCommand({
       SecretId: key,
-      SecretString: decodeUtf8(bytes),
+      ...(isBinary ? { SecretBinary: bytes } : { SecretString: decodeUtf8(bytes) }),
       ClientRequestToken: token,
       VersionStages: [current],
     });
@@ -57,27 +59,29 @@ export class SecretVersions {
   }
 
   /**
-   * The first of the given versions that exists, has the wanted value and is not current; null if there is none. The versions are
+   * The first of the given versions that exists and has the wanted value and form; null if there is none. The versions are
    * read by ID, because AWS does not list versions without a label. A version loses its last label when two newer versions follow
    * it.
    */
   async #existingVersion(
     key: string,
     ids: readonly string[],
-    valueHash: string,
-    secret: DescribeSecretCommandOutput,
+    { valueHash, isBinary }: { readonly valueHash: string; readonly isBinary: boolean },
     calls: ReadCalls,
   ): Promise<string | null> {
     for (const id of ids) {
-      if (id === '' || id === currentVersionOf(secret)) continue;
-      if ((await this.#hashOf(key, id, calls)) === valueHash) return id;
+      const found = await this.#version(key, id, calls);
+      if (found === null || contentHash(this.#hash, bytesOf(found), '') !== valueHash) continue;
+      // The mirror cannot write its own version again in another form, because the token would be the same.
+      if (isBinaryVersion(found) === isBinary || canBeRequestToken(id)) return id;
     }
     return null;
   }
 
-  /** The keyed hash of the value of a version; null if the version does not exist. */
-  async #hashOf(key: string, VersionId: string, calls: ReadCalls): Promise<string | null> {
-    const found = await readCall('read', calls, `reading ${key}`, async (abortSignal) => {
+  /** Null if the version does not exist. */
+  async #version(key: string, VersionId: string, calls: ReadCalls): Promise<SecretValueEntry | null> {
+    if (VersionId === '') return null;
+    return readCall('read', calls, `reading ${key}`, async (abortSignal) => {
       try {
         return await this.#client.send(new GetSecretValueCommand({ SecretId: key, VersionId }), { abortSignal });
       } catch (error) {
@@ -85,7 +89,6 @@ export class SecretVersions {
         throw error;
       }
     });
-    return found === null ? null : contentHash(this.#hash, bytesOf(found), '');
   }
 
   async #moveCurrent(key: string, { to, from }: { to: string; from: string }, calls: WriteCalls): Promise<void> {
@@ -114,6 +117,11 @@ export function currentVersionOf(secret: DescribeSecretCommandOutput): string {
 
 export function bytesOf({ SecretString, SecretBinary }: Pick<SecretValueEntry, 'SecretString' | 'SecretBinary'>): Uint8Array {
   return SecretString === undefined ? (SecretBinary ?? new Uint8Array()) : encodeUtf8(SecretString);
+}
+
+/** Readers of such a version get the field `SecretBinary`, even if it contains text. */
+function isBinaryVersion(version: SecretValueEntry | null): boolean {
+  return version?.SecretBinary !== undefined;
 }
 
 function versionWith(label: string, { VersionIdsToStages: stages = {} }: DescribeSecretCommandOutput): string {

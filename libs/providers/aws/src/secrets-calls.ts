@@ -1,17 +1,5 @@
-import {
-  BatchGetSecretValueCommand,
-  CreateSecretCommand,
-  DeleteSecretCommand,
-  DescribeSecretCommand,
-  type DescribeSecretCommandOutput,
-  type Filter,
-  ListSecretsCommand,
-  RestoreSecretCommand,
-  type SecretListEntry,
-  type SecretValueEntry,
-  TagResourceCommand,
-} from '@aws-sdk/client-secrets-manager';
-import { isOwnFor, type ObservedKey, type ObservedTarget, type Step, type StepResult } from '@env-cli/mirroring';
+import type { DescribeSecretCommandOutput, SecretListEntry, SecretValueEntry } from '@aws-sdk/client-secrets-manager';
+import { isOwnFor, type ObservedKey, type ObservedTarget, type Step, type StepResult, type WantedKey } from '@env-cli/mirroring';
 import {
   contentHash,
   type ImportedVariable,
@@ -19,32 +7,28 @@ import {
   type ProviderContext,
   type ReadCalls,
   type StoredObject,
+  TargetError,
   type WriteCalls,
 } from '@env-cli/outbox';
 import {
-  batchesOf,
   changedMeanwhile,
-  executeSteps,
   forEachConcurrently,
-  stampOfValue,
-  type StepOf,
+  formOf,
   type StoreCalls,
   storedValueOf,
   variablesOf,
 } from '@env-cli/provider-common';
-import { decodeUtf8 } from '@env-cli/support';
 
 import type { AwsTarget } from './aws-target.ts';
 import type { AwsClients } from './clients.ts';
-import { nameOfError, targetErrorOf } from './failure.ts';
-import { readCall, writeCall } from './sdk-call.ts';
-import { requestToken } from './request-token.ts';
-import { bytesOf, currentVersionOf, SecretVersions } from './secret-versions.ts';
-import { deletingTag, marks, readTags, type Tag, tagNames, tagsOf } from './stamp-tags.ts';
+import { refusalOf } from './failure.ts';
+import { managerOfSecret, obstacleOf, unreadableKey, unreadableProblem } from './obstacles.ts';
+import { canBeRequestToken, requestToken } from './request-token.ts';
+import { SecretReader } from './secret-reader.ts';
+import { bytesOf, currentVersionOf } from './secret-versions.ts';
+import { SecretWriter } from './secret-writer.ts';
+import { marks, readTags, tagNames } from './stamp-tags.ts';
 
-/** Maximum number of IDs in a BatchGetSecretValue, and of secrets in a page of ListSecrets. */
-const batchMax = 20;
-const listPage = 100;
 /**
  * Stands for the hash of a secret that another program deleted. Its name is not free until the end of the recovery window. No
  * real hash is equal to it.
@@ -58,38 +42,53 @@ export class SecretsCalls implements StoreCalls {
   readonly #target: AwsTarget;
   readonly #context: ProviderContext;
   readonly #clients: AwsClients;
-  readonly #versions: SecretVersions;
+  readonly #reader: SecretReader;
+  readonly #writer: SecretWriter;
 
   constructor(target: AwsTarget, context: ProviderContext, clients: AwsClients) {
     this.#target = target;
     this.#context = context;
     this.#clients = clients;
-    this.#versions = new SecretVersions(clients.secretsManager, context.hash);
+    this.#reader = new SecretReader(clients.secretsManager);
+    this.#writer = new SecretWriter(target, clients.secretsManager, context.hash);
   }
 
-  async read(environment: string, keys: readonly string[], calls: ReadCalls): Promise<ObservedTarget> {
+  async read(
+    environment: string,
+    keys: readonly string[],
+    calls: ReadCalls,
+    wanted?: readonly WantedKey[],
+  ): Promise<ObservedTarget> {
+    const wantedKeys = new Set(wanted?.map(({ key }) => key) ?? keys);
     const names = new Set([...keys, ...(await this.#listed(environment, calls))]);
     // Values are read before tags, because writers change the tags first. The tags are therefore never older than the value.
-    const values = await this.#values([...names], calls);
+    const values = await this.#reader.values([...names], calls);
     const observed: ObservedKey[] = [];
     await forEachConcurrently([...names], async (key) => {
-      const secret = await this.#describe(key, calls);
-      if (secret === null) {
-        if (values.has(key)) throw changedMeanwhile(key);
-        return;
-      }
-      const found = this.#observed(key, secret, values.get(key) ?? null, environment, keys.includes(key));
-      if (found !== null) observed.push(found);
+      const secret = await this.#reader.describe(key, calls).catch(refusalOf);
+      const value = values.get(key) ?? null;
+      if (secret instanceof TargetError) {
+        if (!(await this.#isListedAsForeign(key, calls))) throw secret;
+        if (wantedKeys.has(key)) observed.push(unreadableKey(key, secret));
+      } else if (secret !== null) {
+        const found = this.#observed(key, secret, value, environment, wantedKeys.has(key));
+        if (found !== null) observed.push({ ...found, ...managerOfSecret(secret, this.#target.region) });
+      } else if (value !== null) throw value instanceof TargetError ? value : changedMeanwhile(key);
     });
     return { keys: observed };
   }
 
-  async apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
-    return executeSteps(steps, {
-      write: (step) => (step.found === null ? this.#create(step, calls) : this.#update(step, step.found, calls)),
-      mark: (step) => this.#mark(step, calls),
-      delete: (step) => this.#delete(step, calls),
-    });
+  apply(steps: readonly Step[], calls: WriteCalls): Promise<readonly StepResult[]> {
+    return this.#writer.apply(steps, calls);
+  }
+
+  /** The IDs of the versions show their writer. AWS describes only versions with a label, so the time decides after a second write. */
+  async wasCreated({ key, stamps }: ObservedKey, sinceMs: number, calls: ReadCalls): Promise<boolean> {
+    const secret = await this.#reader.describe(key, calls).catch(refusalOf);
+    if (secret === null || secret instanceof TargetError) return false;
+    const ids = Object.keys(secret.VersionIdsToStages ?? {});
+    if (ids.length === 1 && stamps.some((stamp) => requestToken(key, stamp) === ids[0])) return true;
+    return ids.every(canBeRequestToken) && secret.CreatedDate !== undefined && secret.CreatedDate.getTime() >= sinceMs;
   }
 
   async imported(
@@ -98,7 +97,8 @@ export class SecretsCalls implements StoreCalls {
     variables: readonly string[],
     calls: ReadCalls,
   ): Promise<readonly ImportedVariable[] | null> {
-    const entry = (await this.#values([key], calls)).get(key);
+    const entry = (await this.#reader.values([key], calls)).get(key);
+    if (entry instanceof TargetError) throw entry;
     if (entry === undefined || entry.VersionId !== found.version) throw changedMeanwhile(key);
     return variablesOf(this.#target, variables, bytesOf(entry));
   }
@@ -124,19 +124,20 @@ export class SecretsCalls implements StoreCalls {
   async *objects({ environment, withValues }: ObjectsRequest, calls: ReadCalls): AsyncGenerator<StoredObject> {
     const { names, prefix } = this.#target;
     const place = environment === null ? prefix : (names.folder(environment) ?? names.key(environment, ''));
-    for await (const entries of this.#listedBelow(place, null, calls)) {
+    for await (const entries of this.#reader.listedBelow(place, null, calls)) {
       const found = entries.filter(({ Name }) => environment === null || names.environmentOf(Name!) === environment);
       const keys = found.map(({ Name }) => Name!);
-      const values = withValues ? await this.#values(keys, calls) : new Map<string, SecretValueEntry>();
-      for (const { Name, Tags, LastChangedDate } of found) {
-        const value = values.get(Name!);
+      const values = withValues ? await this.#reader.values(keys, calls) : null;
+      for (const secret of found) {
+        const { Name, Tags = [], LastChangedDate } = secret;
         yield {
           key: Name!,
           environment: names.environmentOf(Name!),
           changedMs: LastChangedDate?.getTime() ?? null,
           secret: true,
-          ...storedValueOf(this.#target, Name!, value === undefined ? null : bytesOf(value)),
-          stamps: async () => readTags(Tags ?? []).stamps,
+          ...(values === null ? { variables: null } : this.#storedValueOf(Name!, values.get(Name!))),
+          stamps: async () => readTags(Tags).stamps,
+          obstacle: async () => obstacleOf(Tags, managerOfSecret(secret, this.#target.region)),
         };
       }
     }
@@ -161,77 +162,30 @@ export class SecretsCalls implements StoreCalls {
   /** Secrets below a prefix with this mirror's stamp, in pages. Deleted secrets are not included. */
   async *#marked(calls: ReadCalls, prefix = this.#target.prefix): AsyncGenerator<readonly SecretListEntry[]> {
     const { owner } = this.#context;
-    for await (const entries of this.#listedBelow(prefix, tagNames.mirror, calls)) {
+    for await (const entries of this.#reader.listedBelow(prefix, tagNames.mirror, calls)) {
       yield entries.filter(({ Tags }) => marks(Tags ?? [], owner));
     }
   }
 
-  /** Secrets below a prefix in pages, without deleted ones. `tag`: only those with this tag. */
-  async *#listedBelow(prefix: string, tag: string | null, calls: ReadCalls): AsyncGenerator<readonly SecretListEntry[]> {
-    const filters: Filter[] = tag === null ? [] : [{ Key: 'tag-key', Values: [tag] }];
-    if (prefix !== '') filters.push({ Key: 'name', Values: [prefix] });
-    let token: string | undefined;
-    do {
-      const page = await readCall('list', calls, `listing ${prefix}`, (abortSignal) =>
-        this.#clients.secretsManager.send(
-          new ListSecretsCommand({
-            Filters: filters,
-            MaxResults: listPage,
-            ...(token === undefined ? {} : { NextToken: token }),
-          }),
-          { abortSignal },
-        ),
-      );
-      yield (page.SecretList ?? []).filter(
-        ({ Name, DeletedDate }) => Name?.startsWith(prefix) === true && DeletedDate === undefined,
-      );
-      token = page.NextToken;
-    } while (token !== undefined && token !== '');
-  }
-
-  async #values(names: readonly string[], calls: ReadCalls): Promise<Map<string, SecretValueEntry>> {
-    const found = new Map<string, SecretValueEntry>();
-    for (const SecretIdList of batchesOf(names, batchMax)) {
-      let token: string | undefined;
-      do {
-        const response = await readCall('batch', calls, `reading ${SecretIdList[0]}`, (abortSignal) =>
-          this.#clients.secretsManager.send(
-            new BatchGetSecretValueCommand({ SecretIdList, ...(token === undefined ? {} : { NextToken: token }) }),
-            { abortSignal },
-          ),
-        );
-        for (const entry of response.SecretValues ?? []) found.set(entry.Name!, entry);
-        const failed = (response.Errors ?? []).find(({ ErrorCode }) => !absences.includes(ErrorCode ?? ''));
-        if (failed !== undefined) {
-          const error = Object.assign(new Error(failed.Message), { name: failed.ErrorCode ?? 'InternalServiceError' });
-          throw targetErrorOf(Object.assign(error, { $metadata: { httpStatusCode: 400 } }), `reading ${failed.SecretId}`);
-        }
-        token = response.NextToken;
-      } while (token !== undefined && token !== '');
+  /** Whether the secret exists without this mirror's stamp. A list shows the tags even if the policy of the secret denies everything. */
+  async #isListedAsForeign(key: string, calls: ReadCalls): Promise<boolean> {
+    for await (const entries of this.#reader.listedBelow(key, null, calls)) {
+      const secret = entries.find(({ Name }) => Name === key);
+      if (secret !== undefined) return !marks(secret.Tags ?? [], this.#context.owner);
     }
-    return found;
+    return false;
   }
 
-  /**
-   * Describes a secret; null if it does not exist. The name must be compared, because AWS can find another secret if a name ends
-   * like an ARN, with a hyphen and six characters.
-   */
-  async #describe(key: string, calls: ReadCalls): Promise<DescribeSecretCommandOutput | null> {
-    return readCall('read', calls, `reading ${key}`, async (abortSignal) => {
-      try {
-        const secret = await this.#clients.secretsManager.send(new DescribeSecretCommand({ SecretId: key }), { abortSignal });
-        return secret.Name === key ? secret : null;
-      } catch (error) {
-        if (nameOfError(error) === 'ResourceNotFoundException') return null;
-        throw error;
-      }
-    });
+  #storedValueOf(key: string, value: SecretValueEntry | TargetError | undefined): Pick<StoredObject, 'variables' | 'problem'> {
+    if (value === undefined) return { variables: null, problem: 'has no current value' };
+    if (value instanceof TargetError) return { variables: null, problem: unreadableProblem(value) };
+    return storedValueOf(this.#target, key, bytesOf(value));
   }
 
   #observed(
     key: string,
     secret: DescribeSecretCommandOutput,
-    value: SecretValueEntry | null,
+    value: SecretValueEntry | TargetError | null,
     environment: string,
     wanted: boolean,
   ): ObservedKey | null {
@@ -249,88 +203,17 @@ export class SecretsCalls implements StoreCalls {
       }
       return { key, stamps, landed: false, valueHash: null, version: '' };
     }
+    if (value instanceof TargetError) {
+      if (ours) throw value;
+      return unreadableKey(key, value);
+    }
     const version = currentVersionOf(secret);
     if (value === null && version !== '') throw changedMeanwhile(key);
     if (value === null && ours) return { key, stamps, landed: false, valueHash: null, version: '' };
     if (value === null) return { key, stamps, landed: true, valueHash: noValue, version: '', remark: 'a secret without a value' };
-    const valueHash = contentHash(this.#context.hash, bytesOf(value), '');
-    return { key, stamps, landed: true, valueHash, version: value.VersionId ?? '' };
-  }
-
-  async #create(step: StepOf<'write'>, calls: WriteCalls): Promise<string> {
-    const { key, stamp, bytes } = step;
-    const { kmsKeyId } = this.#target;
-    const command = new CreateSecretCommand({
-      Name: key,
-      SecretString: decodeUtf8(bytes),
-      ClientRequestToken: requestToken(key, stamp),
-      Tags: tagsOf(stamp, null),
-      ...(kmsKeyId === '' ? {} : { KmsKeyId: kmsKeyId }),
-    });
-    const response = await writeCall('write', calls, `writing ${key}`, (abortSignal) =>
-      this.#clients.secretsManager.send(command, { abortSignal }),
-    );
-    return response.VersionId ?? '';
-  }
-
-  async #update(step: StepOf<'write'>, found: ObservedKey, calls: WriteCalls): Promise<string> {
-    const { key, stamp } = step;
-    let secret = await this.#describeUnchanged(key, found, calls);
-    if (secret.DeletedDate !== undefined) {
-      await writeCall('write', calls, `restoring ${key}`, (abortSignal) =>
-        this.#clients.secretsManager.send(new RestoreSecretCommand({ SecretId: key }), { abortSignal }),
-      );
-      secret = (await this.#describe(key, calls)) ?? secret;
-    }
-    const before = stampOfValue(found);
-    await this.#tag(key, tagsOf(stamp, before), calls);
-    return this.#versions.write(step, secret, calls);
-  }
-
-  async #mark(step: StepOf<'mark'>, calls: WriteCalls): Promise<string> {
-    const { key, found, stamp } = step;
-    await this.#describeUnchanged(key, found, calls);
-    await this.#tag(key, tagsOf(stamp, null), calls);
-    return found.version;
-  }
-
-  async #delete(step: StepOf<'delete'>, calls: WriteCalls): Promise<string> {
-    const { key, found } = step;
-    const secret = await this.#describe(key, calls);
-    // The secret is already deleted.
-    if (secret === null || secret.DeletedDate !== undefined) return '';
-    checkUnchanged(key, secret, found);
-    await this.#tag(key, [deletingTag], calls);
-    const RecoveryWindowInDays = Number(this.#target.optionValues['recovery_days']);
-    await writeCall('write', calls, `deleting ${key}`, (abortSignal) =>
-      this.#clients.secretsManager.send(new DeleteSecretCommand({ SecretId: key, RecoveryWindowInDays }), { abortSignal }),
-    );
-    return '';
-  }
-
-  /** Describes a secret. Rejects as `conflict` if it is not equal to `found`. */
-  async #describeUnchanged(key: string, found: ObservedKey, calls: ReadCalls): Promise<DescribeSecretCommandOutput> {
-    const secret = await this.#describe(key, calls);
-    if (secret === null) throw changedMeanwhile(key);
-    checkUnchanged(key, secret, found);
-    return secret;
-  }
-
-  async #tag(key: string, Tags: Tag[], calls: WriteCalls): Promise<void> {
-    await writeCall('mark', calls, `marking ${key}`, (abortSignal) =>
-      this.#clients.secretsManager.send(new TagResourceCommand({ SecretId: key, Tags }), { abortSignal }),
-    );
-  }
-}
-
-/** Errors of a batch for secrets that do not exist, have no value or are deleted. */
-const absences = ['ResourceNotFoundException', 'InvalidRequestException'];
-
-function checkUnchanged(key: string, secret: DescribeSecretCommandOutput, found: ObservedKey): void {
-  const isDeleted = secret.DeletedDate !== undefined;
-  const version = isDeleted ? '' : currentVersionOf(secret);
-  const newest = readTags(secret.Tags ?? []).stamps.at(-1) ?? null;
-  if (version !== found.version || JSON.stringify(newest) !== JSON.stringify(found.stamps.at(-1) ?? null)) {
-    throw changedMeanwhile(key);
+    const { hash } = this.#context;
+    const bytes = bytesOf(value);
+    const valueHash = contentHash(hash, bytes, '');
+    return { key, stamps, landed: true, valueHash, version: value.VersionId ?? '', ...formOf(this.#target, hash, bytes) };
   }
 }

@@ -1,5 +1,5 @@
-import type { Stamp, StampOwner } from '@env-cli/mirroring';
-import { type StampField, stampFieldsOf, stampsOf } from '@env-cli/provider-common';
+import type { ObservedKey, Stamp, StampOwner } from '@env-cli/mirroring';
+import { changedMeanwhile, type StampField, stampFieldsOf, stampsOf } from '@env-cli/provider-common';
 
 /** The names of the tags that contain the ownership stamp. */
 export const tagNames = {
@@ -10,6 +10,7 @@ export const tagNames = {
   revision: 'env-cli:revision',
   hash: 'env-cli:hash',
   before: 'env-cli:before',
+  origin: 'env-cli:origin',
   state: 'env-cli:state',
 } as const;
 
@@ -36,8 +37,14 @@ export interface TagReading {
  */
 export function tagsOf(stamp: Stamp, before: Stamp | null): Tag[] {
   const fields = Object.entries(stampFieldsOf(stamp, before)) as [StampField, string][];
-  return [...fields.map(([field, value]) => ({ Key: tagNames[field], Value: value })), { Key: tagNames.state, Value: 'written' }];
+  return [...fields.map(([field, value]) => ({ Key: tagNames[field], Value: value })), writtenTag];
 }
+
+/** Part of every new stamp. */
+export const writtenTag: Tag = { Key: tagNames.state, Value: 'written' };
+
+/** Marks a parameter of the advanced tier. AWS rejects the standard tier for such a parameter. */
+export const advancedTag: Tag = { Key: 'env-cli:tier', Value: 'Advanced' };
 
 /** Added before a deletion that can be undone, so that the deletion does not count as a change by another program. */
 export const deletingTag: Tag = { Key: tagNames.state, Value: 'deleting' };
@@ -53,4 +60,17 @@ export function readTags(tags: FoundTags): TagReading {
 export function marks(tags: FoundTags, { clusterId, mirror }: StampOwner): boolean {
   const has = (key: string, value: string) => tags.some(({ Key, Value }) => Key === key && Value === value);
   return has(tagNames.cluster, clusterId) && has(tagNames.mirror, mirror);
+}
+
+/** Throws a `conflict` if the tags no longer have the stamp that was found. */
+export function checkStamp(tags: FoundTags, found: ObservedKey): void {
+  const [now, before] = [readTags(tags).stamps.at(-1), found.stamps.at(-1)];
+  const fields = ['clusterId', 'epoch', 'mirror', 'environment', 'revision', 'valueHash'] as const;
+  if (fields.some((field) => now?.[field] !== before?.[field])) throw changedMeanwhile(found.key);
+}
+
+/** The tags that a release removes. Throws a `conflict` if they contain another stamp than the one that was found. */
+export function releasedTagNames(tags: FoundTags, found: ObservedKey): string[] {
+  if (readTags(tags).stamps.length > 0) checkStamp(tags, found);
+  return [...Object.values(tagNames), advancedTag.Key].filter((name) => tags.some(({ Key }) => Key === name));
 }

@@ -24,7 +24,17 @@ export function capabilitiesOf(store: AwsStore, target: AwsTarget): StoreCapabil
     const intervalMs = Number(target.optionValues['write_interval_ms']);
     const keyWrites = intervalMs === 0 ? {} : { keyWrites: { writesBurst: secretWritesBurst, intervalMs } };
     return {
-      limits: { callMsMax, ...meters['read']!, meters, quota, ...keyWrites, deliveriesMax: 16, perMember: false },
+      // ListSecrets can miss the changes of the last five minutes (its API reference).
+      limits: {
+        callMsMax,
+        ...meters['read']!,
+        meters,
+        quota,
+        ...keyWrites,
+        deliveriesMax: 16,
+        perMember: false,
+        listsLate: true,
+      },
       rules: { nameProblem: secretNameProblem, valueProblem: secretValueProblem, attributes: () => '' },
     };
   }

@@ -1,10 +1,6 @@
 /** Tests mirrors to AWS with an emulator, behind a proxy that causes faults. */
 import { DeleteSecretCommand, DescribeSecretCommand } from '@aws-sdk/client-secrets-manager';
-import { RemoveTagsFromResourceCommand } from '@aws-sdk/client-ssm';
 import { targetsOverlap } from '@env-cli/mirroring';
-import { contentHash, type PlainVariable, type WriteCalls } from '@env-cli/outbox';
-import { hash } from '@env-cli/provider-common/testing';
-import { encodeUtf8 } from '@env-cli/support';
 import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
@@ -399,32 +395,6 @@ const region = 'eu-west-1';
       .map(({ key, body }) => `${key.at(-1)} ${String(body['Tier'])}`);
     expect(tiers.toSorted((a, b) => (a < b ? -1 : 1))).toEqual(['A Advanced', 'A Advanced', 'B Standard', 'B Standard']);
   });
-
-  test('a variable that becomes secret gets a new parameter, because AWS cannot change the type', async () => {
-    const { provider, calls, write } = directly(harness, { encryption: 'secrets' });
-    const plain = [{ name: 'A', value: encodeUtf8('1'), secret: false }];
-    const secret = [{ ...plain[0]!, secret: true }];
-    expect(await write(plain)).toBe('done');
-    expect((await parameters.parameters()).map(({ Type }) => Type)).toEqual(['String']);
-    expect(await write(secret)).toBe('unavailable after 30000 ms');
-    expect((await provider.read('shop', [name('shop/A')], calls)).keys).toEqual([]);
-    expect(await write(secret)).toBe('done');
-    expect((await parameters.parameters()).map(({ Type, Value }) => [Type, Value])).toEqual([['SecureString', '1']]);
-    await provider.close();
-  });
-
-  test("a parameter without the mirror's stamp is not deleted to change its type", async () => {
-    const { provider, write } = directly(harness, { encryption: 'secrets' });
-    const plain = [{ name: 'A', value: encodeUtf8('1'), secret: false }];
-    await write(plain);
-    const takeMark = () =>
-      parameters.client.send(
-        new RemoveTagsFromResourceCommand({ ResourceType: 'Parameter', ResourceId: name('shop/A'), TagKeys: ['env-cli:mirror'] }),
-      );
-    expect(await write([{ ...plain[0]!, secret: true }], takeMark)).toBe('conflict after null ms');
-    expect((await parameters.parameters()).map(({ Type, Value }) => [Type, Value])).toEqual([['String', '1']]);
-    await provider.close();
-  });
 });
 
 (ministack === null ? describe.skip : describe)('Secrets Manager (ministack, which moves staging labels correctly)', () => {
@@ -672,32 +642,6 @@ const region = 'eu-west-1';
     }
   }, 60_000);
 });
-
-/** A provider without a worker. */
-function directly(harness: AwsHarness, options: Readonly<Record<string, string>>) {
-  const owner = { clusterId: 'c0ffee', mirror: 'default/files' };
-  const provider = harness.provider('aws-ssm', options, { owner, hash });
-  const calls: WriteCalls = {
-    read: (call) => call(new AbortController().signal),
-    write: (call) => call(new AbortController().signal),
-  };
-  /** `meanwhile` runs between the read and the write of the target. */
-  const write = async (
-    variables: readonly PlainVariable[],
-    meanwhile: () => Promise<unknown> = async () => {},
-  ): Promise<string> => {
-    const [{ key, content } = { key: '', content: null }] = provider.render('shop', variables);
-    if (content?.kind !== 'value') throw new Error('it is refused');
-    const { bytes, attributes = '' } = content;
-    const [found = null] = (await provider.read('shop', [key], calls)).keys;
-    await meanwhile();
-    const stamp = { ...owner, epoch: 1, environment: 'shop', revision: 1, valueHash: contentHash(hash, bytes, attributes) };
-    const [result] = await provider.apply([{ kind: 'write', key, bytes, attributes, variables: [], stamp, found }], calls);
-    const failure = result?.failure ?? null;
-    return failure === null ? 'done' : `${failure.class} after ${failure.retryAfterMs} ms`;
-  };
-  return { provider, calls, write };
-}
 
 /** The target key of a mirror with this prefix. */
 function claimOf(prefix: string, over: Readonly<Record<string, string>> = {}, store: AwsStore = 'aws-ssm'): string {

@@ -35,6 +35,7 @@ export const ecsOptions: readonly TargetOption[] = [
     text: 'container that receives the variables, if a service has several',
     default: '',
     defaultText: 'the only container',
+    canUpdate: true,
     ...matching(/^[A-Za-z0-9_-]{0,255}$/, 'at most 255 letters, digits and _-'),
   },
 ];

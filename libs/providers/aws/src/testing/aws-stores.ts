@@ -1,8 +1,7 @@
-import { randomUUID } from 'node:crypto';
-
 import {
   CreateSecretCommand,
   DeleteSecretCommand,
+  DescribeSecretCommand,
   GetSecretValueCommand,
   ListSecretsCommand,
   PutSecretValueCommand,
@@ -10,18 +9,16 @@ import {
 } from '@aws-sdk/client-secrets-manager';
 import {
   DeleteParametersCommand,
+  DescribeParametersCommand,
   GetParametersByPathCommand,
+  ListTagsForResourceCommand,
   type Parameter,
   PutParameterCommand,
   SSMClient,
 } from '@aws-sdk/client-ssm';
-import type { MirrorLayout } from '@env-cli/mirroring';
-import { externalChange, type StoreUnderTest } from '@env-cli/provider-common/testing';
 
-import { openAwsTarget } from '../aws-provider.ts';
-import { awsDefinition, awsTargetOf } from '../aws-target.ts';
 import type { AwsSettings } from '../credentials.ts';
-import type { AwsStore } from '../target-options.ts';
+import { currentVersionOf } from '../secret-versions.ts';
 import type { FaultyProxy } from './faulty-proxy.ts';
 
 // Loads the SDK before the tests. The test clock stops during calls, but not during loading.
@@ -67,46 +64,6 @@ export function clientConfig({ region, endpoint }: AwsTestEndpoint) {
       };
 }
 
-/** Delay between calls to AWS itself, in milliseconds, because the test clock does not slow them down. */
-const realSpacingMs = 350;
-
-/** A target below its own prefix. */
-export function storeUnderTest(
-  store: AwsStore,
-  layout: MirrorLayout,
-  place: AwsTestEndpoint,
-  options: Readonly<Record<string, string>> = {},
-): StoreUnderTest & { readonly prefix: string } {
-  const { account, region } = place;
-  const values = { account, region, prefix: `env-cli-test/${randomUUID().slice(0, 8)}`, ...options };
-  const definition = awsDefinition(store, layout, values);
-  const { prefix, names } = awsTargetOf(definition);
-  const raw = store === 'aws-ssm' ? new RawParameters(place, prefix) : new RawSecrets(place, prefix);
-  const contents = async (environments: readonly string[]) => {
-    const found: Record<string, Record<string, string>> = {};
-    for (const [key, value] of await raw.all()) {
-      const environment = names.environmentOf(key);
-      if (environment === null || !environments.includes(environment)) continue;
-      const variables = layout === 'blob' ? JSON.parse(value) : { [key.slice(key.lastIndexOf('/') + 1)]: value };
-      found[environment] = { ...found[environment], ...variables };
-    }
-    return Object.fromEntries(Object.entries(found).filter(([, variables]) => Object.keys(variables).length > 0));
-  };
-  return {
-    prefix,
-    definition,
-    definitionWith: (more, otherLayout) => awsDefinition(store, otherLayout, { ...values, ...more }),
-    acceptsEmptyValues: false,
-    foldingTemplate: '{environment}/{variable:kebab}',
-    writeCallsPerKey: 2,
-    open: (mirror, context) => openAwsTarget(mirror, context, settingsOf(place)),
-    contents,
-    changeExternally: externalChange({ layout, names, contents, put: (key, value) => raw.put(key, value) }),
-    ...(place.endpoint === null ? { beforeCall: () => new Promise<void>((go) => setTimeout(go, realSpacingMs)) } : {}),
-    close: () => raw.close(),
-  };
-}
-
 /** Parameters, as another program uses them. */
 export class RawParameters {
   readonly client: SSMClient;
@@ -137,6 +94,22 @@ export class RawParameters {
 
   async all(): Promise<Map<string, string>> {
     return new Map((await this.parameters()).map(({ Name, Value }) => [Name!, Value ?? '']));
+  }
+
+  /** Everything about a parameter except its value and its times. */
+  async describe(name: string) {
+    const { Parameters = [] } = await this.client.send(
+      new DescribeParametersCommand({ ParameterFilters: [{ Key: 'Name', Option: 'Equals', Values: [name] }] }),
+    );
+    const { Version, Type, DataType, KeyId, Tier, Description, AllowedPattern, Policies } = Parameters[0]!;
+    const { TagList = [] } = await this.client.send(
+      new ListTagsForResourceCommand({ ResourceType: 'Parameter', ResourceId: name }),
+    );
+    return {
+      version: String(Version),
+      tags: TagList,
+      settings: { Type, DataType, KeyId, Tier, Description, AllowedPattern, Policies },
+    };
   }
 
   async put(Name: string, Value: string): Promise<void> {
@@ -179,6 +152,13 @@ export class RawSecrets {
       NextToken = page.NextToken;
     } while (NextToken !== undefined && NextToken !== '');
     return found;
+  }
+
+  /** Everything about a secret except its value and its times. */
+  async describe(SecretId: string) {
+    const secret = await this.client.send(new DescribeSecretCommand({ SecretId }));
+    const { ARN, Description, KmsKeyId, Tags = [] } = secret;
+    return { version: currentVersionOf(secret), tags: Tags, settings: { ARN, Description, KmsKeyId } };
   }
 
   async put(Name: string, SecretString: string): Promise<void> {

@@ -13,15 +13,18 @@ import {
   type TaskDefinition,
   UpdateServiceCommand,
 } from '@aws-sdk/client-ecs';
+import type { InspectedObject } from '@env-cli/outbox/testing';
 
 import { type AwsTestEndpoint, clientConfig } from './aws-stores.ts';
 
-/** Services of the cluster `default`, as another program uses them. */
+/** Services of one cluster, as another program uses them. */
 export class RawServices {
   readonly client: ECSClient;
+  readonly #cluster: string;
   readonly #names = new Set<string>();
 
-  constructor(place: AwsTestEndpoint) {
+  constructor(place: AwsTestEndpoint, cluster = 'default') {
+    this.#cluster = cluster;
     this.client = new ECSClient(clientConfig(place));
   }
 
@@ -31,13 +34,13 @@ export class RawServices {
     more: Partial<RegisterTaskDefinitionCommandInput> = {},
   ): Promise<void> {
     this.#names.add(serviceName);
-    await this.client.send(new CreateClusterCommand({ clusterName: 'default' }));
+    await this.client.send(new CreateClusterCommand({ clusterName: this.#cluster }));
     const taskDefinition = await this.register({
       family: serviceName,
       containerDefinitions: [{ name: 'app', image: 'shop:1', memory: 128, environment: pairsOf(variables) }],
       ...more,
     });
-    await this.client.send(new CreateServiceCommand({ serviceName, taskDefinition, desiredCount: 1 }));
+    await this.client.send(new CreateServiceCommand({ cluster: this.#cluster, serviceName, taskDefinition, desiredCount: 1 }));
   }
 
   async register(input: RegisterTaskDefinitionCommandInput): Promise<string> {
@@ -46,7 +49,7 @@ export class RawServices {
   }
 
   async service(name: string): Promise<Service> {
-    return (await this.client.send(new DescribeServicesCommand({ services: [name] }))).services![0]!;
+    return (await this.client.send(new DescribeServicesCommand({ cluster: this.#cluster, services: [name] }))).services![0]!;
   }
 
   async definition(name: string): Promise<{ readonly definition: TaskDefinition; readonly tags: readonly Tag[] }> {
@@ -62,6 +65,13 @@ export class RawServices {
     return Object.fromEntries(own.map((each) => [each.name!, each.value!]));
   }
 
+  async inspect(name: string): Promise<InspectedObject> {
+    const { definition, tags } = await this.definition(name);
+    const { environment = [], ...container } = definition.containerDefinitions![0]!;
+    const hasStamp = /env.cli/i.test(JSON.stringify([environment, tags]));
+    return { properties: { family: definition.family, secrets: [], ...container }, hasStamp, content: environment };
+  }
+
   /** Sets variables, and keeps all others. */
   async set(name: string, variables: Readonly<Record<string, string>>): Promise<void> {
     const { family, containerDefinitions } = (await this.definition(name)).definition;
@@ -72,11 +82,12 @@ export class RawServices {
   }
 
   async deploy(name: string, taskDefinition: string): Promise<void> {
-    await this.client.send(new UpdateServiceCommand({ service: name, taskDefinition }));
+    await this.client.send(new UpdateServiceCommand({ cluster: this.#cluster, service: name, taskDefinition }));
   }
 
   async close(): Promise<void> {
-    for (const service of this.#names) await this.client.send(new DeleteServiceCommand({ service, force: true }));
+    for (const service of this.#names)
+      await this.client.send(new DeleteServiceCommand({ cluster: this.#cluster, service, force: true }));
     this.client.destroy();
   }
 }

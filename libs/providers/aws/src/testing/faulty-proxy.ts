@@ -35,6 +35,8 @@ export class FaultyProxy {
   readonly denials: Permission[] = [];
   /** Difference between the clocks of the service and the client, in milliseconds. Calls with a wrong time are rejected. */
   clockAheadMs = 0;
+  /** The secrets that lists omit. Null: lists are current. */
+  #unlisted: Set<string> | null = null;
   readonly #server: Server;
   readonly #emulatorPort: number;
   /** The connections end with the proxy, so that an aborted call does not outlive its test. */
@@ -68,7 +70,13 @@ export class FaultyProxy {
     return this.calls.filter(({ operation }) => !/^(Get|Batch|List|Describe|STS)/.test(operation));
   }
 
+  /** Lists omit the secrets that clients create from now on, as they can for five minutes (API reference of ListSecrets). */
+  delayLists(): void {
+    this.#unlisted = new Set();
+  }
+
   reset(): void {
+    this.#unlisted = null;
     this.calls.length = 0;
     this.denials.length = 0;
     this.fate = () => pass;
@@ -148,6 +156,8 @@ export class FaultyProxy {
   async #respond(call: SeenCall, incoming: IncomingMessage, requestBody: Buffer): Promise<EmulatorResponse> {
     if (call.operation !== 'PutSecretValue') {
       const passed = await this.#passed(incoming, requestBody);
+      if (call.operation === 'CreateSecret') this.#unlisted?.add(call.key);
+      if (call.operation === 'ListSecrets' && this.#unlisted !== null) return withoutSecrets(passed, this.#unlisted);
       if (call.operation === 'BatchGetSecretValue') return this.#withoutDeniedSecrets(call, passed);
       return call.operation === 'DescribeSecret' && passed.status === 200 ? withoutDeprecatedVersions(passed) : passed;
     }
@@ -226,6 +236,12 @@ function withoutDeprecatedVersions(described: EmulatorResponse): EmulatorRespons
     .map(([id, labels]) => [id, labelsOfAws(labels)] as const)
     .filter(([, labels]) => labels.length > 0);
   return { ...described, body: Buffer.from(JSON.stringify({ ...secret, VersionIdsToStages: Object.fromEntries(listed) })) };
+}
+
+function withoutSecrets(listed: EmulatorResponse, names: ReadonlySet<string>): EmulatorResponse {
+  const page = JSON.parse(listed.body.toString());
+  const SecretList = page.SecretList.filter(({ Name }: { readonly Name: string }) => !names.has(Name));
+  return { ...listed, body: Buffer.from(JSON.stringify({ ...page, SecretList })) };
 }
 
 function labelsOfAws(labels: readonly string[]): string[] {

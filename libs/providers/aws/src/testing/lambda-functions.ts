@@ -11,6 +11,7 @@ import {
   type UpdateFunctionConfigurationRequest,
   waitUntilFunctionUpdatedV2,
 } from '@aws-sdk/client-lambda';
+import type { InspectedObject } from '@env-cli/outbox/testing';
 
 import { type AwsTestEndpoint, clientConfig } from './aws-stores.ts';
 
@@ -62,6 +63,12 @@ export class RawFunctions {
     return Object.fromEntries(
       Object.entries(Environment?.Variables ?? {}).filter(([each]) => !each.startsWith('ENV_CLI_MIRROR_')),
     );
+  }
+
+  async inspect(name: string): Promise<InspectedObject> {
+    const { Environment, Role, Runtime, Handler, CodeSha256, MemorySize, Timeout } = await this.configuration(name);
+    const hasStamp = JSON.stringify(Environment).includes('ENV_CLI_MIRROR_');
+    return { properties: { Role, Runtime, Handler, CodeSha256, MemorySize, Timeout }, hasStamp, content: Environment };
   }
 
   /** Sets variables, and keeps all others. */

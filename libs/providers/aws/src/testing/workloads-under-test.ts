@@ -1,7 +1,8 @@
-import type { TargetUnderTest } from '@env-cli/outbox/testing';
+import type { InspectedObject, TargetUnderTest } from '@env-cli/outbox/testing';
 
 import { openAwsWorkloads } from '../workload-provider.ts';
 import { type AwsWorkloads, awsWorkloadDefinition, awsWorkloadTargetOf } from '../workload-target.ts';
+import { denying } from './accounts-in-use.ts';
 import { type AwsTestEndpoint, settingsOf } from './aws-stores.ts';
 
 // Loads the SDK before the tests. The test clock stops during calls, but not during loading.
@@ -14,6 +15,7 @@ export interface RawWorkloads {
   variables(name: string): Promise<Record<string, string>>;
   /** Sets variables, and keeps all others. */
   set(name: string, variables: Readonly<Record<string, string>>): Promise<void>;
+  inspect(name: string): Promise<InspectedObject>;
   close(): Promise<void>;
 }
 
@@ -41,6 +43,11 @@ export async function workloadsUnderTest(
       return Object.fromEntries(found.filter(([, variables]) => Object.keys(variables).length > 0));
     },
     changeExternally: (environment, variables) => raw.set(nameOf(environment), variables),
+    inUse: {
+      seed: (environment, variables) => raw.set(nameOf(environment), variables),
+      inspect: async (environment) => ({ [nameOf(environment)]: await raw.inspect(nameOf(environment)) }),
+      denyWrites: denying(place.proxy!, ['ecs:UpdateService', 'lambda:UpdateFunctionConfiguration']),
+    },
     close: () => raw.close(),
   };
 }
