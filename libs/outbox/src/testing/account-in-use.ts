@@ -5,7 +5,7 @@ import { type AccountInUse, type ConformanceCase, type Harness, rule, scanMs } f
 /** What a rule needs. `adoption`: a store that shows its values. `workloads`: services or functions. The others are methods of the account. */
 type Need = 'adoption' | 'workloads' | 'manage' | 'addNeighbours' | 'delayLists' | 'denyWrites';
 
-const existing = { PORT: '5432', HOST: 'db.internal', DEBUG: 'true' };
+const existing = { POOL: '5432', HOST: 'db.internal', DEBUG: 'true' };
 
 function inUse(need: Need, title: string, check: (harness: Harness, account: Required<AccountInUse>) => Promise<void>) {
   const checked = rule(`in an account in use, ${title}`, async (harness) => {
@@ -73,7 +73,7 @@ const rules = [
   }),
   inUse('adoption', 'a write changes only the value, and a narrower selection releases the object', async (harness, account) => {
     const before = await adopt(harness, account);
-    const changed = { PORT: '5433', HOST: 'other.internal', DEBUG: 'false' };
+    const changed = { POOL: '5433', HOST: 'other.internal', DEBUG: 'false' };
     await write(harness, 'shop', changed);
     harness.define({ prefix: 'mail' });
     await harness.settled();
