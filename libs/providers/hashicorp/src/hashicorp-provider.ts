@@ -74,7 +74,7 @@ function apiOf(program: 'consul' | 'nomad', { optionValues }: HashicorpTarget, e
   });
 }
 
-function opened(program: string, target: HashicorpTarget, rules: StoreRules, store: StoreCalls): CloudProvider {
+function opened(program: string, target: HashicorpTarget, rules: StoreRules, store: Required<StoreCalls>): CloudProvider {
   return {
     limits: limitsOf(program, target),
     render: (environment, variables) => render(target, rules, environment, variables),
@@ -83,7 +83,8 @@ function opened(program: string, target: HashicorpTarget, rules: StoreRules, sto
     imported: (...args) => store.imported(...args),
     countOwned: (...args) => store.countOwned(...args),
     ownedEnvironments: (...args) => store.ownedEnvironments(...args),
-    ...(store.objects === undefined ? {} : { objects: (...args) => store.objects!(...args) }),
+    objects: (...args) => store.objects(...args),
+    wasCreated: (...args) => store.wasCreated(...args),
     close: () => store.close(),
   };
 }
