@@ -147,6 +147,26 @@ describe('mirrors of real members to Azure (our own fake)', () => {
     await client.mirrors.delete('containers');
   });
 
+  test('a validity lets a mirror write to a vault with an Azure Policy, and an update removes it', async () => {
+    const vault = azure.vault('guarded');
+    vault.policyDaysMax = 90;
+    const target = { provider: 'azure-key-vault', vault: 'guarded', validityMs: 90 * 86_400_000 } as const;
+    const definition = { name: 'guarded', target, prefix: 'guarded' };
+    await expect(client.mirrors.create({ ...definition, target: { ...target, validityMs: 1_000 } })).rejects.toThrow(
+      '1 to 3,650 days',
+    );
+    const { mirror } = await client.mirrors.create(definition);
+    expect(mirror.target).toMatchObject({ validityMs: target.validityMs });
+    await client.environments.set(
+      'guarded',
+      { A: '1' },
+      { createIfAbsent: true, awaitMirrors: { names: ['guarded'], timeoutMs: 60_000 } },
+    );
+    expect(vault.values()).toEqual({ 'guarded--a': '1' });
+    const updated = await client.mirrors.update({ ...mirror, target: { ...target, validityMs: 0 } });
+    expect(updated.mirror.target).not.toHaveProperty('validityMs');
+  }, 120_000);
+
   test('an invalid vault is rejected with an example', async () => {
     const target = { provider: 'azure-key-vault', vault: 'a' } as const;
     await expect(client.mirrors.create({ name: 'other', target })).rejects.toThrow('the name of a vault such as payments-prod');

@@ -77,8 +77,8 @@ export class AppConfigurationFake {
     this.#settings.delete(nameOf(label, key));
   }
 
-  lock(label: string, key: string): void {
-    this.#settings.get(nameOf(label, key))!.locked = true;
+  lock(label: string, key: string, isLocked = true): void {
+    this.#settings.get(nameOf(label, key))!.locked = isLocked;
   }
 
   /** Waits until a key has the given value. Null: until it is deleted. */

@@ -3,7 +3,8 @@
  *
  * - paths, `api-version`, `value` and `nextLink`: "Azure REST API reference"
  * - names of subscriptions, groups and resources ignore case: "Naming rules and restrictions for Azure resources"
- * - the codes `ResourceNotFound`, `ResourceGroupNotFound` and `SubscriptionNotFound`: "Troubleshoot common Azure deployment errors"
+ * - the codes `ResourceNotFound`, `ResourceGroupNotFound`, `RequestDisallowedByPolicy` and `SubscriptionNotFound`:
+ *   "Troubleshoot common Azure deployment errors"
  */
 import { AppServiceFake } from './app-service-fake.ts';
 import { ContainerInstancesFake, type GroupDefinition } from './container-instances-fake.ts';
@@ -14,6 +15,13 @@ export class ManagementFake {
   readonly subscription = 'aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee';
   /** By resource group. A group exists from its first resource on. */
   readonly #resources = new Map<string, FakeResource[]>();
+  readonly #deniedGroups = new Set<string>();
+
+  /** Starts or ends an Azure Policy that denies all writes in a resource group. */
+  denyWrites(group: string, isDenied: boolean): void {
+    if (isDenied) this.#deniedGroups.add(group);
+    else this.#deniedGroups.delete(group);
+  }
 
   /** An app by its name. It is created with these settings if it does not exist. */
   app(
@@ -46,6 +54,8 @@ export class ManagementFake {
       );
     const resource = resources.find((each) => each.name === name.toLowerCase());
     if (resource === undefined) return azureError(404, 'ResourceNotFound', `The Resource ${kind}/${name} was not found.`);
+    if (request.method === 'PUT' && this.#deniedGroups.has(group))
+      return azureError(403, 'RequestDisallowedByPolicy', `Resource ${name} was disallowed by policy.`);
     return resource.handle(request, path);
   }
 

@@ -1,4 +1,4 @@
-import { conformanceCases } from '@env-cli/outbox/testing';
+import { conformanceCases, inUseCases } from '@env-cli/outbox/testing';
 import { storyCases } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
@@ -26,7 +26,8 @@ describe.each(stores)('the conformance suite with %s in the layout %s', (_store,
   afterAll(() => fake?.close());
 
   describe(`against ${real === null ? 'our fake' : `Azure itself, ${real.name}`}`, () => {
-    test.each([...conformanceCases, ...storyCases.filter((story) => story.layout === layout)])(
+    const inUse = real === null ? inUseCases('adoption', 'manage', 'addNeighbours', 'denyWrites') : [];
+    test.each([...conformanceCases, ...inUse, ...storyCases.filter((story) => story.layout === layout)])(
       '$title',
       async ({ run }) => {
         const target = open(layout, fake, real);
@@ -61,7 +62,7 @@ describe.each(workloads)('the conformance suite with %s against our fake%s', (_p
   }, 60_000);
   afterAll(() => fake.close());
 
-  test.each(cases)('$title', async ({ run }) => {
+  test.each([...cases, ...inUseCases('workloads', 'addNeighbours', 'denyWrites')])('$title', async ({ run }) => {
     await expect(run(open(fake))).resolves.toBeUndefined();
   });
 });

@@ -21,6 +21,13 @@ export function withoutMarkers<T>(variables: Readonly<Record<string, T>>): Recor
   return Object.fromEntries(Object.entries(variables).filter(([name]) => !name.startsWith('ENV_CLI_MIRROR_')));
 }
 
+/** A workload for the rules of an account in use. The order of its own variables counts as a property. */
+export function inspectedWorkload(variables: Readonly<Record<string, string>>, definition: object) {
+  const content = withoutMarkers(variables);
+  const names = Object.keys(content);
+  return { workload: { properties: { definition, names }, hasStamp: names.length < Object.keys(variables).length, content } };
+}
+
 function definitionOf(fake: AzureFake, group: string, options: Readonly<Record<string, string>>) {
   return functionsDefinition({
     subscription_id: fake.management.subscription,
@@ -41,10 +48,11 @@ export function appsUnderTest(fake: AzureFake): TargetUnderTest {
   const group = `group-${randomUUID().slice(0, 8)}`;
   const appOf = (environment: string) => fake.management.app(group, `app-${environment.replaceAll('/', '-')}`);
   for (const environment of conformanceEnvironments) appOf(environment);
+  const nowMs = hastyClock();
   return {
     definition: definitionOf(fake, group, { restart_interval_ms: '0', name_template: 'app-{environment}' }),
     hasWorkloads: true,
-    open: (mirror, context) => openFunctions(mirror, { context, settings: settingsOf(fake), nowMs: hastyClock() }),
+    open: (mirror, context) => openFunctions(mirror, { context, settings: settingsOf(fake), nowMs }),
     contents: async (environments) =>
       Object.fromEntries(
         environments
@@ -52,6 +60,12 @@ export function appsUnderTest(fake: AzureFake): TargetUnderTest {
           .filter(([, variables]) => Object.keys(variables).length > 0),
       ),
     changeExternally: async (environment, variables) => appOf(environment).put(variables),
+    inUse: {
+      seed: async (environment, variables) => appOf(environment).put(variables),
+      inspect: async (environment) => inspectedWorkload(appOf(environment).settings(), {}),
+      addNeighbours: async () => void (fake.management.app(group, 'locked').hasReadOnlyLock = true),
+      denyWrites: async (isDenied) => fake.management.denyWrites(group, isDenied),
+    },
     close: async () => {},
   };
 }

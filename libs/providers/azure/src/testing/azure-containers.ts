@@ -7,7 +7,7 @@ import type { AzureFake } from '../../../../../test/support/azure/azure-fake.ts'
 import type { GroupDefinition } from '../../../../../test/support/azure/container-instances-fake.ts';
 import { openContainerInstances } from '../workloads/container-instances-adapter.ts';
 import { containerInstancesDefinition } from '../workloads/container-instances-target.ts';
-import { conformanceEnvironments, hastyClock, withoutMarkers } from './azure-apps.ts';
+import { conformanceEnvironments, hastyClock, inspectedWorkload, withoutMarkers } from './azure-apps.ts';
 import { settingsOf } from './azure-stores.ts';
 
 /** A group with one container for each entry, and its variables. */
@@ -38,10 +38,11 @@ export function containersUnderTest(fake: AzureFake, plainValues: 'off' | 'on'):
       return [environment, created] as const;
     }),
   );
+  const nowMs = hastyClock();
   return {
     definition: definitionOf(fake, group, { restart_interval_ms: '0', plain_values: plainValues }),
     hasWorkloads: true,
-    open: (mirror, context) => openContainerInstances(mirror, { context, settings: settingsOf(fake), nowMs: hastyClock() }),
+    open: (mirror, context) => openContainerInstances(mirror, { context, settings: settingsOf(fake), nowMs }),
     contents: async (environments) =>
       Object.fromEntries(
         environments
@@ -49,6 +50,22 @@ export function containersUnderTest(fake: AzureFake, plainValues: 'off' | 'on'):
           .filter(([, variables]) => Object.keys(variables).length > 0),
       ),
     changeExternally: async (environment, variables) => groups.get(environment)!.put(variables),
+    inUse: {
+      seed: async (environment, variables) => {
+        const seeded = groups.get(environment)!;
+        seeded.definition = { ...groupOf({ web: { image: 'nginx', command: ['serve'] } }), tags: { team: 'shop' } };
+        seeded.put(variables);
+      },
+      inspect: async (environment) => {
+        const found = groups.get(environment)!;
+        const { tags, properties } = found.definition;
+        const containers = properties.containers.map((each) => ({ ...each.properties, environmentVariables: [] }));
+        return inspectedWorkload(found.variables(), { tags, ...properties, containers });
+      },
+      addNeighbours: async () =>
+        void fake.management.containers(group, 'pair', groupOf({ a: { image: 'a' }, b: { image: 'b' } })),
+      denyWrites: async (isDenied) => fake.management.denyWrites(group, isDenied),
+    },
     close: async () => {},
   };
 }

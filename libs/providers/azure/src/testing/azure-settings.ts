@@ -10,6 +10,7 @@ import { openAppConfiguration } from '../app-configuration-adapter.ts';
 import { configurationClientOf } from '../app-configuration-client.ts';
 import { appConfigurationDefinition, appConfigurationTargetOf } from '../app-configuration-target.ts';
 import { type RealPlace, realSpacingMs, settingsOf } from './azure-stores.ts';
+import { fieldsOf, settingsInUse, userContext } from './stores-in-use.ts';
 
 // Loads the SDK before the tests. The test clock stops during calls, but not during loading.
 await import('../app-configuration-calls.ts');
@@ -32,7 +33,7 @@ export function storeUnderTest(layout: MirrorLayout, fake: AzureFake | null, rea
     const found: Record<string, Record<string, string>> = {};
     for await (const { key, label = '', value = '' } of client.listConfigurationSettings({ keyFilter: `${prefix}*` })) {
       if (!environments.includes(label)) continue;
-      found[label] = { ...found[label], ...(layout === 'blob' ? JSON.parse(value) : { [key.slice(prefix.length)]: value }) };
+      found[label] = { ...found[label], ...(layout === 'blob' ? fieldsOf(value) : { [key.slice(prefix.length)]: value }) };
     }
     return Object.fromEntries(Object.entries(found).filter(([, variables]) => Object.keys(variables).length > 0));
   };
@@ -44,6 +45,7 @@ export function storeUnderTest(layout: MirrorLayout, fake: AzureFake | null, rea
     writeCallsPerKey: 1,
     open: (mirror, context) => withPlainVariables(openAppConfiguration(mirror, context, settings)),
     contents,
+    ...(fake !== null && { inUse: settingsInUse(target, client, fake.store(values.store)) }),
     changeExternally: externalChange({
       layout,
       names,
@@ -85,5 +87,7 @@ export function storeHarness(fake: AzureFake) {
   );
   const definitionOf = (options: Readonly<Record<string, string>> = {}, layout: MirrorLayout = 'per-variable') =>
     appConfigurationDefinition(layout, { store: name, tenant_id: fake.entra.tenant, ...options });
-  return { harness, store: fake.store(name), definitionOf };
+  const open = (options: Readonly<Record<string, string>> = {}) =>
+    openAppConfiguration(definitionOf(options), userContext, settingsOf(fake));
+  return { harness, open, store: fake.store(name), definitionOf };
 }

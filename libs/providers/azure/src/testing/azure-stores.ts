@@ -9,6 +9,7 @@ import { openKeyVault } from '../key-vault-adapter.ts';
 import { secretClientOf } from '../key-vault-client.ts';
 import { keyVaultDefinition, keyVaultTargetOf } from '../key-vault-target.ts';
 import type { AzureSettings } from '../settings.ts';
+import { fieldsOf, userContext, vaultInUse } from './stores-in-use.ts';
 
 // Loads the SDK before the tests. The test clock stops during calls, but not during loading.
 await import('../key-vault-calls.ts');
@@ -45,13 +46,14 @@ export function vaultUnderTest(layout: MirrorLayout, fake: AzureFake | null, rea
   const definition = keyVaultDefinition(layout, values);
   const target = keyVaultTargetOf(definition);
   const { names, prefix } = target;
-  const vault = new RawVault(secretClientOf(target, settings).current, prefix);
+  const client = secretClientOf(target, settings).current;
+  const vault = new RawVault(client, prefix);
   const contents: StoreUnderTest['contents'] = async (environments) => {
     const found: Record<string, Record<string, string>> = {};
     for (const [key, { value, variable }] of await vault.all()) {
       const environment = environments.find((each) => names.environmentPart(names.key(each, 'x')) === names.environmentPart(key));
       if (environment === undefined) continue;
-      found[environment] = { ...found[environment], ...(layout === 'blob' ? JSON.parse(value) : { [variable]: value }) };
+      found[environment] = { ...found[environment], ...(layout === 'blob' ? fieldsOf(value) : { [variable]: value }) };
     }
     return Object.fromEntries(Object.entries(found).filter(([, variables]) => Object.keys(variables).length > 0));
   };
@@ -63,6 +65,7 @@ export function vaultUnderTest(layout: MirrorLayout, fake: AzureFake | null, rea
     writeCallsPerKey: 1,
     open: (mirror, context) => openKeyVault(mirror, context, settings),
     contents,
+    ...(fake !== null && { inUse: vaultInUse(target, client, fake.vault(values.vault)) }),
     changeExternally: externalChange({ layout, names, contents, put: (key, value, variable) => vault.put(key, value, variable) }),
     ...(real === null ? {} : { beforeCall: () => new Promise<void>((go) => setTimeout(go, realSpacingMs)) }),
     close: () => (real === null ? Promise.resolve() : vault.deleteAll()),
@@ -86,7 +89,10 @@ class RawVault {
     for await (const { name, tags } of this.#client.listPropertiesOfSecrets()) {
       if (!name.startsWith(this.#prefix)) continue;
       const { value = '' } = await this.#client.getSecret(name);
-      found.set(name, { value, variable: tags?.['env-cli-variable'] ?? this.#spellings.get(name) ?? name });
+      found.set(name, {
+        value,
+        variable: tags?.['env-cli-variable'] ?? this.#spellings.get(name) ?? name.split('--').at(-1)!.toUpperCase(),
+      });
     }
     return found;
   }
@@ -109,5 +115,6 @@ export function vaultHarness(fake: AzureFake, settings: AzureSettings = settings
   const harness = new StoreHarness((mirror, context) => openKeyVault(mirror, context, settings));
   const definitionOf = (options: Readonly<Record<string, string>> = {}, layout: MirrorLayout = 'per-variable') =>
     keyVaultDefinition(layout, { vault: name, tenant_id: fake.entra.tenant, ...options });
-  return { name, harness, vault: fake.vault(name), definitionOf };
+  const open = (options: Readonly<Record<string, string>> = {}) => openKeyVault(definitionOf(options), userContext, settings);
+  return { name, harness, open, vault: fake.vault(name), definitionOf };
 }

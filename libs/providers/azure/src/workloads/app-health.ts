@@ -3,6 +3,7 @@ import type { WorkloadRollout } from '@env-cli/provider-common';
 
 import { readCall } from '../sdk-call.ts';
 import type { ManagementClient } from './management-client.ts';
+import { unchecked } from './rollout-watch.ts';
 
 /** The version of `@azure/arm-appservice` 19, whose types describe the fields of sites, settings and instances. */
 export const appServiceVersion = '2025-05-01';
@@ -86,8 +87,4 @@ export class AppHealth {
 /** An instance that is stopped without an error can be idle until the next request. */
 function isStartingOrFailed({ state = 'Unknown', lastError }: InstanceStart): boolean {
   return state === 'Stopped' || state === 'Unknown' ? Boolean(lastError) : state !== 'Started';
-}
-
-function unchecked(uncheckedReason: string): WorkloadRollout {
-  return { state: 'healthy', progress: 'it has the settings', uncheckedReason };
 }

@@ -23,7 +23,7 @@ import {
 } from './container-group.ts';
 import type { ContainerInstancesTarget } from './container-instances-target.ts';
 import type { ManagementClient } from './management-client.ts';
-import { RolloutWatch, settleMs } from './rollout-watch.ts';
+import { RolloutWatch, settleMs, unchecked } from './rollout-watch.ts';
 
 /**
  * The newest version of the API. An earlier one does not return the fields of later ones, and a write would reset them. `@azure/arm-containerinstance`
@@ -195,9 +195,9 @@ function rolloutOf(
   nowMs: number,
 ): WorkloadRollout {
   const { provisioningState = 'unknown', restartPolicy } = properties;
-  if (properties.instanceView?.state === 'Stopped') return { state: 'healthy', progress: 'it is stopped' };
+  if (properties.instanceView?.state === 'Stopped') return unchecked('it is stopped');
   // Azure moves the group after a fault of its own.
-  if (['Unhealthy', 'Repairing'].includes(provisioningState)) return { state: 'healthy', progress: 'Azure repairs it' };
+  if (['Unhealthy', 'Repairing'].includes(provisioningState)) return unchecked('Azure repairs it');
   if (provisioningState === 'Failed') return { state: 'failed', progress: 'Azure could not start it' };
   if (provisioningState !== 'Succeeded') return { state: 'progressing', progress: `its state is ${provisioningState}` };
   const { state, startTime, exitCode = 0 } = instanceView?.currentState ?? {};

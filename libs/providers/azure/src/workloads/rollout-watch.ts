@@ -10,6 +10,11 @@ export const settleMs = 30_000;
 const complete: WorkloadRollout = { state: 'healthy', progress: 'it is up to date' };
 const restarting: WorkloadRollout = { state: 'progressing', progress: 'it restarts' };
 
+/** A complete change without evidence that the program runs with it. */
+export function unchecked(uncheckedReason: string): WorkloadRollout {
+  return { ...complete, uncheckedReason };
+}
+
 /** A workload and its last change, if a mirror made it. */
 export interface ChangedWorkload {
   readonly name: string;
