@@ -80,7 +80,9 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     const view = this.viewOf(workload, stamp.environment);
     const { marker } = view;
     if (marker !== null && view.valueHash === marker.stamp.valueHash && stamp.valueHash === marker.stamp.valueHash) {
-      return this.#advance(key, view, calls);
+      const version = await this.#advance(key, view, calls);
+      if (found?.landed === false) await this.#reportWarning(key, stamp.environment, calls);
+      return version;
     }
     const wanted =
       step.kind === 'write'
@@ -116,6 +118,13 @@ export class WorkloadDelivery<Described extends PlatformWorkload> {
     if (this.#target.rollout.onFailure === 'leave' || view.isLastChangeOurs === null) throw new TargetError('refused', problem);
     await this.#restore(key, view, problem, calls);
     throw rolloutInProgress(workloads, 0);
+  }
+
+  /** Only a read adds a warning to the status. If a rollout has ended with one during a step, this rejects, so that another read follows. */
+  async #reportWarning(key: string, environment: string, calls: ReadCalls): Promise<void> {
+    const workload = await this.#platform.describe(key, calls);
+    const reported = workload === null ? null : this.reported(key, this.viewOf(workload, environment));
+    if (reported?.state === 'healthy' && reported.warning) throw rolloutInProgress([reported], 0);
   }
 
   /** What became of the mirror's write, after the platform has continued it. */

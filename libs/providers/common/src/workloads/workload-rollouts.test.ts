@@ -65,6 +65,19 @@ test('the status says that the health of a workload was not checked, and why', a
   expect(harness.cluster.reports.at(-1)?.status.reason).toContain('(health not checked: it is stopped; it gets no traffic)');
 });
 
+test('the status says that the health was not checked also if the mirror completes the rollout itself', async () => {
+  const platform = servicesNamed('shop');
+  const { harness } = await mirrorTo(platform);
+  platform.rolloutOf = () => progressing;
+  platform.advance = async () => {
+    platform.rolloutOf = () => ({ ...healthy, uncheckedReason: 'it starts on demand' });
+    return healthy;
+  };
+  harness.cluster.write('shop', { A: '1' });
+  await harness.settled();
+  expect(harness.cluster.reports.at(-1)?.status.reason).toContain('health not checked: it starts on demand');
+});
+
 test.each([
   [false, 'send-mail-shop-eu-1'],
   [true, 'send_mail-shop-eu-1'],
