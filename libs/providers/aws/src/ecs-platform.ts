@@ -19,6 +19,7 @@ import {
   batchesOf,
   changedList,
   changedMeanwhile,
+  type ListedWorkload,
   markersIn,
   type PlatformWorkload,
   type VariableChanges,
@@ -26,8 +27,9 @@ import {
   type WorkloadRollout,
 } from '@env-cli/provider-common';
 
+import { isRestarted, rolloutOf } from './ecs-rollout.ts';
 import { definitionBytesMax, definitionProblem } from './ecs-rules.ts';
-import { plannedWaitMsOf } from './ecs-strategy.ts';
+import { refusalOf } from './failure.ts';
 import { readCall, writeCall } from './sdk-call.ts';
 
 /** A task definition and its tags. */
@@ -57,12 +59,6 @@ const describedMax = 10;
 /** The tag of a task definition with the time of the mirror's write, as its marker has it. */
 const writtenTag = 'env-cli:written';
 
-/**
- * Maximum time from the registration of a task definition to the deployment that the mirror starts with it, in milliseconds. Between them are two
- * calls. Each can wait for a minute after throttling, and then take 15 seconds. ECS sets both times, so the clock of the member does not matter.
- */
-const deploymentDelayMsMax = 150_000;
-
 /** States of a service deployment that ECS has undone, or undoes. */
 const undoneStates = ['ROLLBACK_REQUESTED', 'ROLLBACK_IN_PROGRESS', 'ROLLBACK_SUCCESSFUL', 'ROLLBACK_FAILED'];
 
@@ -91,7 +87,7 @@ export class EcsPlatform implements WorkloadPlatform<EcsService> {
     const [service] = await this.#services([name], calls);
     if (service === undefined) return null;
     const used = service.taskDefinition ?? '';
-    const current = await this.#definition(used, calls);
+    const current = await this.#usedDefinition(service, calls);
     const undone = await this.#undone(name, current.definition, calls);
     const { definition, tags } = undone ?? current;
     const variables = variablesOf(this.#containerOf(name, definition));
@@ -108,10 +104,7 @@ export class EcsPlatform implements WorkloadPlatform<EcsService> {
 
   async change(name: string, workload: EcsService, changes: VariableChanges, calls: WriteCalls): Promise<void> {
     const { controller, version } = workload;
-    if (controller !== 'ECS') {
-      const problem = `the deployment controller ${controller} of ${name} decides which task definition runs`;
-      throw new TargetError('refused', `${problem}: use a service with the controller ECS`);
-    }
+    if (controller !== 'ECS') throw otherController(name, controller);
     const input = this.#changed(name, workload, changes);
     const bytes = Buffer.byteLength(JSON.stringify(input));
     if (bytes > definitionBytesMax) throw new TargetError('refused', `${name}: ${definitionProblem(bytes)}`);
@@ -130,27 +123,46 @@ export class EcsPlatform implements WorkloadPlatform<EcsService> {
     throw changedMeanwhile(name);
   }
 
-  async *list(calls: ReadCalls): AsyncGenerator<{ readonly name: string } & Pick<PlatformWorkload, 'variables'>> {
+  async *list(calls: ReadCalls): AsyncGenerator<ListedWorkload> {
     let nextToken: string | undefined;
     do {
       const { cluster } = this.#place;
       const page = await readCall('read', calls, `listing the services of ${cluster}`, (abortSignal) =>
         this.#client.send(new ListServicesCommand({ cluster, maxResults: 100, nextToken }), { abortSignal }),
       );
-      for (const names of batchesOf(page.serviceArns ?? [], describedMax)) {
-        for (const { serviceName: name = '', taskDefinition = '' } of await this.#services(names, calls)) {
-          const { definition } = await this.#definition(taskDefinition, calls);
-          const container = this.#containersOf(definition);
-          // The mirror cannot have written to a service without one matching container.
-          if (container.length === 1) yield { name, variables: variablesOf(container[0]!) };
-        }
-      }
+      for (const arns of batchesOf(page.serviceArns ?? [], describedMax)) yield* this.#listed(arns, calls);
       nextToken = page.nextToken;
     } while (nextToken !== undefined && nextToken !== '');
   }
 
   async close(): Promise<void> {
     this.#close();
+  }
+
+  async *#listed(arns: readonly string[], calls: ReadCalls): AsyncGenerator<ListedWorkload> {
+    const services = await this.#services(arns, calls).catch(refusalOf);
+    if (services instanceof TargetError) {
+      // A policy that denies one service denies the whole call.
+      if (arns.length > 1) for (const arn of arns) yield* this.#listed([arn], calls);
+      else yield { name: arns[0]!.split('/').at(-1)!, error: services };
+      return;
+    }
+    for (const service of services) {
+      const name = service.serviceName ?? '';
+      const used = await this.#usedDefinition(service, calls).catch(refusalOf);
+      if (used instanceof TargetError) yield { name, error: used };
+      else {
+        const containers = this.#containersOf(used.definition);
+        // The mirror cannot have written to a service without one matching container.
+        if (containers.length === 1) yield { name, variables: variablesOf(containers[0]!) };
+      }
+    }
+  }
+
+  /** With the controller `EXTERNAL`, only the task sets of a service have definitions (API reference of CreateService). */
+  async #usedDefinition({ serviceName = '', taskDefinition = '' }: Service, calls: ReadCalls): Promise<TaggedDefinition> {
+    if (taskDefinition === '') throw otherController(serviceName, 'EXTERNAL');
+    return this.#definition(taskDefinition, calls);
   }
 
   /** The last deployment, if the mirror started it and ECS has undone it. */
@@ -280,6 +292,11 @@ const assignedFields = {
   deleteRequestedAt: true,
 } as const satisfies { readonly [Field in keyof TaskDefinition]?: true };
 
+function otherController(name: string, controller: string): TargetError {
+  const problem = `the deployment controller ${controller} of ${name} decides which task definition runs`;
+  return new TargetError('refused', `${problem}: use a service with the controller ECS`);
+}
+
 /** References to secrets have no value here. */
 function variablesOf({ environment = [], secrets = [] }: ContainerDefinition): ReadonlyMap<string, string | null> {
   return new Map<string, string | null>([
@@ -298,23 +315,6 @@ function replacedBy(variables: PlatformWorkload['variables'], tags: readonly Tag
   return tags.some(({ key, value }) => key === writtenTag && value === String(newest.writtenMs)) ? newest.replaced : '';
 }
 
-/** Whether another program started the last deployment, with a definition that was already in use. Its tasks say nothing about the mirror's write. */
-function isRestarted({ deployments = [] }: Service, { registeredAt }: TaskDefinition): boolean {
-  const createdAt = deployments.find(({ status }) => status === 'PRIMARY')?.createdAt;
-  if (createdAt === undefined || registeredAt === undefined) return false;
-  return createdAt.getTime() - registeredAt.getTime() > deploymentDelayMsMax;
-}
-
 function newestFirst(a: { readonly createdAt?: Date | undefined }, b: { readonly createdAt?: Date | undefined }): number {
   return (b.createdAt?.getTime() ?? 0) - (a.createdAt?.getTime() ?? 0);
-}
-
-function rolloutOf({ deployments = [], desiredCount = 0, deploymentConfiguration }: Service): WorkloadRollout {
-  const { rolloutState, runningCount = 0 } = deployments.find(({ status }) => status === 'PRIMARY') ?? {};
-  const progress = `${runningCount} of ${desiredCount} tasks run`;
-  if (rolloutState === 'FAILED') return { state: 'failed', progress: `${progress}, and ECS starts no more` };
-  // ECS reports no state for services behind a Classic Load Balancer.
-  const isComplete =
-    rolloutState === undefined ? deployments.length === 1 && runningCount >= desiredCount : rolloutState === 'COMPLETED';
-  return { state: isComplete ? 'healthy' : 'progressing', progress, plannedWaitMs: plannedWaitMsOf(deploymentConfiguration) };
 }

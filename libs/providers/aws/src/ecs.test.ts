@@ -1,11 +1,12 @@
 /** Tests mirrors to AWS ECS with an emulator, behind a proxy that causes faults. */
+import { CreateServiceCommand, DeleteServiceCommand } from '@aws-sdk/client-ecs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { emulatorOrSkip, RunningEmulator } from '../../../../test/support/aws-emulators.ts';
 import type { AwsTestEndpoint } from './testing/aws-stores.ts';
 import { RawServices } from './testing/ecs-services.ts';
 import { FaultyProxy } from './testing/faulty-proxy.ts';
-import { manualPolicy } from './testing/policy.ts';
+import { denial, manualPolicy } from './testing/policy.ts';
 import { WorkloadHarness } from './testing/workload-harness.ts';
 
 const ministack = emulatorOrSkip('ministack');
@@ -27,7 +28,6 @@ const undone = {
   beforeAll(async () => {
     emulator = await RunningEmulator.start(ministack!);
     proxy = await FaultyProxy.before(emulator.port);
-    proxy.policy = manualPolicy({ '/prod/': '/default/' });
     place = { account: emulator.account, region: 'eu-west-1', endpoint: proxy.endpoint };
   }, 60_000);
   afterAll(async () => {
@@ -35,6 +35,7 @@ const undone = {
     await emulator.stop();
   });
   beforeEach(() => {
+    proxy.policy = manualPolicy({ '/prod/': '/default/' });
     proxy.reset();
     services = new RawServices({ ...place, endpoint: emulator.endpoint });
   });
@@ -47,6 +48,34 @@ const undone = {
     harness = new WorkloadHarness('aws-ecs', place, options);
     await harness.startLeader();
   };
+
+  test('a list skips and names services that have no task definition or are denied', async () => {
+    await services.create('shop');
+    await services.create('denied');
+    await services.client.send(new CreateServiceCommand({ serviceName: 'external', deploymentController: { type: 'EXTERNAL' } }));
+    proxy.policy = [...proxy.policy!, denial('ecs:*', '*/denied')];
+    await start();
+    for (const name of ['shop', 'external']) harness.cluster.write(name, { A: '1' });
+    await harness.settled();
+    expect(harness.output()).toContain('use a service with the controller ECS');
+    expect(await harness.obstacles()).toEqual({
+      shop: null,
+      denied: expect.stringContaining('AccessDeniedException'),
+      external: expect.stringContaining('the deployment controller EXTERNAL'),
+    });
+    await services.client.send(new DeleteServiceCommand({ service: 'external', force: true }));
+  });
+
+  test('the policy of the manual allows only services with the roles that it names', async () => {
+    const roles = 'arn:aws:iam::123456789012:role';
+    await services.create('shop', {}, { taskRoleArn: `${roles}/shop-task`, executionRoleArn: `${roles}/shop-execution` });
+    await services.create('mail', {}, { taskRoleArn: `${roles}/mail-task` });
+    await start();
+    for (const name of ['shop', 'mail']) harness.cluster.write(name, { A: '1' });
+    await harness.settled();
+    expect([await services.variables('shop'), await services.variables('mail')]).toEqual([{ A: '1' }, {}]);
+    expect(proxy.denials).toMatchObject([{ action: 'iam:PassRole', resource: `${roles}/mail-task` }]);
+  });
 
   test('a new task definition keeps all fields, tags, secrets and other containers', async () => {
     const container = { name: 'app', image: 'shop:1', memory: 128, essential: true, cpu: 10 };

@@ -13,6 +13,7 @@ import {
 import { type ReadCalls, TargetError, type WriteCalls } from '@env-cli/outbox';
 import {
   changedVariables,
+  type ListedWorkload,
   markerOf,
   markerPrefix,
   markersIn,
@@ -53,6 +54,8 @@ interface LambdaFunction extends PlatformWorkload {
 const checkDelayMs = 1_000;
 /** Number of such checks. After them, the next delivery continues. */
 const checksMax = 30;
+/** An update succeeds even if the code cannot start with the new values. */
+const uncheckedReason = 'the mirror does not invoke it';
 
 /**
  * The functions of one account and region.
@@ -126,17 +129,20 @@ export class LambdaPlatform implements WorkloadPlatform<LambdaFunction> {
         { abortSignal },
       ),
     );
-    return { state: 'healthy', progress: `${this.#alias} uses ${version}` };
+    return { state: 'healthy', progress: `${this.#alias} uses ${version}`, uncheckedReason };
   }
 
-  async *list(calls: ReadCalls): AsyncGenerator<{ readonly name: string; readonly variables: Variables }> {
+  async *list(calls: ReadCalls): AsyncGenerator<ListedWorkload> {
     let marker: string | undefined;
     do {
       const page = await readCall('read', calls, 'listing the functions', (abortSignal) =>
         this.#client.send(new ListFunctionsCommand(marker === undefined ? {} : { Marker: marker }), { abortSignal }),
       );
       for (const { FunctionName: name = '', Environment } of page.Functions ?? []) {
-        yield { name, variables: new Map(Object.entries(Environment?.Variables ?? {})) };
+        const code = Environment?.Error?.ErrorCode;
+        yield code === undefined
+          ? { name, variables: variablesOf(name, { Environment }) }
+          : { name, error: undecryptable(name, code) };
       }
       marker = page.NextMarker;
     } while (marker !== undefined && marker !== '');
@@ -159,7 +165,7 @@ export class LambdaPlatform implements WorkloadPlatform<LambdaFunction> {
     if (status === 'InProgress') return { state: 'progressing', progress: 'Lambda updates it' };
     if (status === 'Failed') return { state: 'failed', progress: `the update failed with ${reason}` };
     if (live === null || isPublished(latest, live.variables)) {
-      return { state: 'healthy', progress: 'the update is complete' };
+      return { state: 'healthy', progress: 'the update is complete', uncheckedReason };
     }
     return { state: 'progressing', progress: `the alias ${this.#alias} still uses version ${live.number}` };
   }
@@ -255,13 +261,12 @@ export class LambdaPlatform implements WorkloadPlatform<LambdaFunction> {
 
 /** Rejects if Lambda cannot decrypt the variables. An update would then delete those of other owners. */
 function variablesOf(name: string, { Environment }: FunctionConfiguration): Variables {
-  if (Environment?.Error?.ErrorCode !== undefined) {
-    throw new TargetError(
-      'refused',
-      `the variables of ${name} cannot be read (${Environment.Error.ErrorCode}): allow kms:Decrypt for its KMS key`,
-    );
-  }
+  if (Environment?.Error?.ErrorCode !== undefined) throw undecryptable(name, Environment.Error.ErrorCode);
   return new Map(Object.entries(Environment?.Variables ?? {}));
+}
+
+function undecryptable(name: string, code: string): TargetError {
+  return new TargetError('refused', `the variables of ${name} cannot be read (${code}): allow kms:Decrypt for its KMS key`);
 }
 
 /** Identifies the code and the settings of a function without its variables. Lambda itself changes none of these fields. */

@@ -60,6 +60,30 @@ describe('names of variables', () => {
   };
   /** The version that callers use. */
   const liveVersion = async () => (await functions.configuration('shop', 'live')).Version;
+
+  test.each(['', 'live'])('the status of a function says that its health was not checked, with the alias "%s"', async (alias) => {
+    await functions.create('shop');
+    await functions.publish('shop', 'live');
+    await start({ alias });
+    harness.cluster.write('shop', { TOKEN: '1' });
+    await harness.settled();
+    expect(harness.cluster.reports.at(-1)?.status).toMatchObject({
+      state: 'SYNCED',
+      reason: expect.stringContaining('health not checked'),
+    });
+  });
+
+  test('a list names a function whose variables cannot be decrypted', async () => {
+    const Functions = [
+      { FunctionName: 'shop' },
+      { FunctionName: 'sealed', Environment: { Error: { ErrorCode: 'AccessDeniedException' } } },
+    ];
+    proxy.fate = ({ operation }) =>
+      operation === 'ListFunctions' ? { kind: 'rewrite', transform: () => JSON.stringify({ Functions }) } : { kind: 'pass' };
+    await start();
+    expect(await harness.obstacles()).toEqual({ sealed: expect.stringContaining('allow kms:Decrypt') });
+  });
+
   /** Lets the update of a function fail, as Lambda reports it for a KMS key without permission. */
   const failUpdatesWith = (text: string) => {
     proxy.fate = ({ operation }) =>
