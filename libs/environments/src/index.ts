@@ -119,7 +119,7 @@ export { refusalOfPolicy } from './policies/policy-rules.ts';
 export { isSchemaHead, PolicySet } from './policies/policy-set.ts';
 export { problemOfViolation, type SchemaViolation, violationOfPresence, violationOfValue } from './policies/schema-violation.ts';
 export { checkValue, constrainsValue, type MissingCheck, type ValueCheck } from './policies/value-check.ts';
-export { refillReason } from './secrets/history-gaps.ts';
+export { followsGap, refillReason } from './secrets/history-gaps.ts';
 export { type IsLaterSecret, type LaterSecrets, laterSecretsAt, noLaterSecrets, SecretHistory } from './secrets/later-secrets.ts';
 export { deliveryFactsOf } from './mirrors/delivery-facts.ts';
 export { isListed, type Person, type Protection, strengthOf } from './protections/protection.ts';

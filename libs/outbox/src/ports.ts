@@ -30,8 +30,9 @@ export interface OutboxSource {
   /**
    * The names of all variables that an environment has had since its last complete delivery, or else since the creation of the mirror,
    * as far as the history has them. Null: it has no state of the environment.
+   * `unbroken` omits the states before the last restore, fill or move, so that a client has removed each name that is missing now.
    */
-  recentNames(mirror: number, environment: string): Promise<readonly string[] | null>;
+  recentNames(mirror: number, environment: string, part?: 'unbroken'): Promise<readonly string[] | null>;
   /** The time of the last complete delivery of an environment, in milliseconds since 1970. Null: there was none. */
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */
@@ -82,7 +83,7 @@ export interface DeliverySnapshot {
   readonly due: DueRow | null;
   /** Null: nothing was reported yet, or the environment was withdrawn. */
   readonly held: HeldRow | null;
-  /** Set if the mirror has completed a delivery of the environment, and has not withdrawn it since. */
+  /** Set if the mirror has completed a delivery of the environment, and has not withdrawn it since. Never set for a placed one. */
   readonly hasDelivered?: boolean;
   /** Null: this region must not change the keys of the environment. */
   readonly content: EnvironmentContent | null;

@@ -104,3 +104,9 @@ test('with the drift policy report, the worker learns which variables are delive
   member.tables.put('meta', metaKeys.progress, encodeProgress(new ByteWriter(), restored));
   expect(await contentOf()).toMatchObject({ delivered: new Set() });
 });
+
+test('a scan that outlives its abandoned mirror may change no key', async () => {
+  await write('shop', { A: '1' });
+  await client.call(Mirrors, 'delete', { name: 'one', abandon: true });
+  expect(await source.snapshots(1, ['shop'])).toMatchObject([{ content: null }]);
+});

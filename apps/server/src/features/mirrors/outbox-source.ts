@@ -43,7 +43,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
 import { OwnerRights } from './owner-rights.ts';
-import { isDeletedByClient, recentNamesOf } from './removals.ts';
+import { isDeletedByClient, recentNamesOf, unbrokenSince, wasEverPlaced } from './removals.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
 const readTimeoutMs = 5_000;
@@ -148,7 +148,7 @@ export class MemberOutboxSource implements OutboxSource {
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
-          hasDelivered: delivery?.delivered != null,
+          hasDelivered: row !== null && delivery?.delivered != null && !wasEverPlaced(federation, row, environment),
           content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
           ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
@@ -174,10 +174,12 @@ export class MemberOutboxSource implements OutboxSource {
     });
   }
 
-  recentNames(mirror: number, environment: string): Promise<readonly string[] | null> {
+  recentNames(mirror: number, environment: string, part?: 'unbroken'): Promise<readonly string[] | null> {
     return this.#read((tables) => {
       const row = readMirrors(tables, null).find(({ id }) => id === mirror);
-      return row === undefined ? null : recentNamesOf(tables, row, environment);
+      if (row === undefined) return null;
+      const first = part === 'unbroken' ? unbrokenSince(tables, this.#federation.read(tables), row, environment) : 0;
+      return recentNamesOf(tables, row, environment, first);
     });
   }
 
@@ -222,8 +224,10 @@ function mayChangeKeys(
   mirror: MirrorRow | null,
   { environment, isTracked }: { readonly environment: string; readonly isTracked: boolean },
 ): boolean {
+  // A scan can still run after its mirror was abandoned, and would take all keys for leftovers.
+  if (mirror === null || (!isTracked && mirror.phases.includes('drop-delivered'))) return false;
   if (federation === null) return true;
-  if (mirror === null || !isResponsible(mirror, federation, environment)) return false;
+  if (!isResponsible(mirror, federation, environment)) return false;
   if (isTracked) return true;
   const row = tables.get('environments', bytesOfBinaryString(environmentKey(mirror.namespace, environment)));
   const revision = row === undefined ? 0 : new EnvironmentRow(mirror.namespace, environment, row).newestChange.revision;

@@ -1,16 +1,21 @@
-import { getEnvironment } from '@env-cli/environments';
+import { followsGap, getEnvironment } from '@env-cli/environments';
 import {
   environmentKeyBytes,
   type EnvironmentReader,
   EnvironmentRow,
+  readChange,
   readProgress,
   type ReadTables,
   toRevision,
 } from '@env-cli/keyspace';
-import { type MirrorRow, readDelivery, selects } from '@env-cli/mirroring';
+import { followedHome, type MirrorRow, readDelivery, selects } from '@env-cli/mirroring';
+import { type Federation, selects as places } from '@env-cli/regions';
 
 /** Maximum number of states of an environment that are read, besides the delivered one. */
 const recentStatesMax = 32;
+
+/** Maximum number of changes of an environment that are searched for a fill. */
+const searchedChangesMax = 1_000;
 
 /** Whether a client has deleted an environment that the mirror would otherwise select. False if the history no longer shows this. */
 export function isDeletedByClient(tables: ReadTables, mirror: MirrorRow, name: string): boolean {
@@ -20,12 +25,38 @@ export function isDeletedByClient(tables: ReadTables, mirror: MirrorRow, name: s
   return selects(mirror, name, stateAt(tables, mirror, name, tombstone.deleteRevision - 1)?.labels() ?? null);
 }
 
-/** See `OutboxSource.recentNames`. */
-export function recentNamesOf(tables: ReadTables, mirror: MirrorRow, name: string): readonly string[] | null {
+/** Whether another region can have replaced the environment, so that a missing variable is no proof of a removal. */
+export function wasEverPlaced(federation: Federation | null, { namespace }: MirrorRow, name: string): boolean {
+  return federation?.placements.some((placement) => placement.namespace === namespace && places(placement, name)) ?? false;
+}
+
+/**
+ * The revision from which the history has all that happened to an environment and its keys. A restore, a fill and the start of a
+ * followed home can each hide the write that led to an adoption.
+ */
+export function unbrokenSince(tables: ReadTables, federation: Federation | null, mirror: MirrorRow, name: string): number {
+  const { floor, gaps } = readProgress(tables);
+  const since = Math.max(floor, gaps.at(-1)?.below ?? 0, followedHome(mirror, federation)?.tenure.start?.revision ?? 0);
+  let position = wasEverPlaced(federation, mirror, name) ? rowOf(tables, mirror, name)?.newestChange : undefined;
+  for (let count = 0; position !== undefined && position.revision > since; count++) {
+    const change = readChange(tables, position);
+    if (change === null || followsGap(change) || count === searchedChangesMax) return position.revision;
+    position = change.previous;
+  }
+  return since;
+}
+
+/** See `OutboxSource.recentNames`. Ignores the states before `firstRevision`. */
+export function recentNamesOf(
+  tables: ReadTables,
+  mirror: MirrorRow,
+  name: string,
+  firstRevision: number,
+): readonly string[] | null {
   const row = rowOf(tables, mirror, name);
   if (row === null) return null;
   const delivered = readDelivery(tables, mirror.id, name)?.delivered?.revision ?? 0;
-  const since = Math.max(delivered, mirror.createRevision, readProgress(tables).floor);
+  const since = Math.max(firstRevision, delivered, mirror.createRevision, readProgress(tables).floor);
   const names = new Set<string>();
   const collect = (revision: number): EnvironmentReader | null => {
     const state = stateAt(tables, mirror, name, revision);
