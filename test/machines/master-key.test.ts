@@ -11,7 +11,7 @@ const rotate = 'env-cli cluster rotate-master-key prod --settle 0s';
 describeWhere('cluster rotate-master-key with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
   beforeAll(async () => {
-    lab = await Lab.start(3, { withRelease: true });
+    lab = await Lab.start(3, { release: '0.4.0' });
     await installRelease(lab);
   }, jobMsMax);
   afterAll(() => lab.close(), jobMsMax);

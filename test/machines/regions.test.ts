@@ -63,7 +63,7 @@ describeWhere('an existing cluster', labMissing(), () => {
   let lab: Lab;
 
   beforeAll(async () => {
-    lab = await Lab.start(2, { withRelease: true });
+    lab = await Lab.start(2, { release: '0.4.0' });
     await lab.sh('env-cli-0.4.0 cluster init eu --machines 10.0.0.1 --admin alice && eu/install-all');
   });
   afterAll(() => lab.close());

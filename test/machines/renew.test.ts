@@ -19,7 +19,7 @@ const getWith = (trust: string, user: string): string =>
 describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), () => {
   let lab: Lab;
   beforeAll(async () => {
-    lab = await Lab.start(3, { withRelease: true });
+    lab = await Lab.start(3, { release: '0.4.0' });
     await installRelease(lab);
   }, jobMsMax);
   afterAll(() => lab.close(), jobMsMax);

@@ -21,7 +21,7 @@ describeWhere('cluster replace with a folder and members of 0.4.0', labMissing()
   }
 
   beforeAll(async () => {
-    lab = await Lab.start(4, { withRelease: true });
+    lab = await Lab.start(4, { release: '0.4.0' });
     await lab.sh(`set -e
       env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice
       for n in 1 2 3; do printf '\\n# Our sites.\\n[location]\\nregion = "site-%s"\\n' $n >>prod/member-$n/member.toml; done

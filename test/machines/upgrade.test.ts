@@ -23,7 +23,7 @@ async function versions(): Promise<string[]> {
 // The tests continue with the state of the previous ones.
 describeWhere('cluster upgrade', labMissing(), () => {
   beforeAll(async () => {
-    lab = await Lab.start(3, { withRelease: true });
+    lab = await Lab.start(3, { release: '0.4.0' });
     await lab.sh('env-cli-0.4.0 cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && prod/install-all');
     await lab.sh('env-cli-0.4.0 create shop/prod COLOR=blue --timeout 1m && cp -a prod outdated');
   });

@@ -32,7 +32,7 @@ export class EmulatedStore {
     const found: Parameter[] = [];
     let token: unknown;
     do {
-      const page = await this.#call('ssm', 'AmazonSSM.GetParametersByPath', {
+      const page = await this.call('ssm', 'AmazonSSM.GetParametersByPath', {
         Path: path,
         Recursive: true,
         WithDecryption: true,
@@ -45,24 +45,24 @@ export class EmulatedStore {
   }
 
   async putParameter(name: string, value: string, type: 'String' | 'SecureString' = 'SecureString'): Promise<void> {
-    await this.#call('ssm', 'AmazonSSM.PutParameter', { Name: name, Value: value, Type: type, Overwrite: true });
+    await this.call('ssm', 'AmazonSSM.PutParameter', { Name: name, Value: value, Type: type, Overwrite: true });
   }
 
   async deleteParameter(name: string): Promise<void> {
-    await this.#call('ssm', 'AmazonSSM.DeleteParameter', { Name: name });
+    await this.call('ssm', 'AmazonSSM.DeleteParameter', { Name: name });
   }
 
   async secret(name: string): Promise<string> {
-    return String((await this.#call('secretsmanager', 'secretsmanager.GetSecretValue', { SecretId: name }))['SecretString']);
+    return String((await this.call('secretsmanager', 'secretsmanager.GetSecretValue', { SecretId: name }))['SecretString']);
   }
 
   /** The messages of a group of CloudWatch Logs, one on each line. */
   async logEvents(logGroupName: string): Promise<string> {
-    const { events } = await this.#call('logs', 'Logs_20140328.FilterLogEvents', { logGroupName });
+    const { events } = await this.call('logs', 'Logs_20140328.FilterLogEvents', { logGroupName });
     return (events as { message: string }[]).map(({ message }) => message).join('\n');
   }
 
-  async #call(service: string, target: string, body: object): Promise<Record<string, unknown>> {
+  async call(service: string, target: string, body: object): Promise<Record<string, unknown>> {
     const credential = `Credential=AKIAIOSFODNN7EXAMPLE/20260101/${this.#region}/${service}/aws4_request`;
     const response = await fetch(this.#endpoint, {
       method: 'POST',

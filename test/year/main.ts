@@ -46,7 +46,7 @@ async function play(events: readonly Event[], load: Load): Promise<void> {
 }
 
 try {
-  const lab = await Lab.start(4, { withRelease: flags.steady !== true });
+  const lab = await Lab.start(4, flags.steady === true ? {} : { release: '0.4.0' });
   stops.push(() => lab.close());
   const target = await startMirrorTarget(lab.ownHost);
   stops.push(target.stop);

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { Namespaces, namespacesMissing } from '../../faults/namespaces.ts';
 import { sh, userEnv } from '../../readme/installation.ts';
 import { controlGroups, Machine } from './machine.ts';
-import { npmCacheFor, releasedPackage } from './packages.ts';
+import { npmCacheFor, type Release, releasedPackage } from './packages.ts';
 import { type Outcome, outputOf, type ProgramOptions, runProgram } from './program.ts';
 
 const killsMax = 100;
@@ -29,9 +29,9 @@ export class Lab {
   readonly env: NodeJS.ProcessEnv;
   readonly #network: Namespaces;
 
-  /** `withRelease` adds the command `env-cli-0.4.0`. */
-  static async start(machineCount: number, { withRelease = false } = {}): Promise<Lab> {
-    const roots = { 'env-cli': resolve(), ...(withRelease && { 'env-cli-0.4.0': await releasedPackage() }) };
+  /** `release` adds a command such as `env-cli-0.4.0`. */
+  static async start(machineCount: number, { release }: { readonly release?: Release } = {}): Promise<Lab> {
+    const roots = { 'env-cli': resolve(), ...(release && { [`env-cli-${release}`]: await releasedPackage(release) }) };
     const ids = Array.from({ length: machineCount }, (_, at) => at + 1);
     const lab = new Lab(ids);
     try {

@@ -5,7 +5,9 @@ import { join, resolve } from 'node:path';
 import { userEnv } from '../../readme/installation.ts';
 import { outputOf } from './program.ts';
 
-const releasedCommit = 'f1b3e8d4';
+const releasedCommits = { '0.4.0': 'f1b3e8d4', '0.5.0': '5b21c1f4' };
+
+export type Release = keyof typeof releasedCommits;
 
 /** Returns a folder in the cache. If it is missing, `fill` creates its content. */
 async function cached(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
@@ -22,14 +24,16 @@ async function cached(name: string, fill: (folder: string) => Promise<unknown>):
   return folder;
 }
 
-/** Builds the package of 0.4.0 from the history. The builds in test/compat lack the files for machines. */
-export function releasedPackage(): Promise<string> {
+/** Builds the package of a release from the history. The builds in test/compat lack the files for machines. */
+export function releasedPackage(release: Release): Promise<string> {
   const script = `clone=$(mktemp -d); trap 'rm -rf "$clone"' EXIT
-    git archive ${releasedCommit} | tar -x -C "$clone"
+    git archive ${releasedCommits[release]} | tar -x -C "$clone"
     cd "$clone"
     npm run pack
-    tar -xzf dist/env-cli-0.4.0.tgz --strip-components=1 -C "$0"`;
-  return cached(releasedCommit, (folder) => outputOf(['sh', '-ec', script, folder], { env: userEnv(process.execPath) }));
+    tar -xzf dist/env-cli-${release}.tgz --strip-components=1 -C "$0"`;
+  return cached(releasedCommits[release], (folder) =>
+    outputOf(['sh', '-ec', script, folder], { env: userEnv(process.execPath) }),
+  );
 }
 
 /** Returns an npm cache with all that a machine installs beside the package in `root`. The machines reach no registry. */

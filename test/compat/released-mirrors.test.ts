@@ -1,0 +1,118 @@
+import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+
+import { all } from '../support/all-items.ts';
+import { emulatorOrSkip } from '../support/aws-emulators.ts';
+import { startStores, type StoreInUse, type Stores } from './stores-in-use.ts';
+import { UpgradedMember } from './upgraded-member.ts';
+
+jest.setTimeout(300_000);
+
+const waitMs = 120_000;
+const moto = emulatorOrSkip('moto');
+/** The objects `old…` are in the stores before the mirrors. The mirrors of 0.5.0 adopt them, and create `new…`. */
+const environments = ['old1', 'old2', 'old3', 'old4', 'new1', 'new2'];
+let member: UpgradedMember;
+let stores: Stores;
+let client: Client;
+
+async function inEachStore<T>(work: (store: StoreInUse, mirror: string) => T): Promise<Record<string, Awaited<T>>> {
+  const results: Record<string, Awaited<T>> = {};
+  for (const [mirror, store] of Object.entries(stores.all)) results[mirror] = await work(store, mirror);
+  return results;
+}
+
+const mirrors = async () => (await client.mirrors.list()).mirrors;
+const objectsOf = (names: readonly string[]) => inEachStore((store) => Promise.all(names.map((name) => store.read(name))));
+
+/** Waits for all mirrors. Expects these values by environment in each store, where null stands for no object. */
+async function expectValues(expected: Readonly<Record<string, string | null>>): Promise<void> {
+  expect(await client.mirrors.wait({ timeoutMs: waitMs })).toMatchObject({ behind: [], stuck: [] });
+  const found = await inEachStore((store) =>
+    Promise.all(Object.keys(expected).map(async (name) => `${name}=${(await store.read(name)).value ?? null}`)),
+  );
+  expect(found).toEqual(await inEachStore(() => Object.entries(expected).map(([name, value]) => `${name}=${value}`)));
+}
+
+/** Restarts the member, and lets it deliver the same values again. */
+async function expectNoWriteBy(version: 'released' | 'present', names: readonly string[]): Promise<void> {
+  const before = await objectsOf(names);
+  await member.restart(version);
+  for (const name of names) await client.environments.set(name, { KEY: { keepValue: true, comment: version } });
+  await expectValues({});
+  expect(await objectsOf(names)).toEqual(before);
+  const { modifyRevision } = (await client.environments.get(names[0]!)).environment;
+  const delivered = expect.objectContaining({ environment: names[0], state: 'synced', deliveredRevision: modifyRevision });
+  await inEachStore(async (_, mirror) => expect(await all(client.mirrors.status(mirror))).toContainEqual(delivered));
+}
+
+// The tests continue with the state of the previous ones.
+(moto === null ? describe.skip : describe)('mirrors of 0.5.0 after an upgrade (files, moto and our own fakes)', () => {
+  beforeAll(async () => {
+    member = new UpgradedMember('level-5-5b21c1f');
+    stores = await startStores(moto!, member.folder);
+    for (const name of [...environments, 'old5'])
+      if (name.startsWith('old')) await inEachStore((store) => store.put(name, 'first'));
+    await member.start(stores.options);
+    client = await connect(member.cluster.addresses, { timeoutMs: waitMs });
+    for (const name of environments)
+      await client.environments.create(name, { variables: { KEY: 'first' }, labels: { group: name.slice(-1) } });
+    await inEachStore(({ target }, mirror) =>
+      member.released(`mirror create ${mirror} ${target} --drift report --delete-brake 100`),
+    );
+    await expectValues({ old1: 'first', new1: 'first' });
+    await client.environments.set('old4', { KEY: 'second' });
+    await expectValues({ old4: 'second' });
+  });
+  afterAll(async () => {
+    await client?.close();
+    await member.close();
+    await stores?.close();
+  });
+
+  test('an upgraded member writes no object of 0.5.0 again', () => expectNoWriteBy('present', environments));
+
+  test('feature level 5 refuses a release and the settings of an adoption', async () => {
+    const [mirror] = await mirrors();
+    await expect(client.mirrors.delete(mirror!.name, { release: true })).rejects.toThrow('level 6');
+    await expect(client.mirrors.update({ ...mirror!, adoption: { managed: true } })).rejects.toThrow('level 6');
+  });
+
+  test('a leader of 0.5.0 accepts the stamps of this version', async () => {
+    const names = ['old5', 'new5'];
+    for (const name of names) await client.environments.create(name, { variables: { KEY: 'first' } });
+    await expectValues({ old5: 'first', new5: 'first' });
+    await expectNoWriteBy('released', names);
+    for (const name of names) await client.environments.set(name, { KEY: 'second' });
+    await expectValues({ old5: 'second', new5: 'second' });
+  });
+
+  test('a narrower selector keeps what 0.5.0 adopted, and deletes what it created', async () => {
+    await member.restart('present');
+    await client.cluster.raiseLevel();
+    await client.environments.set('old3', { KEY: 'second' });
+    await expectValues({ old3: 'second' });
+    await inEachStore((_, mirror) => member.present(`mirror update ${mirror} --selector group!=1`));
+    await expectValues({ old1: 'first', new1: null, new2: 'first' });
+  });
+
+  test('unset deletes an object that 0.5.0 adopted', async () => {
+    await member.present('unset old2 KEY');
+    await expectValues({ old2: null });
+  });
+
+  test('an update by the command line of 0.5.0 keeps the settings of an adoption', async () => {
+    const [mirror] = await mirrors();
+    const adoption = { managed: true, spellings: ['Billing'] };
+    await client.mirrors.update({ ...mirror!, adoption });
+    await member.released(`mirror update ${mirror!.name} --drift overwrite`);
+    expect((await mirrors())[0]).toMatchObject({ drift: 'overwrite', adoption });
+  });
+
+  test('mirror delete keeps adopted objects that either version has written, and deletes what 0.5.0 created', async () => {
+    await inEachStore((_, mirror) => member.present(`mirror delete ${mirror} --yes`));
+    await until(async () => (await mirrors()).length === 0, waitMs);
+    await expectValues({ old1: 'first', old3: 'second', old4: 'second', old5: 'second', new2: null });
+  });
+});
