@@ -139,7 +139,7 @@ test('a mirror that follows the home runs only there, with an epoch that rises w
   const second = (await homeOf(us, 'follow'))!;
   expect([second.clusterId, second.epoch > first.epoch]).toEqual([first.clusterId, true]);
   expect([await pending(eu, 'follow'), await pending(us, 'follow')]).toEqual([[], ['deliver follow/a']]);
-  expect((await snapshotOf(us, 'follow', 'follow/gone')).content).toEqual({ kind: 'absent' });
+  expect((await snapshotOf(us, 'follow', 'follow/gone')).content).toEqual({ kind: 'absent', isDeleted: false });
   expect((await snapshotOf(us, 'follow')).isInherited).toBe(true);
   await report(us, 'follow', 'delivered');
   expect((await snapshotOf(us, 'follow')).isInherited).toBe(false);
