@@ -1,7 +1,8 @@
-import { conformanceCases } from '@env-cli/outbox/testing';
+import { conformanceCases, inUseCases } from '@env-cli/outbox/testing';
 import { storyCases } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { originCases } from '../../../../test/support/adoption-rules.ts';
 import type { FakeGoogle } from './testing/fake-google.ts';
 import { FakeCloudFunctions } from './testing/fake-cloud-functions.ts';
 import { FakeCloudRun } from './testing/fake-cloud-run.ts';
@@ -11,6 +12,7 @@ import { FakeSecretManager } from './testing/fake-secret-manager.ts';
 import { workloadsUnderTest } from './testing/google-workloads.ts';
 import { runtimeConfigUnderTest } from './testing/runtime-config-under-test.ts';
 import { type GoogleTestPlace, parametersUnderTest, realGoogle, secretsUnderTest } from './testing/google-stores.ts';
+import { parametersInUse, secretsInUse } from './testing/project-in-use.ts';
 
 const real = realGoogle();
 const against = real === null ? 'our fake' : `Google Cloud itself, project ${real.project}`;
@@ -48,6 +50,24 @@ describe.each(runs)('the conformance suite with %s in the layout %s %s', (store,
       },
       timeoutMs,
     );
+
+    // These rules change policies and delay lists, so they need the fake.
+    if (real !== null) return;
+    const inUse = [
+      ...inUseCases('adoption', 'manage', 'addNeighbours', 'denyWrites'),
+      ...(isSecrets ? inUseCases('delayLists') : []),
+    ];
+    test.each([...inUse, ...originCases])('$title', async ({ run }) => {
+      const target =
+        fake instanceof FakeSecretManager
+          ? secretsInUse(secretsUnderTest(layout, place), fake)
+          : parametersInUse(parametersUnderTest(place), fake!);
+      try {
+        await expect(run(target)).resolves.toBeUndefined();
+      } finally {
+        await target.close();
+      }
+    });
   });
 });
 
@@ -59,7 +79,7 @@ const platforms = [
 
 describe.each(platforms)('the conformance suite with %s', (provider, template, start) => {
   describe('against our fake', () => {
-    test.each(conformanceCases)('$title', async ({ run }) => {
+    test.each([...conformanceCases, ...inUseCases('workloads', 'addNeighbours', 'denyWrites')])('$title', async ({ run }) => {
       const fake = await start();
       try {
         await expect(run(workloadsUnderTest(provider, fake, template))).resolves.toBeUndefined();
@@ -71,7 +91,7 @@ describe.each(platforms)('the conformance suite with %s', (provider, template, s
 });
 
 describe('the conformance suite with gcp-runtime-config against our fake', () => {
-  test.each(conformanceCases)('$title', async ({ run }) => {
+  test.each([...conformanceCases, ...inUseCases('adoption', 'addNeighbours', 'denyWrites')])('$title', async ({ run }) => {
     const fake = await FakeRuntimeConfig.start();
     try {
       await expect(run(runtimeConfigUnderTest(fake))).resolves.toBeUndefined();

@@ -2,9 +2,11 @@ import { StoreHarness } from '@env-cli/provider-common/testing';
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
 
+import { obstaclesIn } from '../../../../test/support/adoption-rules.ts';
 import { Refused } from './testing/fake-google.ts';
 import { FakeParameterManager } from './testing/fake-parameter-manager.ts';
 import { parametersUnderTest, type RawParameters } from './testing/google-stores.ts';
+import { parametersInUse } from './testing/project-in-use.ts';
 
 const scanMs = 1_500_000;
 let fake: FakeParameterManager;
@@ -223,4 +225,22 @@ test('the mirror finds the names of its environments, also those that a paramete
   for await (const name of provider.ownedEnvironments(calls)) names.push(name);
   await provider.close();
   expect(names).toEqual(['shop/prod']);
+});
+
+test('a list names the manager or the problem of each parameter, and reads given keys without listing', async () => {
+  const target = parametersInUse(under, fake);
+  await target.inUse!.addNeighbours!('shop-prod');
+  await raw.put(key, '{}');
+  await target.inUse!.manage!('shop-prod');
+  await raw.put(`${key}-full`, '{}');
+  await raw.label(`${key}-full`, Object.fromEntries(Array.from({ length: 60 }, (_, index) => [`l${index}`, ''])));
+  expect(await obstaclesIn(target)).toEqual({
+    [key]: 'Terraform',
+    [`${key}_Empty`]: 'has no version',
+    [`${key}-yaml`]: expect.stringContaining('is not a JSON object'),
+    [`${key}-full`]: expect.stringContaining('60 of 64 labels'),
+  });
+  fake.calls.length = 0;
+  expect(await obstaclesIn(target, { environment: 'shop-prod', keys: [key] })).toEqual({ [key]: 'Terraform' });
+  expect(fake.calls.map(({ method }) => method)).not.toContain('listParameters');
 });

@@ -1,7 +1,8 @@
-import { conformanceCases } from '@env-cli/outbox/testing';
+import { conformanceCases, inUseCases } from '@env-cli/outbox/testing';
 import { type StoreUnderTest, storyCases } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { originCases } from '../../../../test/support/adoption-rules.ts';
 import { hashicorpOrSkip, HashicorpServer, managementToken } from '../../../../test/support/hashicorp-servers.ts';
 import { consulUnderTest, nomadUnderTest } from './testing/hashicorp-stores.ts';
 
@@ -35,7 +36,9 @@ describe.each(stores)('the conformance suite with $title', ({ server: name, layo
   }, 90_000);
   afterAll(async () => server?.stop());
 
-  const rules = [...conformanceCases, ...storyCases.filter((story) => story.layout === layout)];
+  // This version of Nomad has no locks.
+  const inUse = [...inUseCases('adoption', 'addNeighbours'), ...(name === 'consul' ? inUseCases('manage') : [])];
+  const rules = [...conformanceCases, ...inUse, ...originCases, ...storyCases.filter((story) => story.layout === layout)];
   (bin === null ? describe.skip : describe)('against a real server', () => {
     test.each(rules)('$title', async ({ run }) => {
       const target = open(server.address);

@@ -15,7 +15,12 @@ function consul() {
     if (keys.includes('r')) throw new TargetError('refused', 'refused');
     if (keys.includes('u')) throw new TargetError('unavailable', 'unavailable');
     if (keys.includes('x')) return { kind: 'rejected', problems: new Map([[keys.indexOf('x'), 'changed']]) };
-    return { kind: 'committed', entries: new Map(keys.map((key) => [key, { bytes: new Uint8Array(), index: 1 }])) };
+    return {
+      kind: 'committed',
+      entries: new Map(
+        keys.map((key) => [key, { bytes: new Uint8Array(), index: 1, createdIndex: 1, flags: '', isLocked: false }]),
+      ),
+    };
   });
   const write = (keys: string, call = atOnce, Value = ''): Promise<string> =>
     shared

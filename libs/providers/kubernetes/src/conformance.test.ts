@@ -1,12 +1,18 @@
-import { conformanceCases } from '@env-cli/outbox/testing';
+import { conformanceCases, inUseCases } from '@env-cli/outbox/testing';
 import { storyCases } from '@env-cli/provider-common/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { originCases } from '../../../../test/support/adoption-rules.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../../../../test/support/kubernetes-server.ts';
 import { kubernetesUnderTest } from './testing/kubernetes-stores.ts';
 
 const programs = kubernetesOrSkip();
-const rules = [...conformanceCases, ...storyCases.filter((story) => story.layout === 'blob')];
+const rules = [
+  ...conformanceCases,
+  ...inUseCases('adoption', 'manage', 'addNeighbours'),
+  ...originCases,
+  ...storyCases.filter((story) => story.layout === 'blob'),
+];
 
 (programs === null ? describe.skip : describe)('the conformance suite with kubernetes against a real control plane', () => {
   let server: KubernetesServer;

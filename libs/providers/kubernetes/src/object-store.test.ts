@@ -1,6 +1,7 @@
 import { StoreHarness } from '@env-cli/provider-common/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
+import { obstaclesIn } from '../../../../test/support/adoption-rules.ts';
 import { kubernetesOrSkip, KubernetesServer } from '../../../../test/support/kubernetes-server.ts';
 import type { StoredObject } from './stamped-object.ts';
 import { type KubernetesUnderTest, kubernetesUnderTest } from './testing/kubernetes-stores.ts';
@@ -136,6 +137,68 @@ const programs = kubernetesOrSkip();
     await deliver('shop', { A: '1' });
     expect(harness.writes).toBe(0);
     expect(worker.status(1, 'shop', null)?.status.variables).toMatchObject([{ variable: 'A', state: 'BLOCKED_BY_POLICY' }]);
+  });
+
+  const create = (name: string, metadata: object, more: object = {}) =>
+    server.call<StoredObject>('POST', `/api/v1/namespaces/${store.namespace}/secrets`, {
+      metadata: { name, ...metadata },
+      data: { A: btoa('1') },
+      ...more,
+    });
+
+  test('a list names the manager or the problem of each Secret', async () => {
+    const { uid } = (await create('plain', {}))!.metadata;
+    await create('owned', { ownerReferences: [{ apiVersion: 'v1', kind: 'Secret', name: 'plain', uid, controller: true }] });
+    await create('chart', { labels: { 'app.kubernetes.io/managed-by': 'Helm' } });
+    await create('release', {}, { type: 'helm.sh/release.v1' });
+    await create('certificate', { annotations: { 'cert-manager.io/certificate-name': 'shop' } });
+    await create('fixed', {}, { immutable: true });
+    await create('binary', {}, { data: { A: '/w==' } });
+    expect(await obstaclesIn(store)).toEqual({
+      plain: null,
+      owned: 'the Secret plain',
+      chart: 'Helm',
+      release: 'Helm',
+      certificate: 'cert-manager',
+      fixed: 'is immutable',
+      binary: expect.stringContaining('binary data'),
+    });
+    expect(await obstaclesIn(store, { environment: 'fixed', withValues: false })).toEqual({ fixed: 'is immutable' });
+  });
+
+  test('the label of Helm survives a write and the release', async () => {
+    await create('shop', {});
+    await harness.startLeader();
+    await deliver('shop', { A: '1' });
+    const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
+    await server.call('PATCH', store.pathOf('shop'), { metadata: { labels } }, 'application/merge-patch+json');
+    await deliver('shop', { A: '2' });
+    harness.cluster.undefine(1);
+    await harness.settled();
+    expect([(await secret())?.metadata.labels, await store.contents(['shop'])]).toEqual([labels, { shop: { A: '2' } }]);
+  });
+
+  test.each([
+    ['immutable', { immutable: true }, 'it is immutable'],
+    ['binary', { data: { A: '/w==' } }, 'has no owner'],
+  ])('the status says why an existing Secret that is %s gets no new value', async (_kind, more, reason) => {
+    await create('shop', {}, more);
+    const worker = await harness.startLeader();
+    for (const A of ['1', '2']) await deliver('shop', { A });
+    expect(worker.status(1, 'shop', null)?.status.reason).toContain(reason);
+  });
+
+  test('binary data of another program survives the deletion of the environment in a ConfigMap', async () => {
+    const path = `/api/v1/namespaces/${store.namespace}/configmaps/shop`;
+    harness.define({ ...store.definitionWith({ object: 'config-map' }, 'blob'), deleteShareMaxPercent: 100 });
+    harness.cluster.plainNames.add('A');
+    await harness.startLeader();
+    await deliver('shop', { A: '1' });
+    await server.call('PATCH', path, { binaryData: { logo: '/w==' } }, 'application/merge-patch+json');
+    harness.cluster.remove('shop');
+    await harness.settled();
+    const left = await server.call<StoredObject>('GET', path);
+    expect([left?.data, left?.binaryData]).toEqual([undefined, { logo: '/w==' }]);
   });
 
   test('a missing namespace is named in the status', async () => {

@@ -4,10 +4,11 @@ import type { MirrorLayout } from '@env-cli/mirroring';
 import type { PlainVariable } from '@env-cli/outbox';
 import { externalChange, type StoreUnderTest } from '@env-cli/provider-common/testing';
 
+import { jsonTypes, jsonVariables, seededValues, splitMarks } from '../../../../../test/support/adoption-rules.ts';
 import { type DockerEngine, testImage } from '../../../../../test/support/docker-engine.ts';
 import { openDockerTarget } from '../docker-provider.ts';
 import { dockerDefinition, dockerTargetOf } from '../docker-target.ts';
-import { compareAge, keyOf, type RawObject, type SwarmObject, swarmObjectOf, variableIn } from '../swarm-object.ts';
+import { compareAge, groupedByKey, keyOf, type RawObject, type SwarmObject, swarmObjectOf, variableIn } from '../swarm-object.ts';
 
 /** The values of secrets by their IDs. They cannot change, and only a task can read them. */
 const secretValues = new Map<string, string>();
@@ -47,11 +48,13 @@ export function dockerUnderTest(
         if (layout === 'blob' ? key !== start : !key.startsWith(start)) continue;
         const value = valuesOf.get(object.id)!;
         const name = variableIn(object) ?? key.slice(start.length).toUpperCase();
-        found[environment] = { ...found[environment], ...(layout === 'blob' ? JSON.parse(value) : { [name]: value }) };
+        found[environment] = { ...found[environment], ...(layout === 'blob' ? jsonVariables(value) : { [name]: value }) };
       }
     }
     return Object.fromEntries(Object.entries(found).filter(([, variables]) => Object.keys(variables).length > 0));
   };
+  const objectsOf = async (environment: string) =>
+    (await objects()).filter(({ name }) => name.startsWith(names.key(environment, '')));
   return {
     definition,
     definitionWith: (others, otherLayout) => dockerDefinition(otherLayout, { ...values, ...others }),
@@ -81,6 +84,34 @@ export function dockerUnderTest(
         await engine.call('POST', `/${kind}s/create`, body);
       },
     }),
+    inUse: {
+      seed: async (environment, variables) => {
+        for (const [key, value] of seededValues(layout, (name) => names.key(environment, name), variables)) {
+          // The name looks like one of a mirror.
+          const body = { Name: `${key}-r1`, Labels: { team: 'shop' }, Templating: { Name: 'golang' }, Data: btoa(value) };
+          await engine.call('POST', `/${kind}s/create`, body);
+        }
+      },
+      inspect: async (environment) => {
+        const groups = [...groupedByKey(await objectsOf(environment))].map(([key, all]) => {
+          const { id, labels, templating, value } = all.at(-1)!;
+          const types = jsonTypes(Buffer.from(value ?? []).toString());
+          const properties = { originalId: all[0]!.id, labels: splitMarks(labels).foreign, templating, types };
+          return [key, { properties, hasStamp: all.some((each) => splitMarks(each.labels).hasStamp), content: id }] as const;
+        });
+        return Object.fromEntries(groups);
+      },
+      manage: async (environment) => {
+        for (const { id, version, name, labels } of await objectsOf(environment)) {
+          const body = { Name: name, Labels: { ...labels, 'com.docker.stack.namespace': 'shop' } };
+          await engine.call('POST', `/${kind}s/${id}/update?version=${version}`, body);
+        }
+        return { writesValue: false };
+      },
+      addNeighbours: async (environment) => {
+        await engine.call('POST', `/${kind}s/create`, { Name: `${names.key(environment, '')}2FA.Binary`, Data: '/w==' });
+      },
+    },
     close: async () => {
       for (const { id } of await objects()) await engine.call('DELETE', `/${kind}s/${id}`);
     },

@@ -2,6 +2,7 @@ import type { ReadCalls } from '@env-cli/outbox';
 import { StoreHarness } from '@env-cli/provider-common/testing';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
+import { obstaclesIn } from '../../../../../test/support/adoption-rules.ts';
 import { endpointVariable } from '../endpoint.ts';
 import { FakeRuntimeConfig } from '../testing/fake-runtime-config.ts';
 import { runtimeConfigUnderTest } from '../testing/runtime-config-under-test.ts';
@@ -92,4 +93,13 @@ test('the key of a target has the project and the segments of the prefix', () =>
     'gcp-runtime-config/my-project/env/cli',
   );
   expect(() => runtimeConfigDefinition({})).toThrow('the project is unknown');
+});
+
+test('a config with binary data is named in a list, and given keys are read without listing', async () => {
+  const target = runtimeConfigUnderTest(fake);
+  await target.inUse!.seed('shop', { A: '1' });
+  await target.inUse!.addNeighbours!('shop');
+  expect(await obstaclesIn(target, { environment: 'shop', keys: ['env-cli-shop'] })).toEqual({ 'env-cli-shop': null });
+  expect(fake.requests.filter(({ path }) => path.endsWith('/configs'))).toEqual([]);
+  expect(await obstaclesIn(target)).toEqual({ 'env-cli-shop': null, 'env-cli-shop-Odd': expect.stringContaining('binary data') });
 });

@@ -41,6 +41,11 @@ export class FakeCloudFunctions extends FakeRest {
     return this.#functions.get(name) as FunctionDefinition & Fields;
   }
 
+  inspect(name: string) {
+    const definition = this.functionOf(name);
+    return { definition, settings: [definition['labels'], { ...definition.serviceConfig, environmentVariables: null }] };
+  }
+
   /** The variables of a function without those that describe a mirror. */
   contentOf(name: string): Readonly<Record<string, string>> {
     const variables: Record<string, string> = this.#functions.get(name)?.['serviceConfig'].environmentVariables ?? {};

@@ -41,6 +41,11 @@ export class FakeCloudRun extends FakeRest {
     return this.#services.get(name) as RunService & Fields;
   }
 
+  inspect(name: string) {
+    const definition = this.serviceOf(name);
+    return { definition, settings: [definition['labels'], { ...definition.template!.containers![0], env: null }] };
+  }
+
   envOf(name: string, container = 0): readonly RunVariable[] {
     return this.#services.get(name)?.['template'].containers[container].env ?? [];
   }

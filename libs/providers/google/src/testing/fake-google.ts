@@ -47,6 +47,13 @@ export abstract class FakeGoogle {
 
   protected abstract readonly methods: Methods;
 
+  /** Starts or ends a deny policy of IAM for all changes (cloud.google.com/iam/docs/deny-overview). */
+  denyWrites(isDenied: boolean): void {
+    this.before = ({ method }) => {
+      if (isDenied && !/^(get|list|access)/.test(method)) throw new Refused(grpc.status.PERMISSION_DENIED, 'denied');
+    };
+  }
+
   stop(): void {
     this.#server.forceShutdown();
   }

@@ -58,6 +58,13 @@ export abstract class FakeRest {
     return this;
   }
 
+  /** Starts or ends a deny policy of IAM for all changes (cloud.google.com/iam/docs/deny-overview). */
+  denyWrites(isDenied: boolean): void {
+    this.before = ({ method }) => {
+      if (isDenied && method !== 'GET') throw new RestRefused(403, 'PERMISSION_DENIED', 'denied');
+    };
+  }
+
   stop(): void {
     this.#server.close();
     this.#server.closeAllConnections();

@@ -9,6 +9,8 @@ import { FakeRest, type ReceivedRequest, restPageOf, RestRefused } from './fake-
 interface Config {
   description: string;
   readonly variables: Map<string, string>;
+  /** The variables that have bytes in `value` instead of a `text` [proto]. Each character stands for a byte. */
+  withBytes?: Set<string>;
 }
 
 const project = 'projects/test-project';
@@ -57,7 +59,7 @@ export class FakeRuntimeConfig extends FakeRest {
 
 function changedVariable(
   config: string,
-  { variables }: Config,
+  { variables, withBytes }: Config,
   { method, variable, query, body }: Pick<ReceivedRequest, 'method' | 'query' | 'body'> & { readonly variable: string },
 ): object {
   const prefix = `${project}/configs/${config}/variables/`;
@@ -66,16 +68,21 @@ function changedVariable(
     // Without `returnValues`, a list contains only names [rest].
     const isWithValues = query.get('returnValues') === 'true';
     return {
-      variables: entries.map(([name, text]) => ({ name: `${prefix}${name}`, ...(isWithValues ? { text } : {}) })),
+      variables: entries.map(([name, text]) => ({
+        name: `${prefix}${name}`,
+        ...(isWithValues && (withBytes?.has(name) ? { value: btoa(text) } : { text })),
+      })),
       ...next,
     };
   }
   const name = method === 'POST' ? body.name.slice(prefix.length) : variable;
   if (method === 'DELETE') return variables.delete(name) ? {} : refuse(404, 'NOT_FOUND', name);
   if ((method === 'POST') === variables.has(name)) return refuse(409, method === 'POST' ? 'ALREADY_EXISTS' : 'NOT_FOUND', name);
+  const text = body.text ?? atob(body.value);
   // A value has less than 4,096 bytes [proto].
-  if (Buffer.byteLength(body.text) > 4_095) return refuse(400, 'INVALID_ARGUMENT', body.text);
-  variables.set(name, body.text);
+  if (Buffer.byteLength(text) > 4_095) return refuse(400, 'INVALID_ARGUMENT', text);
+  if (body.value === undefined) withBytes?.delete(name);
+  variables.set(name, text);
   return body;
 }
 

@@ -35,6 +35,8 @@ export class FakeSecretManager extends FakeGoogle {
   allowedLocations: readonly string[] | null = null;
   /** Whether Secret Manager can use the KMS keys of the secrets. */
   areKeysUsable = true;
+  /** Lists omit the secrets that are created after this count [consistency]. */
+  #listedMax = Infinity;
   readonly #secrets = new Map<string, Secret>();
   #counter = 0;
   /** What readers see while the fake is stale; null: the current state. */
@@ -51,7 +53,20 @@ export class FakeSecretManager extends FakeGoogle {
     this.#old = structuredClone(this.#secrets);
   }
 
+  /** From now on, only lists are stale. */
+  delayLists(): void {
+    this.#listedMax = this.#counter;
+  }
+
+  /** Lets a test see all secrets. */
+  withCompleteLists<T>(read: () => Promise<T>): Promise<T> {
+    const listedMax = this.#listedMax;
+    this.#listedMax = Infinity;
+    return read().finally(() => (this.#listedMax = listedMax));
+  }
+
   becomeCurrent(): void {
+    this.#listedMax = Infinity;
     this.#old = null;
   }
 
@@ -99,7 +114,7 @@ export class FakeSecretManager extends FakeGoogle {
     const place = this.canonical(parent);
     const all = [...(this.#old ?? this.#secrets).values()]
       .filter(({ name }) => name.slice(0, name.indexOf('/secrets/')) === place)
-      .filter((secret) => matches(secret, filter))
+      .filter((secret) => secret.createdAt <= this.#listedMax && matches(secret, filter))
       // Newest first [proto].
       .toSorted((a, b) => b.createdAt - a.createdAt);
     const { entries, nextPageToken } = pageOf(all, page);
@@ -114,8 +129,8 @@ export class FakeSecretManager extends FakeGoogle {
     this.#checkLocations(parent, secret);
     const name = `${this.canonical(parent)}/secrets/${secretId}`;
     if (this.#secrets.has(name)) throw new Refused(grpc.status.ALREADY_EXISTS, `Secret [${name}] already exists.`);
-    const { replication = null, labels, annotations } = secret;
-    const created = { name, replication, labels, annotations, createdAt: ++this.#counter, etag: this.#etag(), versions: [] };
+    const createTime = { seconds: Math.floor(Date.now() / 1_000) };
+    const created = { ...secret, name, createTime, createdAt: ++this.#counter, etag: this.#etag(), versions: [] };
     this.#secrets.set(name, created);
     return metadataOf(created);
   }
@@ -127,6 +142,8 @@ export class FakeSecretManager extends FakeGoogle {
     for (const path of updateMask?.paths ?? []) {
       if (path === 'labels') found.labels = secret.labels;
       else if (path === 'annotations') found.annotations = secret.annotations;
+      else if (path === 'version_aliases') Object.assign(found, { versionAliases: secret.versionAliases });
+      else if (path === 'rotation') Object.assign(found, { rotation: secret.rotation });
       else throw new Refused(grpc.status.INVALID_ARGUMENT, `the fake does not know the path ${path}`);
     }
     // Also if nothing changed [etags].

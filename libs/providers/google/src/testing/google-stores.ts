@@ -6,6 +6,7 @@ import type { MirrorLayout } from '@env-cli/mirroring';
 import { externalChange, type StoreUnderTest } from '@env-cli/provider-common/testing';
 import * as grpc from '@grpc/grpc-js';
 
+import { jsonVariables } from '../../../../../test/support/adoption-rules.ts';
 import { noCredentials } from '../credentials.ts';
 import { endpointVariable, type GoogleService } from '../endpoint.ts';
 import { codeOf } from '../failure.ts';
@@ -80,7 +81,7 @@ function storeUnderTest<Raw extends RawStore>(
       const start = names.key(environment, '');
       for (const [key, value] of all) {
         if (layout === 'blob' ? key !== start : !key.startsWith(start)) continue;
-        const variables = layout === 'blob' ? JSON.parse(value) : { [key.slice(start.length)]: value };
+        const variables = layout === 'blob' ? jsonVariables(value) : { [key.slice(start.length)]: value };
         found[environment] = { ...found[environment], ...variables };
       }
     }

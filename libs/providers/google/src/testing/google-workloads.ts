@@ -15,7 +15,10 @@ await Promise.all([import('../workloads/cloud-run.ts'), import('../workloads/clo
 /** A fake of a platform that runs workloads. */
 interface FakePlatform {
   readonly port: number;
-  deploy(name: string, variables?: Readonly<Record<string, string>>): void;
+  deploy(name: string, variables?: Readonly<Record<string, string>>, more?: object): void;
+  /** The whole definition, and the settings in it that a mirror must keep. */
+  inspect(name: string): { readonly definition: object; readonly settings: unknown };
+  denyWrites(isDenied: boolean): void;
   contentOf(name: string): Readonly<Record<string, string>>;
 }
 
@@ -47,6 +50,21 @@ export function workloadsUnderTest(provider: GoogleWorkloads, fake: FakePlatform
       return Object.fromEntries(found.filter(([, variables]) => Object.keys(variables).length > 0));
     },
     changeExternally: async (environment, variables) => fake.deploy(nameOf(environment), variables),
+    inUse: {
+      seed: async (environment, variables) => fake.deploy(nameOf(environment), variables, { labels: { team: 'shop' } }),
+      inspect: async (environment) => {
+        const { definition, settings: properties } = fake.inspect(nameOf(environment));
+        return {
+          [environment]: { properties, hasStamp: JSON.stringify(definition).includes('ENV_CLI_MIRROR_'), content: definition },
+        };
+      },
+      addNeighbours: async (environment) => {
+        const incomplete =
+          provider === 'gcp-functions' ? { state: 'FAILED', serviceConfig: undefined } : { template: { containers: [{}, {}] } };
+        fake.deploy(nameOf(`${environment}-odd`), {}, incomplete);
+      },
+      denyWrites: async (isDenied) => fake.denyWrites(isDenied),
+    },
     close: async () => {},
   };
 }

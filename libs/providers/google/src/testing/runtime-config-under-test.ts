@@ -37,6 +37,31 @@ export function runtimeConfigUnderTest(fake: FakeRuntimeConfig): TargetUnderTest
       );
     },
     changeExternally: async (environment, variables) => fake.put(nameOf(environment), variables),
+    inUse: {
+      seed: async (environment, variables) => {
+        fake.put(nameOf(environment), variables);
+        Object.assign(fake.configs.get(nameOf(environment))!, { description: 'open for writing', withBytes: new Set(['HOST']) });
+      },
+      inspect: async (environment) => {
+        const { description, variables, withBytes = [] } = fake.configs.get(nameOf(environment))!;
+        return {
+          [environment]: {
+            properties: [description, ...withBytes],
+            hasStamp: description.includes('env-cli'),
+            content: [...variables],
+          },
+        };
+      },
+      addNeighbours: async (environment) => {
+        const variables = new Map([['images/logo', '\xff']]);
+        fake.configs.set(nameOf(`${environment}-Odd`), {
+          description: 'env-cli mirror {}',
+          variables,
+          withBytes: new Set(variables.keys()),
+        });
+      },
+      denyWrites: async (isDenied) => fake.denyWrites(isDenied),
+    },
     close: async () => {},
   };
 }

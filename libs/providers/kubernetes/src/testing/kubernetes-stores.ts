@@ -4,6 +4,7 @@ import type { PlainVariable } from '@env-cli/outbox';
 import type { StoreUnderTest } from '@env-cli/provider-common/testing';
 import { decodeUtf8 } from '@env-cli/support';
 
+import { splitMarks } from '../../../../../test/support/adoption-rules.ts';
 import type { KubernetesServer } from '../../../../../test/support/kubernetes-server.ts';
 import { openKubernetesTarget } from '../kubernetes-provider.ts';
 import { kubernetesDefinition, kubernetesTargetOf } from '../kubernetes-target.ts';
@@ -31,6 +32,8 @@ export async function kubernetesUnderTest(
   const folder = `/api/v1/namespaces/${namespace}/${resource}`;
   const pathOf = (environment: string) => `${folder}/${names.key(environment, '')}`;
   const env = { KUBECONFIG: server.kubeconfig('member') };
+  const encoded = (variables: Readonly<Record<string, string>>) =>
+    Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, codec.encode(value)]));
   return {
     definition,
     definitionWith: (others) => kubernetesDefinition({ ...values, ...others }),
@@ -62,11 +65,36 @@ export async function kubernetesUnderTest(
       return found;
     },
     changeExternally: async (environment, variables) => {
-      const data = Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, codec.encode(value)]));
+      const data = encoded(variables);
       const path = pathOf(environment);
       const body = { metadata: { name: names.key(environment, '') }, data };
       if ((await server.call('GET', path)) === null) await server.call('POST', folder, body);
       else await server.call('PATCH', `${path}?fieldManager=kubectl-edit`, body, 'application/merge-patch+json');
+    },
+    inUse: {
+      seed: async (environment, variables) => {
+        const metadata = { name: names.key(environment, ''), labels: { team: 'shop' }, annotations: { note: 'by hand' } };
+        const more = object === 'secret' ? { type: 'example.com/settings' } : { binaryData: { logo: '/w==' } };
+        await server.call('POST', folder, { metadata, data: encoded(variables), ...more });
+      },
+      inspect: async (environment) => {
+        const { metadata, data, ...rest } = (await server.call<StoredObject>('GET', pathOf(environment)))!;
+        const { foreign, hasStamp } = splitMarks({ ...metadata.labels, ...metadata.annotations });
+        return { [metadata.name]: { properties: [metadata.uid, foreign, rest], hasStamp, content: data } };
+      },
+      manage: async (environment) => {
+        const annotations = { 'reconcile.external-secrets.io/data-hash': '0123' };
+        await server.call('PATCH', pathOf(environment), { metadata: { annotations } }, 'application/merge-patch+json');
+        return { writesValue: true };
+      },
+      addNeighbours: async (environment) => {
+        await server.call('POST', folder, {
+          metadata: { name: `${environment}.previous` },
+          data: { A: '/w==' },
+          immutable: true,
+        });
+        await server.call('POST', folder, { metadata: { name: `${environment}-empty` } });
+      },
     },
     close: async () => {
       await server.call('DELETE', `/api/v1/namespaces/${namespace}`);
