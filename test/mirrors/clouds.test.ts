@@ -179,6 +179,12 @@ const moto = emulatorOrSkip('moto');
     expect(await names('--max-age', '1m')).toEqual({ ageMs: 0, hasAged: false });
   });
 
+  test('cloud sync push writes a deleted parameter again, and names its variable', async () => {
+    await store.deleteParameter('/env-cli/shop/prod/PORT');
+    expect(await sync('push')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('repaired PORT') });
+    expect(await sync('check')).toMatchObject({ exitCode: 0 });
+  });
+
   test('cloud sync lists every environment with its outcome, and its exit code says whether all are equal', async () => {
     expect(await sync('push')).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^params +shop\/prod +delivered$/m) });
     expect(await sync('check', '-o', 'json')).toMatchObject({ exitCode: 0, stderr: '' });

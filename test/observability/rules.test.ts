@@ -82,6 +82,12 @@ test('the dashboards are current (npm run docs)', () => {
 });
 
 describeWhere('promtool', promtool.missing, () => {
+  test('the alert about failed deliveries names the mirror, and does not fire for the sum too', () => {
+    const inputs = { outbox_dead_letters: 1, 'mirror_dead_letters{mirror="a"}': 1, 'mirror_dead_letters{mirror="b"}': 0 };
+    const expected = { 'count(ALERTS{alertname="EnvCliMirrorFails"})': 1, 'count(ALERTS{mirror="a"})': 1 };
+    expect(problemsOf('test', { rule_files: [rulesFile], tests: [unitTest(inputs, expected)] })).toBe('');
+  });
+
   test('each alert fires exactly in its situations', () => {
     const tests = alertCases.map(([alert, situation, fires, inputs]) =>
       unitTest(inputs, {

@@ -137,12 +137,15 @@ groups:
           summary: A certificate of a member or of a CA ends within 14 days.
           runbook: docs/alerts.md#envclicertificateends
 
+      # Members before 0.6.0 report only the sum of all mirrors.
       - alert: EnvCliMirrorFails
-        expr: max by (namespace, store) (env_cli_outbox_dead_letters) > 0
+        expr: >-
+          max by (namespace, store, mirror) (env_cli_mirror_dead_letters) > 0
+          or on (namespace, store) max by (namespace, store) (env_cli_outbox_dead_letters) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A delivery to a mirror failed permanently.
+          summary: The mirror {{ $labels.mirror }} has a permanent failure or reported drift.
           runbook: docs/alerts.md#envclimirrorfails
 
       - alert: EnvCliMirrorLate

@@ -51,7 +51,7 @@ export {
 } from './outcome.ts';
 export type { Hold } from './holds.ts';
 export { plan, type Plan, type PlanAction, type PlanItem, type PlanRequest, type Step } from './plan.ts';
-export { defaultRetryPolicy, type Failure, type FailureClass, type RetryPolicy } from './retry.ts';
+export { defaultRetryPolicy, type Failure, type FailureClass, isRetried, type RetryPolicy } from './retry.ts';
 export { formatLabelSelector, type LabelRequirement, type LabelSelector, matchesLabels } from './selector.ts';
 export { parseLabelSelector, type ParsedSelector, selectorLengthMax } from './selector-parser.ts';
 export { isOwn, isOwnFor, type Stamp, type StampOwner } from './stamp.ts';

@@ -16,8 +16,9 @@ import {
 } from '@env-cli/mirroring';
 
 import { compareWithTarget } from './comparison.ts';
+import { type Drift, driftAfter, driftIn } from './drift.ts';
 import { importDrift } from './import-drift.ts';
-import type { DeliveryContext, Job } from './job.ts';
+import { type DeliveryContext, type Job, leavesTargetAlone } from './job.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
@@ -44,6 +45,8 @@ export interface AttemptResult {
   readonly isDelayed: boolean;
   /** Number of steps that succeeded at the target. */
   readonly steps: number;
+  /** See `AttemptEvent`. */
+  readonly drift?: readonly Drift[];
   /** The keys at the target after the delivery, with their hashes and versions. Only for the outcome `done`. */
   readonly held: readonly { readonly key: string; readonly valueHash: string; readonly version: string }[];
 }
@@ -67,12 +70,11 @@ export async function attemptDelivery(
   const { calls, attempt, keyWriteLimiter } = run;
   const { provider, mirror } = context;
   const nothing = { isBraked: false, isDelayed: false, steps: 0, held: [] };
-  // The keys keep their stamps, so the mirror still owns them if the environment returns.
-  if (job.source.kind === 'left' && mirror.definition.onLeave === 'leave')
-    return { ...nothing, outcome: { kind: 'done', status: synced } };
+  if (leavesTargetAlone(context, job)) return { ...nothing, outcome: { kind: 'done', status: synced } };
 
   let source: Source;
   let items: readonly PlanItem[];
+  let drift: readonly Drift[];
   let isBraked = false;
   try {
     const comparison = await compareWithTarget(context, environment, job, calls);
@@ -95,6 +97,7 @@ export async function attemptDelivery(
     }
     if (planned.kind !== 'plan') return { ...nothing, outcome: outcomeOfNoPlan(planned, attempt) };
     items = planned.items;
+    drift = await driftIn(items, job, provider, calls);
     const deletes = deletesOf(items);
     if (deletes > 0) {
       items = applyDeleteBrake(items, await run.brake.counts(deletes));
@@ -113,7 +116,14 @@ export async function attemptDelivery(
   const hasFailed = results.some(({ failure }) => failure !== null && failure.class !== 'in-progress');
   const isDelayed = (allowed.waitMs !== null || isInProgress) && !hasFailed;
   const steps = results.filter(({ failure }) => failure === null).length;
-  return { outcome, isBraked, isDelayed, steps, held: outcome.kind === 'done' ? heldKeysAfter(source, items, results) : [] };
+  return {
+    outcome,
+    isBraked,
+    isDelayed,
+    steps,
+    drift: driftAfter(drift, results),
+    held: outcome.kind === 'done' ? heldKeysAfter(source, items, results) : [],
+  };
 }
 
 async function applyPlan(

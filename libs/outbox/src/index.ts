@@ -1,4 +1,7 @@
-export type { LiveStatus } from './mirror-worker.ts';
+export type { Drift } from './drift.ts';
+export { type Forecast, newForecast } from './forecast.ts';
+export type { LiveStatus, ScanStatus } from './live-status.ts';
+export type { RunProgress } from './run-progress.ts';
 export { defaultOutboxLimits, type OutboxLimits } from './outbox-limits.ts';
 export type { OutboxWorkerOptions } from './worker-options.ts';
 export type { PlannedEnvironment, PlannedItem } from './planned-environment.ts';

@@ -8,6 +8,7 @@ import {
   contentHash,
   type KeyedHash,
   type PartiallyRendered,
+  type PlainVariable,
   type ReadCalls,
   type RenderedKey,
 } from './provider.ts';
@@ -43,6 +44,8 @@ export interface Job {
   /** As in the snapshot. */
   readonly isInherited: boolean;
   readonly source: Source;
+  /** The variables from which the source was rendered. */
+  readonly variables?: readonly PlainVariable[];
   /** Variables whose keys must exist at the target, because the mirror has delivered them. */
   readonly delivered: ReadonlySet<string>;
   /** The keys that can only be written in part, by name. See `RenderedKey`. */
@@ -104,6 +107,11 @@ export async function jobOf(context: DeliveryContext, environment: string): Prom
     hasDelivered,
     isInherited,
   });
+}
+
+/** Whether a withdrawal needs no call. The keys keep their stamps, so the mirror still owns them if the environment returns. */
+export function leavesTargetAlone({ mirror }: DeliveryContext, job: Job): boolean {
+  return job.source.kind === 'left' && mirror.definition.onLeave === 'leave';
 }
 
 const nonePartial: Job['partial'] = new Map();
@@ -168,6 +176,7 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
       return {
         ...job,
         source: { kind: 'wanted', keys },
+        variables: content.variables,
         // The reports can describe the target of another member. Such a provider knows itself which keys it has written.
         delivered: provider.limits.perMember ? noneDelivered : (content.delivered ?? noneDelivered),
         partial,

@@ -1,15 +1,15 @@
 import { type CustodyChange, type DeliveryStatus, statusOfAll } from '@env-cli/mirroring';
-import { type BrokenInvariant, encodeUtf8 } from '@env-cli/support';
+import type { BrokenInvariant } from '@env-cli/support';
 
 import { Budget } from './budget.ts';
+import { openDeliveryContext } from './delivery-context.ts';
 import { MirrorWorker } from './mirror-worker.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 import type { MirrorRecord, OutboxObserver } from './ports.ts';
 import type { RateLimiters } from './rate-limiters.ts';
-import { type KeyedHash, type ProviderContext, TargetError } from './provider.ts';
+import { TargetError } from './provider.ts';
 import { WritePriority } from './write-priority.ts';
 import { ReportQueue } from './report-queue.ts';
-import { SnapshotQueue } from './snapshot-queue.ts';
 
 /** Minimum time between two reads of the mirror definitions, in milliseconds. */
 const mirrorsSpacingMs = 250;
@@ -208,32 +208,17 @@ export class MirrorLeadership {
   }
 
   #startWorker(mirror: MirrorRecord, isNewLeader: boolean): void {
-    const { source, imports, open, host, limits } = this.#options;
-    const { home, takenEpoch = 0 } = mirror;
-    const own = this.#options.cluster;
-    const cluster = home ?? { ...own, epoch: Math.max(own.epoch, takenEpoch) };
-    const hash = home === undefined ? this.#options.hash : hashOfEpoch(this.#options.hash, home.epoch);
+    const { host, limits } = this.#options;
+    const { id, home, missingRight } = mirror;
     // Calls of an earlier home or of a restored cluster can be running, like those of an earlier leader.
     const takeover = this.#takenBack.delete(mirror.id) || isNewLeader || home !== undefined;
     const observer = this.#observer;
-    const { definition, namespace, id, missingRight } = mirror;
     this.#openFailures.delete(id);
     if (missingRight !== undefined) return this.#notStarted(mirror, missingRight);
     try {
-      const owner = { clusterId: cluster.clusterId, mirror: `${namespace}/${definition.name}` };
-      const earlier: ProviderContext['earlier'] = (environment, revision) =>
-        source.earlier(id, environment, revision).catch(unavailable);
-      const deliveredMs: ProviderContext['deliveredMs'] = (environment) => source.deliveredMs(id, environment).catch(unavailable);
-      const deliveryOf: ProviderContext['deliveryOf'] = (other, environment) =>
-        source.deliveryOf(id, other, environment).catch(unavailable);
-      const definitionOf: ProviderContext['definitionOf'] = async (other) => {
-        const mirrors = await source.mirrors().catch(unavailable);
-        return mirrors.find((each) => each.namespace === namespace && each.definition.name === other)?.definition ?? null;
-      };
-      const provider = open(definition, { owner, hash, earlier, deliveredMs, definitionOf, deliveryOf });
+      const context = openDeliveryContext(this.#options, mirror);
       const schedule = () => this.#startDeliveries();
       const shared = {
-        snapshots: new SnapshotQueue((environments) => source.snapshots(id, environments)),
         budget: this.#budget,
         priority: this.#priority,
         rateLimiters: this.#rateLimiters,
@@ -243,10 +228,7 @@ export class MirrorLeadership {
         schedule,
         onBroken: this.#onBroken,
       };
-      this.#workers.set(
-        id,
-        new MirrorWorker({ mirror, provider, source, imports, hash, cluster, host, limits, takeover, ...shared }),
-      );
+      this.#workers.set(id, new MirrorWorker({ ...context, host, limits, takeover, ...shared }));
     } catch (error) {
       if (!(error instanceof TargetError)) throw error;
       this.#notStarted(mirror, error.message);
@@ -304,14 +286,4 @@ function isSame(a: MirrorRecord, b: MirrorRecord): boolean {
   const { namespace, deleting, missingRight } = a;
   if (namespace !== b.namespace || deleting !== b.deleting || missingRight !== b.missingRight) return false;
   return JSON.stringify([a.definition, a.home, a.takenEpoch]) === JSON.stringify([b.definition, b.home, b.takenEpoch]);
-}
-
-/** No earlier stamp matches these hashes, not even one of this region. So every key gets the stamp that stops earlier homes. */
-function hashOfEpoch(hash: KeyedHash, epoch: number): KeyedHash {
-  return (bytes) => hash(encodeUtf8(`${epoch} ${hash(bytes)}`));
-}
-
-/** Replaces the error of a failed read of the replicated state, so that the delivery is repeated. */
-function unavailable(): never {
-  throw new TargetError('unavailable', 'the replicated state could not be read');
 }

@@ -14,15 +14,18 @@ import { compareWithTarget } from './comparison.ts';
 import { type DeliveryContext, type Job, jobOf, snapshotOf, SourceUnavailable } from './job.ts';
 import { DeleteBrake } from './delete-brake.ts';
 import type { Budget } from './budget.ts';
+import { ComparisonQueue } from './comparison-queue.ts';
 import { DueRows } from './due-rows.ts';
 import { StopSignal } from './stop-signal.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
+import { givingWay, hangingStatus, type LiveStatus, type ScanStatus } from './live-status.ts';
 import type { OutboxLimits } from './outbox-limits.ts';
 import type { RateLimiters } from './rate-limiters.ts';
 import type { AttemptEvent, DueRow, Host, MirrorRecord, OutboxObserver } from './ports.ts';
 import { type JobSummary, reportOf, type ReportQueue } from './report-queue.ts';
+import type { RunProgress } from './run-progress.ts';
 import { Scan } from './scan.ts';
-import { DeliveryAborted, type HangingCall, nameOf, TargetCalls, type CallUsage } from './target-calls.ts';
+import { DeliveryAborted, nameOf, problemOfError, TargetCalls, type CallUsage } from './target-calls.ts';
 import { type PendingRetry, RetryQueue } from './retry-queue.ts';
 import type { WritePriority } from './write-priority.ts';
 
@@ -35,22 +38,12 @@ const brakeHoldMs = 60_000;
 /** Maximum number of environments whose last failure is kept for the status. */
 const failuresMax = 1_000;
 
-/** The status of an environment that only the mirror worker knows. */
-export interface LiveStatus {
-  readonly status: DeliveryStatus;
-  /** Number of attempts at the pending revision. */
-  readonly attempts: number;
-  /** Milliseconds until the next attempt. Null if none is planned or one is running. */
-  readonly nextAttemptInMs: number | null;
-  /** Milliseconds since the start of a call that hangs. Absent if no call hangs. */
-  readonly hangsForMs?: number;
+export interface RepairRequest {
+  /** Null: all. */
+  readonly environments: readonly string[] | null;
+  /** Whether to overwrite drift, whatever the policy of the mirror is. */
+  readonly overwrite: boolean;
 }
-
-const givingWay: LiveStatus = {
-  status: statusOfAll('PENDING', 'mirrors give way to the writes of clients, so the delivery takes longer'),
-  attempts: 0,
-  nextAttemptInMs: null,
-};
 
 export interface MirrorWorkerOptions extends DeliveryContext {
   readonly host: Host;
@@ -75,6 +68,8 @@ interface ActiveDelivery {
   deliveredIndex: number;
   /** The highest `enqueuedIndex` of the environment that was seen since the start. Infinity: a delivery was requested without an outbox row. */
   seenIndex: number;
+  /** Whether a scan or a user has requested it. */
+  readonly isComparison: boolean;
 }
 
 interface FinishedAttempt {
@@ -99,15 +94,18 @@ export class MirrorWorker {
   readonly #active = new Map<string, ActiveDelivery>();
   /** Environments to deliver before the outbox rows: after a retry delay, or at the request of a scan. */
   readonly #ready = new Set<string>();
-  /** Callbacks for the end of the comparisons that a scan requested. */
-  readonly #comparisons = new Map<string, () => void>();
+  readonly #comparisons = new ComparisonQueue();
+  /** Comparisons and repairs with a failed attempt, until their last attempt has ended. They have no outbox row. */
+  readonly #repairing = new Map<string, LiveStatus>();
+  /** Environments whose drift a user wants overwritten, until their last attempt has ended. */
+  readonly #overwrites = new Set<string>();
   readonly #failures = new Map<string, DeliveryStatus>();
   /** Whether deliveries can start. False while calls of the previous leader can be running, and during a stop. */
   #open: boolean;
   #stopped: DeliveryStatus | null = null;
   #lastAlarm = '';
   readonly #cancels = new Set<() => void>();
-  readonly #plans = new Set<Promise<void>>();
+  readonly #requests = new Set<Promise<void>>();
   #onIdle: (() => void)[] = [];
 
   constructor(options: MirrorWorkerOptions) {
@@ -131,7 +129,9 @@ export class MirrorWorker {
     this.#scan = new Scan({
       held: (after) => source.held(mirror.id, after, limits.pageRows),
       owned: () => provider.ownedEnvironments(this.#calls),
-      compare: (environment) => this.#compare(environment),
+      compare: async (environment) => {
+        if (!this.#active.has(environment) && !this.#retries.has(environment)) await this.#compare(environment, false);
+      },
       limits,
       target: provider.limits,
       host,
@@ -181,7 +181,9 @@ export class MirrorWorker {
   async begin(environment: string): Promise<void> {
     const { budget, schedule } = this.#options;
     const earlier = this.#retries.take(environment);
-    const active = { deliveredIndex: 0, seenIndex: 0 };
+    const comparison = this.#comparisons.take(environment);
+    if (comparison?.overwrites) this.#overwrites.add(environment);
+    const active = { deliveredIndex: 0, seenIndex: 0, isComparison: comparison !== null };
     this.#active.set(environment, active);
     budget.begin();
     try {
@@ -194,8 +196,13 @@ export class MirrorWorker {
     this.#brake.settled(environment);
     const again = active.seenIndex > active.deliveredIndex && !this.#retries.has(environment);
     this.#active.delete(environment);
-    this.#finishComparison(environment);
-    if (again) this.#ready.add(environment);
+    const retry = this.#retries.find(environment)?.waiting;
+    if (retry === undefined) this.#overwrites.delete(environment);
+    if (retry === undefined || active.deliveredIndex > 0) this.#repairing.delete(environment);
+    else if (active.isComparison || this.#repairing.has(environment))
+      this.#repairing.set(environment, { status: retry.status, attempts: retry.attempts, nextAttemptInMs: 0 });
+    comparison?.end.resolve();
+    if (again || this.#comparisons.has(environment)) this.#ready.add(environment);
     if (this.#active.size === 0) for (const onIdle of this.#onIdle.splice(0)) onIdle();
     schedule();
   }
@@ -207,9 +214,10 @@ export class MirrorWorker {
   status(environment: string, due: DueRow['kind'] | null): LiveStatus | null {
     if (this.#stopped !== null) return { status: this.#stopped, attempts: 0, nextAttemptInMs: null };
     const hanging = this.#active.has(environment) ? this.#calls.hanging(environment) : null;
-    if (hanging !== null) return this.#hangingStatus(hanging);
+    if (hanging !== null) return hangingStatus(this.#options, hanging);
     const retry = this.#retries.find(environment);
     if (retry !== null) return { status: retry.waiting.status, attempts: retry.waiting.attempts, nextAttemptInMs: retry.leftMs };
+    if (due === null && this.#repairing.has(environment)) return this.#repairing.get(environment)!;
     const { holding } = this.#brake;
     if (due === 'withdraw' && holding !== null) return { status: holding, attempts: 1, nextAttemptInMs: null };
     if (due !== null && this.#options.priority.givesWay) return givingWay;
@@ -232,24 +240,34 @@ export class MirrorWorker {
     return this.#calls.hangingCount;
   }
 
-  /** A call that hangs can still succeed. No other delivery of the environment starts before it ends. */
-  #hangingStatus({ kind, forMs, attempt }: HangingCall): LiveStatus {
-    const { mirror, provider } = this.#options;
-    const reason =
-      `a ${kind} call to ${mirror.definition.targetKey} hangs. Its time limit is ${provider.limits.callMsMax} ms, and it started ` +
-      `${Math.round(forMs / 1_000)} s ago. The delivery continues when the call ends. Check whether the target responds`;
-    return { status: statusOfAll('TARGET_ERROR', reason), attempts: attempt, nextAttemptInMs: null, hangsForMs: forMs };
+  /** Plans a delivery of an environment without changing anything; null if nothing is pending. */
+  plan(environment: string): Promise<Plan | null> {
+    return this.#serve(this.#plan(environment));
   }
 
-  /** Plans a delivery of an environment without changing anything; null if nothing is pending. */
-  async plan(environment: string): Promise<Plan | null> {
-    const planning = this.#plan(environment);
-    const end = planning.then(
-      () => void this.#plans.delete(end),
-      () => void this.#plans.delete(end),
+  /** Compares environments with the target now. Rejects with {@link DeliveryAborted} if this worker ends first. */
+  async repair({ environments, overwrite }: RepairRequest, progress: RunProgress): Promise<void> {
+    if (this.mirror.definition.paused) return progress.skipped('the mirror is paused');
+    if (!this.#open) progress.advanced(this.#options.provider.limits.callMsMax);
+    const stopListening = this.#calls.onSuccess(() => progress.advanced());
+    const compare = (environment: string) => this.#compare(environment, overwrite).then(() => progress.compared());
+    await this.#serve(this.#scan.now(environments, { compare, stopSignal: progress.stopSignal })).catch((error: unknown) =>
+      progress.skipped(problemOfError(error)),
     );
-    this.#plans.add(end);
-    return planning;
+    stopListening();
+    if (this.#stopSignal.stopped) throw new DeliveryAborted('the mirror worker ended during a repair');
+    if (this.#stopped !== null) progress.skipped(this.#stopped.reason);
+  }
+
+  get scanStatus(): ScanStatus {
+    return { repairingCount: this.#repairing.size, failure: this.#scan.failure };
+  }
+
+  /** Keeps the provider open until the request of a user has ended. */
+  #serve<T>(request: Promise<T>): Promise<T> {
+    const end = Promise.allSettled([request]).then(() => void this.#requests.delete(end));
+    this.#requests.add(end);
+    return request;
   }
 
   /** Starts nothing more. Resolves when running deliveries have ended. */
@@ -264,8 +282,8 @@ export class MirrorWorker {
     this.#stopSignal.stop();
     this.#due.end();
     this.#retries.clear();
-    for (const environment of this.#comparisons.keys()) this.#finishComparison(environment);
-    await Promise.all([this.#scan.end(), this.drain(), ...this.#plans]);
+    this.#comparisons.clear();
+    await Promise.all([this.#scan.end(), this.drain(), ...this.#requests]);
     await this.#options.provider.close();
   }
 
@@ -302,9 +320,9 @@ export class MirrorWorker {
       schedule();
     }
     // The row was seen while its report was in progress. It no longer exists, so nothing is pending.
-    const isRequested = earlier !== null || this.#comparisons.has(environment);
+    const isRequested = earlier !== null || active.isComparison;
     if (job === null) {
-      if (this.#comparisons.has(environment)) await this.#recordIfAbandoned(environment);
+      if (active.isComparison) await this.#recordIfAbandoned(environment);
       return null;
     }
     if (job.cause !== 'due' && !isRequested) {
@@ -319,7 +337,8 @@ export class MirrorWorker {
     try {
       const calls = this.#calls.forAttempt(environment, attempts);
       const run = { calls, brake: this.#brake.portFor(environment, job), keyWriteLimiter: this.#keyWriteLimiter, attempt };
-      const attempted = await attemptDelivery(this.#options, environment, job, run);
+      const context = this.#overwrites.has(environment) ? overwriting(this.#options) : this.#options;
+      const attempted = await attemptDelivery(context, environment, job, run);
       return {
         job: { cause, kind, revision, enqueuedIndex, failedBefore, hasSecrets: job.hasSecrets, secretOrigins: job.secretOrigins },
         attempted,
@@ -359,6 +378,7 @@ export class MirrorWorker {
       case 'stop':
         if (this.#stopped === null) void this.#recordFence(outcome.epoch);
         this.#stopped = outcome.status;
+        this.#comparisons.clear();
         return observer.alarm({ mirror, reason: outcome.status.reason });
     }
     const report = reportOf({ mirror: mirror.id, environment, job, attempted, hash });
@@ -380,7 +400,7 @@ export class MirrorWorker {
 
   #observe(environment: string, { job, attempted, attempts, elapsedMs }: FinishedAttempt): void {
     const { mirror, observer } = this.#options;
-    const { outcome, steps } = attempted;
+    const { outcome, steps, drift } = attempted;
     this.#failures.delete(environment);
     if (outcome.kind === 'failed') {
       this.#failures.set(environment, outcome.status);
@@ -390,7 +410,7 @@ export class MirrorWorker {
     if (job.cause !== 'due' && outcome.kind === 'done' && steps === 0 && !job.failedBefore) return;
     const { status } = outcome;
     const { revision, hasSecrets, secretOrigins } = job;
-    const result = { outcome: eventOf(outcome, job), status, attempts, steps, hasSecrets, secretOrigins, elapsedMs };
+    const result = { outcome: eventOf(outcome, job), status, attempts, steps, drift, hasSecrets, secretOrigins, elapsedMs };
     observer.attempted({ mirror, environment, revision, ...result });
   }
 
@@ -428,17 +448,11 @@ export class MirrorWorker {
     });
   }
 
-  #compare(environment: string): Promise<void> {
-    if (this.#active.has(environment) || this.#retries.has(environment) || this.#stopSignal.stopped) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#comparisons.set(environment, resolve);
-      this.#makeReady(environment);
-    });
-  }
-
-  #finishComparison(environment: string): void {
-    this.#comparisons.get(environment)?.();
-    this.#comparisons.delete(environment);
+  async #compare(environment: string, overwrites: boolean): Promise<void> {
+    if (this.#stopSignal.stopped || this.#stopped !== null) return;
+    const end = this.#comparisons.request(environment, overwrites);
+    this.#makeReady(environment);
+    await end;
   }
 
   #makeReady(environment: string): void {
@@ -453,6 +467,11 @@ export class MirrorWorker {
     });
     this.#cancels.add(cancel);
   }
+}
+
+function overwriting(context: DeliveryContext): DeliveryContext {
+  const { mirror } = context;
+  return { ...context, mirror: { ...mirror, definition: { ...mirror.definition, onDrift: 'overwrite' } } };
 }
 
 function eventOf(outcome: Outcome, job: JobSummary): AttemptEvent['outcome'] {

@@ -1,6 +1,10 @@
 import type { MirrorDefinition, StampOwner } from '@env-cli/mirroring';
 
-import type { LiveStatus } from './mirror-worker.ts';
+import { isSameDefinition, openDeliveryContext } from './delivery-context.ts';
+import { Forecaster, type ForecastRequest } from './forecast.ts';
+import type { LiveStatus, ScanStatus } from './live-status.ts';
+import type { RepairRequest } from './mirror-worker.ts';
+import type { RunProgress } from './run-progress.ts';
 import type { CloudProvider, ProviderContext, WriteCalls } from './provider.ts';
 import { RateLimiters } from './rate-limiters.ts';
 import { withStoredNames } from './renamed-provider.ts';
@@ -8,7 +12,7 @@ import { StopSignal } from './stop-signal.ts';
 import { type CallUsage, TargetCalls } from './target-calls.ts';
 import type { OutboxWorkerOptions } from './worker-options.ts';
 import { type PlannedEnvironment, plannedEnvironmentOf } from './planned-environment.ts';
-import type { DueRow } from './ports.ts';
+import type { DueRow, MirrorRecord } from './ports.ts';
 import { MirrorLeadership } from './mirror-leadership.ts';
 import { Probe, type ProbeRequest } from './probe/probe.ts';
 import { probeOwnerOf } from './probe/probe-object.ts';
@@ -142,6 +146,34 @@ export class OutboxWorker {
     return planned;
   }
 
+  /** Plans all deliveries of a proposed mirror, and writes nothing. Rejects with a `TargetError` if the target cannot be opened or listed. */
+  async forecast(request: ForecastRequest, progress: RunProgress): Promise<void> {
+    const context = openDeliveryContext({ ...this.#options, source: request.source }, request.mirror);
+    await this.#withProvider(context.provider, progress.stopSignal, (calls) => {
+      calls.onSuccess(() => progress.advanced());
+      return new Forecaster(context, calls, progress, request.forecast).run(request.environments);
+    });
+  }
+
+  /** Compares environments with the target now. Rejects with {@link NotDelivering} until a worker has this definition. */
+  async repair(
+    { id, definition }: Pick<MirrorRecord, 'id' | 'definition'>,
+    request: RepairRequest,
+    progress: RunProgress,
+  ): Promise<void> {
+    const openFailure = this.#leadership?.openFailure(id) ?? null;
+    if (openFailure !== null) return progress.skipped(openFailure.reason);
+    const worker = this.#leadership?.worker(id) ?? null;
+    if (worker === null || !isSameDefinition(worker.mirror.definition, definition))
+      throw new NotDelivering('this member does not deliver the mirror: ask the leader');
+    await worker.repair(request, progress);
+  }
+
+  /** Null if this member does not deliver the mirror. */
+  scanStatus(mirror: number): ScanStatus | null {
+    return this.#leadership?.worker(mirror)?.scanStatus ?? null;
+  }
+
   /**
    * Opens a target for one request of a user, and closes it afterwards. It works on every member, and shares the rate limits of
    * the mirrors. `stopSignal` ends the calls; `work` then rejects with {@link DeliveryAborted}.
@@ -182,14 +214,21 @@ export class OutboxWorker {
     stopSignal: StopSignal,
     work: (provider: CloudProvider, calls: WriteCalls, context: UserContext) => Promise<T>,
   ): Promise<T> {
-    const { cluster, hash, host, open } = this.#options;
+    const { cluster, hash, open } = this.#options;
     const provider = open(definition, { owner, hash });
+    return await this.#withProvider(provider, stopSignal, (calls) =>
+      work(provider, calls, { owner, hash, epoch: cluster.epoch }),
+    );
+  }
+
+  async #withProvider<T>(provider: CloudProvider, stopSignal: StopSignal, work: (calls: TargetCalls) => Promise<T>): Promise<T> {
+    const { host } = this.#options;
     const stop = () => stopSignal.stop();
     this.#requests.add(stop);
     if (this.#isStopping) stop();
     try {
       const calls = new TargetCalls(provider.limits, this.#rateLimiters.forTarget(provider.limits), host, stopSignal);
-      return await work(provider, calls, { owner, hash, epoch: cluster.epoch });
+      return await work(calls);
     } finally {
       this.#requests.delete(stop);
       await provider.close();

@@ -1,6 +1,7 @@
 import type { Revision } from '@env-cli/keyspace';
 import type { CustodyChange, DeliveryStatus, MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
 
+import type { Drift } from './drift.ts';
 import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.ts';
 
 /**
@@ -91,6 +92,8 @@ export interface DeliverySnapshot {
   readonly isInherited?: boolean;
   /** Set if objects at the target would be abandoned, and the cluster does not know of any. */
   readonly isUnrecorded?: boolean;
+  /** The definition in this snapshot. A worker with another one is about to be replaced, and must not deliver. */
+  readonly definition?: MirrorDefinition;
 }
 
 /** The content of an environment for a mirror. An error while reading it is `failed`, never `absent`. */
@@ -100,7 +103,7 @@ export type EnvironmentContent =
       readonly variables: readonly PlainVariable[];
       /** The revision that last changed the environment. */
       readonly modifyRevision: number;
-      /** The result of `deliveredVariablesOf`. Only the drift policy `report` needs it. */
+      /** The result of `deliveredVariablesOf`. */
       readonly delivered?: ReadonlySet<string>;
       /** The other environments whose secrets it contains, for the audit log. */
       readonly secretOrigins?: readonly string[];
@@ -205,6 +208,8 @@ export interface AttemptEvent {
   readonly attempts: number;
   /** Number of steps that succeeded at the target. 0 if the target was up to date. */
   readonly steps: number;
+  /** The drift that the attempt has repaired or kept. Absent if it has not read the target. */
+  readonly drift?: readonly Drift[] | undefined;
   /** Whether the delivered environment contains secrets. */
   readonly hasSecrets: boolean;
   /** See `EnvironmentContent`. */

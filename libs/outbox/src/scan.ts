@@ -2,6 +2,7 @@ import type { StopSignal } from './stop-signal.ts';
 import type { OutboxLimits } from './outbox-limits.ts';
 import type { HeldRow, Host } from './ports.ts';
 import type { TargetLimits } from './provider.ts';
+import { problemOfError } from './target-calls.ts';
 
 /** Random variation of the scan interval, as a share, so that the mirrors do not scan at the same time. */
 const scanJitterShare = 0.2;
@@ -23,9 +24,18 @@ export interface ScanOptions {
   readonly onError: (error: unknown) => void;
 }
 
+/** The way in which one scan compares, and the signal that ends it early. */
+type Pass = Pick<ScanOptions, 'compare' | 'stopSignal'>;
+
+export interface ScanFailure {
+  /** It contains no value. */
+  readonly reason: string;
+  readonly agoMs: number;
+}
+
 /**
  * Compares delivered environments with the target. Regular scans find changes by other programs. A scan after a change of
- * leadership finds late writes of the previous leader. Only one scan runs at a time.
+ * leadership finds late writes of the previous leader. Only one scan runs at a time, apart from those that users request.
  */
 export class Scan {
   readonly #options: ScanOptions;
@@ -33,6 +43,7 @@ export class Scan {
   #recentDeliveries: Set<string> | null = null;
   #running: Promise<void> = Promise.resolve();
   readonly #cancels = new Set<() => void>();
+  #failure: { readonly reason: string; readonly atMs: number } | null = null;
 
   constructor(options: ScanOptions) {
     this.#options = options;
@@ -52,6 +63,32 @@ export class Scan {
   delivered(environment: string): void {
     if (this.#recentDeliveries !== null && this.#recentDeliveries.size < this.#options.limits.readBackMax) {
       this.#recentDeliveries.add(environment);
+    }
+  }
+
+  /** Null if the last complete scan succeeded. */
+  get failure(): ScanFailure | null {
+    return this.#failure && { reason: this.#failure.reason, agoMs: this.#options.host.nowMs() - this.#failure.atMs };
+  }
+
+  /** Compares some environments now, or all (null). If the target cannot be listed, it rejects after the comparisons. */
+  async now(environments: readonly string[] | null, pass: Pass): Promise<void> {
+    try {
+      await (environments === null ? this.#scanAll(pass) : this.#scanSome(environments, pass));
+    } catch (error) {
+      if (!this.#options.stopSignal.stopped) this.#options.onError(error);
+      throw error;
+    }
+  }
+
+  async #scanSome(environments: readonly string[], pass: Pass): Promise<void> {
+    try {
+      // A provider that compares with a list of its whole target renews that list before it yields a name.
+      const owned = this.#options.owned()[Symbol.asyncIterator]();
+      await owned.next();
+      await owned.return?.();
+    } finally {
+      await this.#compareAll(environments, new Set(), pass);
     }
   }
 
@@ -85,12 +122,16 @@ export class Scan {
     });
   }
 
-  async #scanAll(): Promise<void> {
+  async #scanAll(pass: Pass = this.#options): Promise<void> {
     const compared = new Set<string>();
     // A provider that can only list its whole target does that first, and then compares with this list instead of reading every key.
-    const [owned] = await Promise.allSettled([this.#compareAll(this.#options.owned(), compared)]);
-    await this.#compareAll(this.#heldNames(), compared);
-    if (owned.status === 'rejected') throw owned.reason;
+    const [owned] = await Promise.allSettled([this.#compareAll(this.#options.owned(), compared, pass)]);
+    await this.#compareAll(this.#heldNames(), compared, pass);
+    if (owned.status === 'rejected') {
+      this.#failure = { reason: problemOfError(owned.reason), atMs: this.#options.host.nowMs() };
+      throw owned.reason;
+    }
+    if (!pass.stopSignal.stopped) this.#failure = null;
   }
 
   /**
@@ -106,7 +147,7 @@ export class Scan {
       newest = [...newest, ...page].toSorted((a, b) => b.revision - a.revision).slice(0, readBackMax);
     }
     const names = new Set([...recent, ...newest.map(({ environment }) => environment)]);
-    await this.#compareAll(names, new Set());
+    await this.#compareAll(names, new Set(), this.#options);
   }
 
   async *#heldPages(): AsyncGenerator<readonly HeldRow[]> {
@@ -126,17 +167,20 @@ export class Scan {
     }
   }
 
-  async #compareAll(names: AsyncIterable<string> | Iterable<string>, compared: Set<string>): Promise<void> {
-    const { compare, limits, stopSignal } = this.#options;
+  async #compareAll(names: AsyncIterable<string> | Iterable<string>, compared: Set<string>, pass: Pass): Promise<void> {
+    const { limits, stopSignal } = this.#options;
     const running = new Set<Promise<void>>();
-    for await (const environment of names) {
-      if (stopSignal.stopped) return;
-      if (compared.has(environment)) continue;
-      if (compared.size < comparedMax) compared.add(environment);
-      const one = compare(environment).then(() => void running.delete(one));
-      running.add(one);
-      if (running.size >= limits.scanDeliveriesMax) await Promise.race(running);
+    try {
+      for await (const environment of names) {
+        if (stopSignal.stopped || pass.stopSignal.stopped) return;
+        if (compared.has(environment)) continue;
+        if (compared.size < comparedMax) compared.add(environment);
+        const one = pass.compare(environment).then(() => void running.delete(one));
+        running.add(one);
+        if (running.size >= limits.scanDeliveriesMax) await Promise.race(running);
+      }
+    } finally {
+      await Promise.all(running);
     }
-    await Promise.all(running);
   }
 }

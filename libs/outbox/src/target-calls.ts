@@ -50,6 +50,7 @@ export class TargetCalls implements WriteCalls {
   readonly #stopSignal: StopSignal;
   readonly #callsInProgress = new Set<CallInProgress>();
   readonly #createdMs: number;
+  readonly #successListeners = new Set<() => void>();
   #callCount = 0;
   /** The total duration of completed calls in milliseconds. */
   #callsMs = 0;
@@ -97,6 +98,12 @@ export class TargetCalls implements WriteCalls {
     return null;
   }
 
+  /** Calls `listener` after each successful call. Returns a function that removes it. */
+  onSuccess(listener: () => void): () => void {
+    this.#successListeners.add(listener);
+    return () => void this.#successListeners.delete(listener);
+  }
+
   /** The number of calls, and the time in which they were made. */
   get usage(): CallUsage {
     const callMs = this.#completed === 0 ? null : this.#callsMs / this.#completed;
@@ -138,6 +145,7 @@ export class TargetCalls implements WriteCalls {
       // must not run at the same time.
       const result = await call(limit.signal);
       rateLimiter.succeeded();
+      for (const listener of this.#successListeners) listener();
       return result;
     } catch (error) {
       const failure = this.#failureOf(error, late, rateLimiter);
@@ -166,6 +174,11 @@ export class TargetCalls implements WriteCalls {
 /** Whether the target did not do what the call asked for. A conflict, or an operation in progress, is a normal result. */
 function isFailureOfTarget(error: unknown): boolean {
   return error instanceof TargetError && error.class !== 'conflict' && error.class !== 'in-progress';
+}
+
+/** The message of a failed call, or the name of any other error. */
+export function problemOfError(error: unknown): string {
+  return error instanceof TargetError ? error.message : nameOf(error);
 }
 
 /** Names an unexpected error without its message, because the message could contain a value. */

@@ -38,6 +38,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await field(visitor, 'Format').selectOption('json');
     await visitor.push('Review');
     await visitor.page.getByRole('row', { name: 'shop/prod will be written 2 variables, 1 secret' }).waitFor();
+    await visitor.sees('Create2Change0Adopt0Blocked0Release0Delete0');
     await visitor.inspect('mirror-review');
     expect([await stored('files'), existsSync(folder('files'))]).toEqual([undefined, false]);
     await visitor.push('Create and test');
@@ -52,17 +53,39 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await visitor.push('Change');
     await field(visitor, 'Environments').fill('shop/prod');
     await field(visitor, 'Delete brake').fill('100');
+    await visitor.tick('Adopt managed');
+    await visitor.inspect('mirror-options');
     await visitor.push('Review');
-    await visitor.page.getByRole('row', { name: 'shop/dev will be deleted' }).waitFor();
+    await visitor.page.getByRole('row', { name: 'shop/dev will be withdrawn' }).waitFor();
+    await visitor.sees('Release0Delete1');
     await visitor.inspect('mirror-change');
     await visitor.push('Save');
     await visitor.sees('The mirror files was changed.');
-    expect(await stored('files')).toMatchObject({ prefix: 'shop/prod', deleteBrakePercent: 100, target: { format: 'json' } });
+    expect(await stored('files')).toMatchObject({
+      prefix: 'shop/prod',
+      deleteBrakePercent: 100,
+      target: { format: 'json' },
+      adoption: { managed: true, encrypt: false },
+    });
+    await delivered('files');
+    const file = folder('files/shop/prod.json');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('8080', '1'));
+    await visitor.push('Repair');
+    await visitor.push('Compare and repair');
+    await visitor.sees('1 object was repaired.');
+    await visitor.inspect('mirror-repair');
+    expect(readFileSync(file, 'utf8')).toContain('8080');
+    await visitor.press('Escape');
+    await visitor.sees('PORT was changed at the target, and repaired');
     await visitor.inspect('mirror-page');
 
     await visitor.push('Delete');
-    await visitor.tick('Leave the data at the target');
+    await visitor.sees('Release0Delete1');
+    await field(visitor, 'Its objects').selectOption('release');
+    await visitor.sees('Release1Delete0');
+    await visitor.inspect('mirror-delete');
     await visitor.push('Delete mirror');
+    await visitor.sees('The mirror files was deleted.');
     await visitor.sees('No mirrors');
     expect([await stored('files'), existsSync(folder('files/shop/prod.json'))]).toEqual([undefined, true]);
     expect(await visitor.revealingCalls()).toEqual([]);
@@ -137,11 +160,12 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     expect(readFileSync(folder('team/team/prod.env'), 'utf8')).toContain('PORT=8080');
   });
 
-  // A review calls no target. This test must never create one of these mirrors.
+  // A review calls no target if no environment matches. This test must never create one of these mirrors.
   test('each provider has its form, and a wrong option is refused at its field', async () => {
     const visitor = await stage.person('/mirrors');
     await visitor.push('New mirror');
     await field(visitor, 'Name').fill('cloud');
+    await field(visitor, 'Environments').fill('none/');
     for (const { name, fields } of providerForms) {
       await field(visitor, 'Target').selectOption(name);
       expect(await visitor.page.locator('[name^=option_]').count()).toBe(fields.length);

@@ -31,7 +31,6 @@ describe.each([
   ['cluster compact --older-than 1d', 'the history of all namespaces before 2026-11-22T08:02:00.000Z'],
   ['conflicts dismiss --prefix shop/', 'the lost writes of all names that start with shop/'],
   ['cloud delete shop/a --mirror m', 'shop/a from the cloud store'],
-  ['mirror delete m', 'the mirror m, and its data'],
   ['mirror delete m --abandon', 'the mirror m. Its data stays'],
   ['schema delete s', 'the schema s'],
   ['placement remove shop/', 'the placement shop/'],

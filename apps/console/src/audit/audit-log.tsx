@@ -112,7 +112,7 @@ export function AuditLog({ scope = '' }: { readonly scope?: string }): ReactNode
                 columns={{
                   Time: ({ time }) => <time className="muted">{times.format(timestampDate(time!))}</time>,
                   Caller: ({ principal, verb }) =>
-                    verb === 'deliver' && principal === '' ? (
+                    ['deliver', 'repair', 'drift'].includes(verb) && principal === '' ? (
                       <span className="muted">the cluster</span>
                     ) : (
                       <strong>{authorOf(principal)}</strong>

@@ -1,18 +1,23 @@
 import { type Mirror, WithdrawalPolicy } from '@env-cli/wire/messages';
 import { Pencil, Trash2 } from 'lucide-react';
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 
 import { api } from '../api/clients.ts';
 import { useMissingRight } from '../api/identity.ts';
 import { queries } from '../api/queries.ts';
+import { problemOf } from '../api/problem.ts';
 import { namespace } from '../base/place.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog } from '../controls/dialog.tsx';
-import { Checkbox } from '../controls/fields.tsx';
+import { Select } from '../controls/fields.tsx';
 import { announce } from '../controls/notice.tsx';
+import { Forecast } from './forecast.tsx';
 import { MirrorDialog } from './mirror-dialog.tsx';
 import { selectionOf } from './mirror-state.ts';
+
+/** Time for which the dialog waits for the end of a deletion. */
+const deletionWait = { seconds: 3n };
 
 export function DefinitionButtons({ mirror }: { readonly mirror: Mirror }): ReactNode {
   const blocked = useMissingRight()('mirror', `${mirror.prefix}*`);
@@ -32,26 +37,50 @@ function DeleteDialog({ mirror }: { readonly mirror: Mirror }): ReactNode {
   const { name } = mirror;
   const [, navigate] = useLocation();
   const leaves = mirror.withdrawal === WithdrawalPolicy.LEAVE;
+  const [way, setWay] = useState(leaves ? 'abandon' : 'withdraw');
+  const request = { namespace, name, abandon: way === 'abandon', release: way === 'release' };
   return (
     <Dialog
       title={`Delete the mirror ${name}`}
       action="Delete mirror"
       isDangerous
-      onSubmit={async (form) => {
-        await api.mirrors.delete({ namespace, name, abandon: form('abandon') !== '' });
+      onSubmit={async () => {
+        await api.mirrors.delete(request);
+        const isGone = await awaitDeletion(name);
         navigate('/mirrors');
-        announce(`The mirror ${name} was deleted.`);
+        announce(`The mirror ${name} ${isGone ? 'was deleted' : 'is not deleted yet. The list shows its state'}.`);
         await queries.invalidateQueries({ queryKey: ['mirrors'], exact: true });
       }}
     >
-      <p>
-        The data of {selectionOf(mirror)} {leaves ? 'stays' : 'is deleted'} at the target. The environments do not change.
-      </p>
-      <Checkbox
-        name="abandon"
-        label={leaves ? 'Do not call the target' : 'Leave the data at the target'}
-        hint="Choose this if the target no longer exists."
+      <p>The mirror stops delivering {selectionOf(mirror)}. The environments do not change.</p>
+      <Select
+        label="Its objects"
+        name="release"
+        value={way}
+        onChange={({ target }) => setWay(target.value)}
+        choices={[
+          ...(leaves ? [] : [['withdraw', 'Delete those that it created'] as const]),
+          ['release', 'Keep all, and remove the tags of env-cli'],
+          ['abandon', 'Keep all, and do not call the target'],
+        ]}
       />
+      {request.abandon ? (
+        <p className="muted">
+          The tags of env-cli stay. A later mirror of this cluster, with any name, adopts the objects whose values are equal.
+        </p>
+      ) : (
+        <Forecast change={{ case: 'delete', value: request }} />
+      )}
     </Dialog>
   );
+}
+
+/** Whether the mirror is known to be gone. */
+async function awaitDeletion(name: string): Promise<boolean> {
+  try {
+    await api.mirrors.wait({ namespace, names: [name], timeout: deletionWait });
+    return (await api.mirrors.list({ namespace })).mirrors.every((mirror) => mirror.name !== name);
+  } catch (error) {
+    return problemOf(error).reason === 'MIRROR_NOT_FOUND';
+  }
 }

@@ -6,7 +6,7 @@ import { Link } from 'wouter';
 import type { Shown } from '../api/environments.ts';
 import { lastSegmentOf, routeOf } from '../base/place.ts';
 import { counted, formatNumber } from '../base/wording.ts';
-import { Light, Tag } from '../controls/labels.tsx';
+import { Age, Light, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Empty, Loaded } from '../controls/states.tsx';
 import { NewMirrorButton } from './mirror-dialog.tsx';
@@ -59,7 +59,11 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
   const variables = delivery.variables.filter(
     ({ state, error }) => state !== DeliveryState.SYNCED && error !== '' && error !== delivery.error,
   );
-  if (delivery.error === '' && delivery.note === '' && variables.length === 0) return null;
+  const drift = delivery.drift
+    .flatMap((each) => (each.variables.length === 0 ? [each.key] : each.variables).map((name) => ({ ...each, name })))
+    .filter(({ name }) => !variables.some((variable) => variable.name === name))
+    .toSorted((one, other) => Number(other.time!.seconds - one.time!.seconds));
+  if (delivery.error === '' && delivery.note === '' && variables.length + drift.length === 0) return null;
   return (
     <div>
       <p>{withLabels(delivery.error)}</p>
@@ -70,6 +74,15 @@ export function DeliveryDetails({ delivery }: { readonly delivery: EnvironmentDe
         </p>
       ))}
       {variables.length > variablesShownMax && <small>{counted(variables.length - variablesShownMax, 'more variable')}</small>}
+      {drift.slice(0, variablesShownMax).map(({ key, name, deleted, repaired, time }) => (
+        <p key={`${key} ${name}`} className="note">
+          <code>{name}</code> was {deleted ? 'deleted' : 'changed'} at the target, and {repaired ? 'repaired' : 'reported'}{' '}
+          <Age time={time} />
+        </p>
+      ))}
+      {drift.length > variablesShownMax && (
+        <p className="note">Drift in {counted(drift.length - variablesShownMax, 'more variable')}</p>
+      )}
       {delivery.error !== '' && delivery.attempts > 0 && <small>{counted(delivery.attempts, 'attempt')}</small>}
     </div>
   );

@@ -1,6 +1,6 @@
 import { type Mirror, PlanAction } from '@env-cli/wire/messages';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { FlaskConical, ListChecks, Pause, Play, RefreshCw } from 'lucide-react';
+import { FlaskConical, ListChecks, Pause, Play, RefreshCw, Wrench } from 'lucide-react';
 import type { ReactNode } from 'react';
 
 import { api } from '../api/clients.ts';
@@ -14,6 +14,7 @@ import { Tag, type Tone } from '../controls/labels.tsx';
 import { announce } from '../controls/notice.tsx';
 import { Table } from '../controls/page.tsx';
 import { Loaded } from '../controls/states.tsx';
+import { RepairDialog } from './repair-dialog.tsx';
 import { withLabels } from './target-fields.tsx';
 import { TestDialog } from './test-dialog.tsx';
 
@@ -26,13 +27,8 @@ const tones: Readonly<Record<number, Tone>> = {
   [PlanAction.ORPHAN]: 'bad',
 };
 
-export function MirrorButtons({
-  mirror: { name, prefix, paused, failedCount },
-  look,
-}: {
-  readonly mirror: Mirror;
-  readonly look: 'small' | 'plain';
-}): ReactNode {
+export function MirrorButtons({ mirror, look }: { readonly mirror: Mirror; readonly look: 'small' | 'plain' }): ReactNode {
+  const { name, prefix, paused, failedCount } = mirror;
   const shared = { look, blocked: useMissingRight()('mirror', `${prefix}*`) };
   const { mutate } = useMutation({
     mutationFn: async (method: keyof typeof results) => {
@@ -54,6 +50,9 @@ export function MirrorButtons({
       </Button>
       <Button {...shared} icon={ListChecks} onClick={() => openDialog(<PlanDialog name={name} />)}>
         Plan
+      </Button>
+      <Button {...shared} icon={Wrench} onClick={() => openDialog(<RepairDialog mirror={mirror} />)}>
+        Repair
       </Button>
       <Button {...shared} icon={paused ? Play : Pause} onClick={() => mutate(paused ? 'resume' : 'pause')}>
         {paused ? 'Resume' : 'Pause'}

@@ -12,7 +12,7 @@ import { queries } from '../api/queries.ts';
 import { namespace } from '../base/place.ts';
 import { Button } from '../controls/button.tsx';
 import { Dialog, openDialog, staysOpen } from '../controls/dialog.tsx';
-import { type FormFields, Input, Select } from '../controls/fields.tsx';
+import { Checkbox, type FormFields, Input, Select } from '../controls/fields.tsx';
 import { NameInput } from '../controls/name-input.tsx';
 import { announce } from '../controls/notice.tsx';
 import { useOwnRegion } from '../regions/region-status.tsx';
@@ -51,10 +51,10 @@ function placed(error: unknown, fields: readonly FormField[], isNew: boolean): u
 /** The revision of a mirror rises only with writes to environments, so it does not show each change. */
 function definitionOf(mirror: Mirror | undefined): string {
   if (mirror === undefined) return '';
-  const { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions } = mirror;
+  const { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions, adoption } = mirror;
   return toJsonString(
     MirrorSchema,
-    create(MirrorSchema, { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions }),
+    create(MirrorSchema, { prefix, selector, target, withdrawal, drift, deleteBrakePercent, regions, adoption }),
   );
 }
 
@@ -68,6 +68,7 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
 
   const submit = async (form: FormFields): Promise<unknown> => {
     const brake = form('delete_brake_percent');
+    const [managed, encrypt] = [form('adopt_managed') !== '', form('encrypt_adopted') !== ''];
     const mirror = create(MirrorSchema, {
       namespace,
       name: current?.name ?? form('name').trim(),
@@ -77,6 +78,8 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
       drift: Number(form('drift')) as DriftPolicy,
       ...(brake !== '' && { deleteBrakePercent: Number(brake) }),
       regions: Number(form('regions')) as RegionPolicy,
+      // Earlier members refuse the field. The cluster keeps the names in it.
+      ...((managed || encrypt || current?.adoption) && { adoption: { managed, encrypt } }),
       ...(fields.length > 0 && { target: targetOf(provider, fields, form, values) }),
     });
     // The save repeats this check, because an update replaces the whole definition.
@@ -166,6 +169,18 @@ export function MirrorDialog({ prefix = '', current }: { readonly prefix?: strin
               placeholder="50"
               defaultValue={current?.deleteBrakePercent}
               hint="The percentage of its keys that it can delete in an hour"
+            />
+            <Checkbox
+              name="adopt_managed"
+              label="Adopt managed"
+              hint="Also adopt and write objects that another system manages"
+              defaultChecked={current?.adoption?.managed}
+            />
+            <Checkbox
+              name="encrypt_adopted"
+              label="Encrypt adopted"
+              hint="Encrypt an adopted parameter if its variable is a secret. Readers must then ask for decryption."
+              defaultChecked={current?.adoption?.encrypt}
             />
             {region && !followsHome && (
               <Select

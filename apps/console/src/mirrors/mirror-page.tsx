@@ -8,15 +8,15 @@ import { pollMs, usePages } from '../api/queries.ts';
 import { namespace, routeOf } from '../base/place.ts';
 import { enumName, formatNumber } from '../base/wording.ts';
 import { Segments } from '../controls/button.tsx';
-import { Facts, Light, Tag } from '../controls/labels.tsx';
+import { Age, Facts, Light, Tag } from '../controls/labels.tsx';
 import { Page, Section, Table } from '../controls/page.tsx';
-import { Empty, Loaded, More } from '../controls/states.tsx';
+import { Callout, Empty, Loaded, More } from '../controls/states.tsx';
 import { DefinitionButtons } from './definition-buttons.tsx';
 import { DeliveryDetails } from './deliveries.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
 import { useMirrors } from './mirror-queries.ts';
 import { TargetFacts } from './mirror-review.tsx';
-import { byUrgency, deliveryHealth, failedStates, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { byUrgency, checkedHealth, deliveryHealth, failedStates, providerOf, selectionOf } from './mirror-state.ts';
 import { dollars } from './mirrors-page.tsx';
 
 const filters: Readonly<Record<string, DeliveryState[]>> = {
@@ -34,7 +34,8 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
     { pollMs, isEmpty: ({ environments }) => environments.length === 0 },
   );
   const mirror = useMirrors(pollMs).data?.find((each) => each.name === name) ?? query.pages[0]?.mirror;
-  const cost = query.pages[0]?.monthlyCostUsd;
+  const [status] = query.pages;
+  const cost = status?.monthlyCostUsd;
   const rows = query.pages
     .flatMap((page) => page.environments)
     .toSorted((one, other) => byUrgency(deliveryHealth(one, mirror!), deliveryHealth(other, mirror!)));
@@ -44,12 +45,19 @@ export function MirrorPage({ name }: { readonly name: string }): ReactNode {
         <Facts
           look="figures"
           facts={{
-            State: <Light {...mirrorHealth(mirror)} />,
+            State: <Light {...checkedHealth(mirror, status)} />,
             Pending: formatNumber(mirror.pendingCount),
             Failed: formatNumber(mirror.failedCount),
             'Monthly cost': cost === undefined ? 'Not known' : dollars.format(cost),
           }}
         />
+      )}
+      {status?.scanError && (
+        <div className="section">
+          <Callout tone="warn">
+            The last scan failed <Age time={status.scanErrorTime} />: {status.scanError}
+          </Callout>
+        </div>
       )}
       <div className="toolbar">
         <Segments
@@ -120,6 +128,10 @@ function Definition({ mirror }: { readonly mirror: Mirror }): ReactNode {
             'On drift': enumName(DriftPolicy, mirror.drift || DriftPolicy.OVERWRITE),
             'On withdrawal': enumName(WithdrawalPolicy, mirror.withdrawal || WithdrawalPolicy.DELETE),
             'Delete brake': mirror.deleteBrakePercent !== undefined && `${mirror.deleteBrakePercent} % an hour`,
+            'Objects of other systems': mirror.adoption?.managed && 'are adopted',
+            'Adopted secrets': mirror.adoption?.encrypt && 'are encrypted',
+            'Prefix that the store omits': mirror.adoption?.omittedPrefix,
+            'Spellings in the store': mirror.adoption?.spellings.join(', '),
             Owner: mirror.owner || 'the cluster',
             'Missing right': mirror.missingRight,
           }}

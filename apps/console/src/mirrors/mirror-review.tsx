@@ -10,6 +10,7 @@ import { Button } from '../controls/button.tsx';
 import { Facts, Tag } from '../controls/labels.tsx';
 import { Table } from '../controls/page.tsx';
 import { Callout, Loaded } from '../controls/states.tsx';
+import { Forecast } from './forecast.tsx';
 import { selects } from './mirror-queries.ts';
 import { providerOf, selectionOf } from './mirror-state.ts';
 
@@ -43,7 +44,7 @@ interface ReviewProps {
   readonly onBack: () => void;
 }
 
-/** The environments that a definition would write and withdraw. Only a stored mirror can read its target. */
+/** The environments that a definition would write and withdraw. */
 export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNode {
   const query = useQuery({
     queryKey: ['selection', mirror.prefix, mirror.selector],
@@ -58,7 +59,7 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
     mirror.withdrawal === WithdrawalPolicy.LEAVE ? (
       <Tag tone="warn">will not be updated</Tag>
     ) : (
-      <Tag tone="bad">will be deleted</Tag>
+      <Tag tone="bad">will be withdrawn</Tag>
     );
   return (
     <>
@@ -71,6 +72,7 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
         </Button>
       </div>
       <TargetFacts mirror={mirror} />
+      <Forecast change={{ case: current ? 'update' : 'create', value: { mirror } }} />
       <Loaded query={query} rows={3}>
         {(pages) => {
           const leaving = pages[1]?.environments.filter((each) => !selects(mirror, each)) ?? [];
@@ -96,7 +98,7 @@ export function MirrorReview({ mirror, current, onBack }: ReviewProps): ReactNod
           );
         }}
       </Loaded>
-      <p className="muted">The mirror delivers at once, with your rights. This review did not read the target.</p>
+      <p className="muted">The mirror delivers at once, with your rights.</p>
     </>
   );
 }

@@ -1,4 +1,10 @@
-import { DeliveryState, type EnvironmentDelivery, type Mirror, MirrorTargetSchema } from '@env-cli/wire/messages';
+import {
+  DeliveryState,
+  type EnvironmentDelivery,
+  type Mirror,
+  type MirrorsStatusResponse,
+  MirrorTargetSchema,
+} from '@env-cli/wire/messages';
 
 import { capitalized, enumName, formatNumber } from '../base/wording.ts';
 import type { Tone } from '../controls/labels.tsx';
@@ -28,6 +34,15 @@ export function mirrorHealth(mirror: Mirror): Health {
   if (mirror.pendingCount > 0n) return { tone: 'accent', children: `${formatNumber(mirror.pendingCount)} pending` };
   if (mirror.behind) return { tone: 'warn', children: 'Behind' };
   return { tone: 'good', children: 'Delivered' };
+}
+
+/** Also knows the scans and repairs, which only the status contains. */
+export function checkedHealth(mirror: Mirror, status: MirrorsStatusResponse | undefined): Health {
+  const health = mirrorHealth(mirror);
+  if (health.tone !== 'good') return health;
+  if (status === undefined) return { tone: 'neutral', children: 'Checking' };
+  if (status.repairingCount > 0n) return { tone: 'warn', children: `${formatNumber(status.repairingCount)} retrying` };
+  return status.scanError === '' ? health : { tone: 'warn', children: 'Scan failed' };
 }
 
 export function deliveryHealth(delivery: EnvironmentDelivery | undefined, mirror: Mirror): Health {

@@ -14,7 +14,7 @@ import { NoMirrors } from './deliveries.tsx';
 import { MirrorButtons } from './mirror-buttons.tsx';
 import { NewMirrorButton } from './mirror-dialog.tsx';
 import { useMirrors } from './mirror-queries.ts';
-import { byUrgency, deliveryHealth, failedStates, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
+import { byUrgency, checkedHealth, deliveryHealth, failedStates, mirrorHealth, providerOf, selectionOf } from './mirror-state.ts';
 import { withLabels } from './target-fields.tsx';
 
 export const dollars = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
@@ -61,7 +61,7 @@ export function MirrorCard({ mirror }: { readonly mirror: Mirror }): ReactNode {
     refetchInterval: slowPollMs,
   });
   const problems = data?.environments ?? [];
-  const [health] = [mirrorHealth(mirror), ...problems.map((each) => deliveryHealth(each, mirror))].toSorted(byUrgency);
+  const [health] = [checkedHealth(mirror, data), ...problems.map((each) => deliveryHealth(each, mirror))].toSorted(byUrgency);
   return (
     <article className="card stack tight" aria-label={name}>
       <div className="line">

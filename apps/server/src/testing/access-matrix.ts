@@ -127,7 +127,8 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
   ['', Mirrors.method.create, mirror],
   ['', Mirrors.method.update, mirror],
   ['', Mirrors.method.preview, mirror],
-  ...(['delete', 'list', 'status', 'plan', 'test', 'retry', 'pause', 'resume'] as const).map(
+  ['', Mirrors.method.forecast, (place) => ({ change: { case: 'create', value: mirror(place) } })],
+  ...(['delete', 'list', 'status', 'plan', 'test', 'retry', 'repair', 'pause', 'resume'] as const).map(
     (name) => ['', Mirrors.method[name], named] as const,
   ),
   ['', Mirrors.method.wait, ({ namespace }) => ({ namespace, names: ['m'] })],

@@ -441,6 +441,7 @@ const cloudSyncOptionsShape: Shape = {
     'apply?': 'boolean',
     'overwrite?': 'boolean',
     'reason?': 'string',
+    'onProgress?': 'function',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -848,6 +849,21 @@ const mirrorStatusOptionsShape: Shape = {
   properties: {
     'pageSize?': 'count',
     'states?': { items: deliveryFilterShape },
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
+const mirrorChangeShape: Shape = {
+  either: [
+    { properties: { kind: { values: ['create', 'update'] }, definition: mirrorDefinitionShape } },
+    { properties: { kind: { values: ['delete'] }, name: 'string', 'release?': 'boolean' } },
+  ],
+};
+const mirrorRepairOptionsShape: Shape = {
+  properties: {
+    'environments?': { items: 'string' },
+    'overwrite?': 'boolean',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -1409,6 +1425,8 @@ export const methodSignatures = {
         },
       },
     },
+    forecast: { rejects: false, parameters: { change: mirrorChangeShape, 'options?': callOptionsShape } },
+    repair: { rejects: false, parameters: { name: 'string', 'options?': mirrorRepairOptionsShape } },
     test: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     retry: {
       rejects: true,

@@ -17,6 +17,8 @@ let deliveries: Record<string, (readonly Partial<EnvironmentDelivery>[])[]>;
 let paused: string[];
 /** The calls that change something, in their order. */
 let changes: string[];
+/** The end of each comparison. */
+let comparison: 'done' | 'stalled' | 'unknown call';
 
 const nameOf = (place: CloudPlace) => ('mirror' in place ? place.mirror : place.target.provider);
 
@@ -48,6 +50,10 @@ const calls = {
       (async function* () {
         yield* deliveries[mirror]![0]!;
       })(),
+    async *repair() {
+      if (comparison === 'unknown call') throw new EnvCliError({ reason: 'EARLIER_VERSION', message: 'no such call' });
+      yield { done: comparison === 'done', comparedCount: 1, problem: '', startTime: new Date(100) };
+    },
     retry: async (mirror: string, { environment = '' }: { readonly environment?: string }) => {
       changes.push(`retry ${mirror} ${environment}`.trim());
     },
@@ -72,6 +78,7 @@ const dead = (environment: string) => ({ ...waiting(environment), state: 'blocke
 
 beforeEach(() => {
   changes = [];
+  comparison = 'done';
   paused = [];
   deliveries = { params: [[synced('a'), synced('b')]], vault: [[synced('b')]] };
   stores = {
@@ -174,6 +181,31 @@ describe('push', () => {
   test('push with environments repeats only their deliveries, at the mirrors that select them', async () => {
     expect(await outcomes('push', { environments: ['a'] })).toEqual([['params', 'a', 'delivered']]);
     expect(changes).toEqual(['retry params a']);
+  });
+
+  test('push names only the repairs since its start', async () => {
+    const drift = [99, 100].map((ms) => ({
+      key: 'k',
+      variables: [`AT_${ms}`],
+      deleted: false,
+      repaired: true,
+      time: new Date(ms),
+    }));
+    deliveries['vault'] = [[{ ...synced('b'), drift }]];
+    const { items } = await sync(calls, 'push', { timeoutMs: 10_000, places: [vault] });
+    expect(items).toMatchObject([{ outcome: 'delivered', repaired: ['AT_100'] }]);
+  });
+
+  test('push does not report a delivery if the comparison has stalled', async () => {
+    comparison = 'stalled';
+    expect(await outcomes('push', { places: [vault] })).toEqual([['vault', 'b', 'pending']]);
+  });
+
+  test('with an earlier member, push says that drift can remain, and fails if it must overwrite', async () => {
+    comparison = 'unknown call';
+    const { items } = await sync(calls, 'push', { timeoutMs: 10_000, places: [vault] });
+    expect(items).toMatchObject([{ outcome: 'delivered', error: expect.stringContaining('drift can remain') }]);
+    expect(await outcomes('push', { places: [vault], overwrite: true })).toEqual([['vault', '', 'failed']]);
   });
 
   test('push to a target without a mirror is refused', async () => {

@@ -2,20 +2,20 @@ import type { Reason } from '@env-cli/wire';
 
 import type { CallOptions } from '../calls/options.ts';
 import { EnvCliError } from '../errors/error.ts';
-import { type EnvironmentDelivery, isDeadLetter } from '../mirrors/mirror.ts';
 import type { Mirrors } from '../mirrors/mirrors.ts';
 import type { CloudDifference, CloudPlace, CloudVariableDifference } from './cloud.ts';
+import { push } from './push.ts';
 
 /**
  * The direction of a synchronisation.
  *
- * - `push`: from the cluster to the stores. Mirrors repeat failed deliveries now, and the call waits for all deliveries.
+ * - `push`: from the cluster to the stores. Mirrors repair drift and repeat failed deliveries now, and the call waits for all deliveries.
  * - `pull`: from the stores to the cluster. Without `apply`, the result contains the changes, and nothing is written.
  * - `check`: compares the stores with the cluster, and changes nothing.
  */
 export type CloudSyncStrategy = 'push' | 'pull' | 'check';
 
-/** The timeout applies to each call, and to the whole wait of `push`. */
+/** The timeout applies to each call, and with `push` to a comparison without progress and to the wait after it. */
 export interface CloudSyncOptions extends CallOptions {
   /** The stores. `pull` requires them, and `push` accepts only mirrors. Defaults to all mirrors of the namespace. */
   readonly places?: readonly CloudPlace[];
@@ -23,10 +23,15 @@ export interface CloudSyncOptions extends CallOptions {
   readonly environments?: readonly string[];
   /** With `pull`: whether to write. Defaults to false. */
   readonly apply?: boolean;
-  /** With `pull`: whether to replace other values of the cluster. Defaults to false: an environment with such a value fails. */
+  /**
+   * With `pull`: whether to replace other values of the cluster. With `push`: whether to overwrite drift, whatever the policy of the
+   * mirror is. Defaults to false: an environment that keeps a difference fails.
+   */
   readonly overwrite?: boolean;
   /** With `pull`: the reason for the changes, shown in the history. */
   readonly reason?: string;
+  /** With `push`: receives the number of environments that a mirror has compared, about once a second. */
+  readonly onProgress?: (mirror: string, comparedCount: number) => void;
 }
 
 /**
@@ -48,8 +53,10 @@ export interface CloudSyncItem {
   /** Empty if the environments of the store could not be listed. */
   readonly environment: string;
   readonly outcome: CloudSyncOutcome;
-  /** The differences that `pull` and `check` found, sorted by name. Equal variables are left out. */
+  /** The differences that `pull` and `check` found or that `push` kept, sorted by name. Equal variables are left out. */
   readonly variables: readonly CloudVariableDifference[];
+  /** The variables that `push` has repaired, or the key of an object in which something else differed. Absent if there are none. */
+  readonly repaired?: readonly string[];
   /** Why the environment is not equal. Never contains a value. Can be empty. */
   readonly error: string;
   /** The reason of the failed call; null if no call failed. */
@@ -85,13 +92,11 @@ type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' 
 /** The calls that a synchronisation consists of. */
 export interface SyncCalls {
   readonly clouds: StoreCalls;
-  readonly mirrors: Pick<Mirrors, 'list' | 'retry' | 'wait' | 'status'>;
+  readonly mirrors: Pick<Mirrors, 'list' | 'repair' | 'retry' | 'wait' | 'status'>;
 }
 
 /** Number of stores that are compared or waited for at the same time. */
 const placesAtOnce = 8;
-/** Pause between two looks at the deliveries while one of them has failed, in milliseconds. Such a delivery ends every wait at once. */
-const lookIntervalMs = 250;
 /** Differences that an import writes. Variables that only the cluster has stay. */
 const importedDifferences: readonly CloudDifference[] = ['changed', 'only-in-store'];
 /** Reasons for a comparison without one of its sides. */
@@ -144,7 +149,8 @@ async function syncPlace(
   place: CloudPlace,
   options: Options,
 ): Promise<readonly CloudSyncItem[]> {
-  if (strategy === 'push' && 'mirror' in place) return await push(calls, place.mirror, options);
+  if (strategy === 'push' && 'mirror' in place)
+    return (await push(calls.mirrors, place.mirror, options)).map((item) => ({ place, ...item, reason: null }));
   const syncOne = strategy === 'pull' ? pullOne : checkOne;
   const items: CloudSyncItem[] = [];
   let lasting: EnvCliError | null = null;
@@ -213,40 +219,6 @@ async function pullOne(
   const planned = different.length === 0 ? 'equal' : 'different';
   const error = skippedKeys.length === 0 ? '' : `references to secrets are not imported: ${skippedKeys.join(', ')}`;
   return { place, environment, outcome: written ? 'imported' : planned, variables: different, error, reason: null };
-}
-
-/** Repeats failed deliveries of a mirror, and waits until every selected environment is delivered or has failed. */
-async function push({ mirrors }: SyncCalls, mirror: string, options: Options): Promise<readonly CloudSyncItem[]> {
-  const { environments, timeoutMs, signal } = options;
-  const deadlineMs = performance.now() + timeoutMs;
-  const deliveries = async (): Promise<readonly EnvironmentDelivery[]> => {
-    const found: EnvironmentDelivery[] = [];
-    for await (const delivery of mirrors.status(mirror, options)) found.push(delivery);
-    return environments === undefined ? found : found.filter(({ environment }) => environments.includes(environment));
-  };
-  if (environments === undefined) await mirrors.retry(mirror, options);
-  else for (const { environment } of await deliveries()) await mirrors.retry(mirror, { ...options, environment });
-  for (;;) {
-    const leftMs = Math.max(1, Math.round(deadlineMs - performance.now()));
-    const { behind, stuck } = await mirrors.wait({ ...options, names: [mirror], timeoutMs: leftMs });
-    const isPaused = stuck.some(({ reason }) => reason === 'paused');
-    const items = (await deliveries()).map((delivery) => deliveredItem(mirror, delivery, isPaused));
-    const isOver = behind.length === 0 || isPaused || performance.now() >= deadlineMs || signal?.aborted === true;
-    if (isOver || items.every(({ outcome }) => outcome !== 'pending')) return items;
-    await new Promise((resolve) => setTimeout(resolve, lookIntervalMs));
-  }
-}
-
-function deliveredItem(mirror: string, delivery: EnvironmentDelivery, isPaused: boolean): CloudSyncItem {
-  const { environment, state } = delivery;
-  // Nothing is pending for an abandoned or frozen environment.
-  const unfinished =
-    isDeadLetter(delivery) || (state !== 'pending' && delivery.pendingRevision === 0 && delivery.nextAttemptTime === null)
-      ? 'failed'
-      : 'pending';
-  const outcome = state === 'synced' ? 'delivered' : unfinished;
-  const error = outcome === 'pending' && isPaused ? 'the mirror is paused' : delivery.error;
-  return { place: { mirror }, environment, outcome, variables: [], error, reason: null };
 }
 
 function failed(place: CloudPlace, environment: string, error: unknown): CloudSyncItem {

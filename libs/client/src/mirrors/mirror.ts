@@ -15,6 +15,7 @@ import {
 } from '@env-cli/wire';
 
 import { numberOf } from '../encoding/numbers.ts';
+import { driftOf, type ObjectDrift } from './mirror-drift.ts';
 import type { MirrorTarget } from './mirror-target.ts';
 import { targetOf, wireTarget } from './target-codec.ts';
 
@@ -123,6 +124,8 @@ export interface EnvironmentDelivery {
   readonly nextAttemptTime: Date | null;
   /** The variables that the leader has checked. */
   readonly variables: readonly { readonly name: string; readonly state: DeliveryState; readonly error: string }[];
+  /** The last drift of each object, as far as the present leader has found it. Absent if there is none. */
+  readonly drift?: readonly ObjectDrift[];
 }
 
 /** A mirror that cannot deliver without an operator. */
@@ -276,6 +279,7 @@ export function deliveryOf(delivery: WireDelivery): EnvironmentDelivery {
     attempts: delivery.attempts,
     nextAttemptTime: delivery.nextAttemptTime === undefined ? null : timestampDate(delivery.nextAttemptTime),
     variables: delivery.variables.map(({ name, state, error }) => ({ name, state: stateNames[state] ?? 'unknown', error })),
+    ...(delivery.drift.length > 0 && { drift: delivery.drift.map(driftOf) }),
   };
 }
 

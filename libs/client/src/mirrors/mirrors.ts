@@ -4,10 +4,12 @@ import {
   Mirrors as Service,
   MirrorsCreateRequestSchema,
   MirrorsDeleteRequestSchema,
+  MirrorsForecastRequestSchema,
   MirrorsListRequestSchema,
   MirrorsPauseRequestSchema,
   MirrorsPlanRequestSchema,
   MirrorsPreviewRequestSchema,
+  MirrorsRepairRequestSchema,
   MirrorsResumeRequestSchema,
   MirrorsRetryRequestSchema,
   MirrorsStatusRequestSchema,
@@ -37,6 +39,16 @@ import {
   type PlanItem,
   type StuckMirror,
 } from './mirror.ts';
+import { dateOf } from './mirror-drift.ts';
+import {
+  forecastOf,
+  type MirrorChange,
+  type MirrorForecast,
+  type MirrorRepair,
+  type MirrorRepairOptions,
+  progressOf,
+  responsesOfRun,
+} from './mirror-run.ts';
 import { type MirrorTestAnswer, mirrorTestOf } from './mirror-test.ts';
 import type { CallOptions, ReadOptions } from '../calls/options.ts';
 import { numberOf, wireNumber } from '../encoding/numbers.ts';
@@ -68,6 +80,10 @@ export interface MirrorStatusPage extends Page<EnvironmentDelivery> {
   readonly deliveredRevision: number;
   /** The estimated cost of a month in US dollars. Absent if it is not known. */
   readonly monthlyCostUsd?: number;
+  /** Number of delivered environments whose comparison or repair needs another attempt. Absent for 0. */
+  readonly repairingCount?: number;
+  /** Set if the last scan failed. */
+  readonly scanFailure?: { readonly error: string; readonly time: Date };
 }
 
 export interface MirrorPlanAnswer {
@@ -203,6 +219,8 @@ export class Mirrors {
         pendingCount: numberOf(response.pendingCount),
         deliveredRevision: numberOf(response.deliveredRevision),
         ...(response.monthlyCostUsd !== undefined && { monthlyCostUsd: response.monthlyCostUsd }),
+        ...(response.repairingCount > 0n && { repairingCount: numberOf(response.repairingCount) }),
+        ...(response.scanError !== '' && { scanFailure: { error: response.scanError, time: dateOf(response.scanErrorTime) } }),
       };
     });
   }
@@ -214,6 +232,39 @@ export class Mirrors {
     const how = { repeatable: 'repeatable', began: -1 } as const;
     const response = await this.#calls.unary(Service.method.plan, request, this.#calls.bounds(options), how);
     return { header: headerOf(response.header), items: response.items.map(planItemOf), truncated: response.truncated };
+  }
+
+  /**
+   * Counts what a change would do at the target, and yields the sums about once a second. Needs the rights of the change, and writes
+   * nothing. `timeoutMs` limits the time without progress.
+   */
+  async *forecast(change: MirrorChange, options: CallOptions = {}): AsyncGenerator<MirrorForecast, void, void> {
+    const namespace = this.#calls.namespace(options);
+    const request = create(MirrorsForecastRequestSchema, {
+      change:
+        change.kind === 'delete'
+          ? { case: 'delete', value: { namespace, name: change.name, release: change.release ?? false } }
+          : { case: change.kind, value: { mirror: wireMirror(namespace, change.definition) } },
+    });
+    const call = (runId: string) =>
+      this.#calls.unary(Service.method.forecast, { ...request, runId }, this.#calls.bounds(options), idempotent);
+    for await (const [run, response] of responsesOfRun(call, options.timeoutMs ?? this.#calls.defaults.timeoutMs))
+      yield forecastOf(run, response);
+  }
+
+  /**
+   * Compares the target now, handles drift as a scan does, and yields the progress about once a second. `status` has the results, and
+   * `clouds.sync('push')` combines both. `timeoutMs` limits the time without progress.
+   */
+  async *repair(name: string, options: MirrorRepairOptions = {}): AsyncGenerator<MirrorRepair, void, void> {
+    const { environments, overwrite = false, timeoutMs = this.#calls.defaults.timeoutMs } = options;
+    // In the API, an empty list means all.
+    if (environments?.length === 0) return;
+    const namespace = this.#calls.namespace(options);
+    const request = create(MirrorsRepairRequestSchema, { namespace, name, environments: [...(environments ?? [])], overwrite });
+    const call = (runId: string) =>
+      this.#calls.unary(Service.method.repair, { ...request, runId }, this.#calls.bounds(options), idempotent);
+    for await (const [run] of responsesOfRun(call, timeoutMs)) yield { ...progressOf(run), startTime: dateOf(run.startTime) };
   }
 
   /**

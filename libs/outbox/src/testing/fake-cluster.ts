@@ -191,7 +191,8 @@ export class FakeCluster implements OutboxSource, ReportSink, ImportSink {
   async snapshots(mirror: number, environments: readonly string[]): Promise<readonly DeliverySnapshot[]> {
     await this.#checkReachable();
     this.count.snapshots++;
-    return environments.map((environment) => this.#snapshot(mirror, environment));
+    const definition = this.#mirrors.get(mirror)?.definition;
+    return environments.map((environment) => ({ ...this.#snapshot(mirror, environment), ...(definition && { definition }) }));
   }
 
   #snapshot(mirror: number, environment: string): DeliverySnapshot {

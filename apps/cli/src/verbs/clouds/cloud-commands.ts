@@ -155,14 +155,19 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
     .command('sync')
     .description('Deliver, import or compare several environments at several stores at once')
     .addArgument(
-      new Argument('<strategy>', 'push: deliver through mirrors; pull: import; check: compare').choices(syncStrategies),
+      new Argument('<strategy>', 'push: deliver through mirrors, and repair drift; pull: import; check: compare').choices(
+        syncStrategies,
+      ),
     )
     .argument('[environments...]', 'only these environments');
   addTargetOptions(addOutputOption(sync).option('--mirrors <names>', 'only the stores of these mirrors: A,B,C', namesArgument))
     .option('--dry-run', 'with pull: show the changes, and write nothing')
     .option('--yes', 'with pull: make the changes; without it, the command only lists them')
     .addOption(applyAlias())
-    .option('--overwrite', 'with pull: replace values of the cluster that are different')
+    .option(
+      '--overwrite',
+      'with pull: replace different values of the cluster; with push: overwrite drift, whatever the policy is',
+    )
     .option('--reason <text>', 'with pull: reason for the changes, shown in the history');
   addExamples(
     sync,

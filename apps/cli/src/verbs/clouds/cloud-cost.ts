@@ -1,4 +1,4 @@
-import type { Client, Mirror } from '@env-cli/client';
+import { type Client, EnvCliError, type Mirror } from '@env-cli/client';
 import { type CostLine, costOf, priceList } from '@env-cli/provider-registry';
 
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -24,15 +24,26 @@ const adviceColumns: readonly Column[] = [
   { title: 'EFFORT', wraps: true },
 ];
 
+interface Usages {
+  readonly usages: readonly MirrorUsage[];
+  /** The mirrors that could not be read. Absent if there are none. */
+  readonly failed?: readonly { readonly mirror: string; readonly error: string }[];
+}
+
 /** `env-cli cloud cost`. */
 export async function cost(invocation: Invocation): Promise<void> {
-  const costs = (await usagesOf(invocation)).map((usage) => costOf(usage, priceList));
+  await withUsages(invocation, printCosts);
+}
+
+async function printCosts(invocation: Invocation, { usages, ...rest }: Usages): Promise<void> {
+  const costs = usages.map((usage) => costOf(usage, priceList));
   const { date, currency } = priceList;
-  if (await printAsData(invocation, { pricesOf: date, currency, mirrors: costs })) return;
+  if (await printAsData(invocation, { pricesOf: date, currency, mirrors: costs, ...rest })) return;
   const rows = costs.flatMap(({ mirror, lines, usd }) => [
     ...lines.map((line) => [cell(mirror), line.item, formatQuantity(line), line.basis, formatUsd(line.usd)]),
     [cell(mirror), 'sum', '', '', formatUsd(usd)],
   ]);
+  for (const { mirror } of rest.failed ?? []) rows.push([cell(mirror), 'sum', '', '', formatUsd(null)]);
   if (rows.length > 0) await printData(invocation.io, formatTable(costColumns, rows, invocation));
   await printMessage(
     invocation.io,
@@ -42,9 +53,13 @@ export async function cost(invocation: Invocation): Promise<void> {
 
 /** `env-cli cloud advise`. */
 export async function advise(invocation: Invocation): Promise<void> {
-  const advice = (await usagesOf(invocation)).flatMap((usage) => adviceFor(usage, priceList));
+  await withUsages(invocation, printAdvice);
+}
+
+async function printAdvice(invocation: Invocation, { usages, ...rest }: Usages): Promise<void> {
+  const advice = usages.flatMap((usage) => adviceFor(usage, priceList));
   const sorted = advice.toSorted((a, b) => b.savingUsd - a.savingUsd);
-  if (await printAsData(invocation, { pricesOf: priceList.date, currency: priceList.currency, advice: sorted })) return;
+  if (await printAsData(invocation, { pricesOf: priceList.date, currency: priceList.currency, advice: sorted, ...rest })) return;
   const rows = sorted.map(({ mirror, savingUsd, confidence, change, effort }) => [
     cell(mirror),
     formatUsd(savingUsd),
@@ -53,16 +68,33 @@ export async function advise(invocation: Invocation): Promise<void> {
     effort,
   ]);
   if (rows.length > 0) await printData(invocation.io, formatTable(adviceColumns, rows, invocation));
-  else await printMessage(invocation.io, 'No mirror has a cheaper option with a known price.');
+  else if (rest.failed === undefined) await printMessage(invocation.io, 'No mirror has a cheaper option with a known price.');
 }
 
-async function usagesOf(invocation: Invocation): Promise<readonly MirrorUsage[]> {
-  return await withClient(invocation, async (client) => {
-    const { mirrors } = await client.mirrors.list();
-    const usages: MirrorUsage[] = [];
-    for (const mirror of mirrors) if (!mirror.deleting) usages.push(await readUsage(client, mirror));
-    return usages;
+/** Prints the result for the mirrors that can be read. Then the first failure of another mirror ends the command. */
+async function withUsages(
+  invocation: Invocation,
+  print: (invocation: Invocation, usages: Usages) => Promise<void>,
+): Promise<void> {
+  const usages: MirrorUsage[] = [];
+  const errors = new Map<string, EnvCliError>();
+  await withClient(invocation, async (client) => {
+    for (const mirror of (await client.mirrors.list()).mirrors) {
+      try {
+        if (!mirror.deleting) usages.push(await readUsage(client, mirror));
+      } catch (error) {
+        if (!(error instanceof EnvCliError)) throw error;
+        errors.set(mirror.name, error);
+      }
+    }
   });
+  const failed = [...errors].map(([mirror, { message }]) => ({ mirror, error: message }));
+  await print(invocation, { usages, ...(failed.length > 0 && { failed }) });
+  const [first] = errors.values();
+  if (first === undefined) return;
+  if (invocation.output === 'table')
+    await printMessage(invocation.io, `These mirrors could not be read: ${[...errors.keys()].join(', ')}.`);
+  throw first;
 }
 
 async function readUsage(client: Client, mirror: Mirror): Promise<MirrorUsage> {

@@ -5,6 +5,7 @@ import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
+import { RateProgress } from '../../output/progress.ts';
 import type { Style } from '../../output/style.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
@@ -33,19 +34,27 @@ export async function sync(
 ): Promise<void> {
   const apply = isConfirmed(flags);
   const { yes = false, overwrite = false, reason } = flags;
-  if (strategy !== 'pull' && (yes || overwrite || reason !== undefined)) {
-    throw usageError(`--yes, --overwrite and --reason cannot be used with ${strategy}`);
+  if (strategy !== 'pull' && (yes || reason !== undefined)) {
+    throw usageError(`--yes and --reason cannot be used with ${strategy}`);
   }
+  if (strategy === 'check' && overwrite) throw usageError('--overwrite cannot be used with check');
   if (strategy === 'push' && flags.dryRun === true)
     throw usageError("push has no dry run. To see the differences, run 'env-cli cloud sync check'");
   const places = await placesOf(invocation, strategy, flags);
+  const progress = new RateProgress(invocation.io, 'environment', null);
+  const compared = new Map<string, number>();
+  const onProgress = (mirror: string, count: number): void => {
+    const total = [...compared.set(mirror, count).values()].reduce((sum, each) => sum + each);
+    progress.reached(total, 0);
+  };
   const { items } = await withClient(invocation, (client) =>
     client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
       ...(strategy === 'pull' ? { apply, overwrite, ...(reason === undefined ? {} : { reason }) } : {}),
+      ...(strategy === 'push' && { overwrite, onProgress }),
     }),
-  );
+  ).finally(() => progress.end());
   const isData = await printAsData(invocation, { strategy, items });
   if (!isData && items.length > 0) {
     const rows = items.map((item) => [
@@ -78,7 +87,9 @@ function failureOf(strategy: CloudSyncStrategy, items: readonly CloudSyncItem[])
   if (failed.length > 0) {
     // A comparison that failed says nothing about the values. Scripts must not take it for a difference.
     const exitCode = strategy === 'check' ? exitCodes.unavailable : exitCodes.refused;
-    return new CliError(exitCode, `${countOf(failed, items)} failed: ${namesOf(failed)}.`);
+    const keepsDrift = strategy === 'push' && failed.some(({ variables }) => variables.length > 0);
+    const next = keepsDrift ? ' The drift policy keeps changes of other programs. To replace them, add --overwrite.' : '';
+    return new CliError(exitCode, `${countOf(failed, items)} failed: ${namesOf(failed)}.${next}`);
   }
   const pending = items.filter(({ outcome }) => outcome === 'pending');
   if (pending.length > 0) {
@@ -96,7 +107,7 @@ function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strateg
   const all = formatCount(items.length, 'environment');
   if (items.length === 0) return 'There is no environment to synchronise.';
   if (strategy === 'check') return `All environments are equal (${all}).`;
-  if (strategy === 'push') return `The mirrors have delivered all environments (${all}).`;
+  if (strategy === 'push') return `The mirrors have delivered all environments (${all}). ${formatRepairs(items)}`;
   const imported = items.filter(({ outcome }) => outcome === 'imported').length;
   if (isConfirmed(flags)) return `Imported ${imported} of ${all}. The others already have all values.`;
   const different = items.filter(({ outcome }) => outcome === 'different');
@@ -104,6 +115,13 @@ function summaryOf(items: readonly CloudSyncItem[], flags: ConfirmFlags, strateg
   if (different.length === 0) return `The cluster already has all values (${all}).`;
   const flag = isOverwritten ? '--yes --overwrite' : '--yes';
   return `An import would change ${different.length} of ${all}. Nothing was written. To write, add ${flag}${flags.dryRun === true ? ' and omit --dry-run' : ''}.`;
+}
+
+function formatRepairs(items: readonly CloudSyncItem[]): string {
+  const count = items.flatMap(({ repaired = [] }) => repaired).length;
+  const repairs = `They repaired ${formatCount(count, 'variable')}`;
+  if (items.some(({ error }) => error !== '')) return `${repairs}, but could not compare everything.`;
+  return count === 0 ? 'Nothing needed a repair.' : `${repairs}.`;
 }
 
 function countOf(some: readonly CloudSyncItem[], all: readonly CloudSyncItem[]): string {
@@ -125,9 +143,9 @@ function formatPlace(place: CloudPlace | null): string {
   return 'mirror' in place ? place.mirror : place.target.provider;
 }
 
-function noteOf({ error, variables }: CloudSyncItem): string {
+function noteOf({ error, variables, repaired }: CloudSyncItem): string {
   const differences = variables.map(({ name, difference }) => `${name} ${difference}`).join(', ');
-  return [differences, error].filter((part) => part !== '').join('; ');
+  return [repaired ? `repaired ${repaired.join(', ')}` : '', differences, error].filter((part) => part !== '').join('; ');
 }
 
 function formatOutcome(outcome: CloudSyncOutcome, style: Style): string {

@@ -1,4 +1,4 @@
-import type { MirrorDefinition, MirrorTarget } from '@env-cli/client';
+import type { MirrorAdoption, MirrorDefinition, MirrorTarget } from '@env-cli/client';
 import type { MirrorProvider, TargetOption } from '@env-cli/provider-common';
 import { mirrorProviders } from '@env-cli/provider-registry';
 
@@ -10,15 +10,16 @@ const providers: readonly MirrorProvider[] = Object.values(mirrorProviders);
 const percentRule = { pattern: /^(?:\d\d?|100)$/, allowed: 'a whole number from 0 to 100' };
 const integerRule = { pattern: /^\d{1,9}$/, allowed: 'a whole number without a unit' };
 
-/** The fields of `spec` beside `target`. */
+/** The fields of `spec` beside `target` and `adoption`. */
 export const mirrorFields = ['prefix', 'selector', 'withdrawal', 'drift', 'deleteBrakePercent', 'regions'] as const;
 
 /** Reads an object whose `spec` is a definition of the SDK. Members check the values of the target when they make the plan. */
 export function mirrorManifestOf(object: Field): MirrorManifest {
   const name = object.required('metadata').required('name').name(mirrorRule);
-  const spec = object.required('spec').only('target', ...mirrorFields);
+  const spec = object.required('spec').only('target', 'adoption', ...mirrorFields);
   const brake = spec.optional('deleteBrakePercent')?.name(percentRule);
   const regions = spec.optional('regions')?.oneOf('home', 'copies', 'follow-home');
+  const adoption = spec.optional('adoption');
   assertNotAllByMistake(spec);
   const definition: MirrorDefinition = {
     name,
@@ -29,6 +30,7 @@ export function mirrorManifestOf(object: Field): MirrorManifest {
     drift: spec.optional('drift')?.oneOf('overwrite', 'report', 'import') ?? 'overwrite',
     ...(brake === undefined ? {} : { deleteBrakePercent: Number(brake) }),
     ...(regions && { regions }),
+    ...(adoption && { adoption: adoptionOf(adoption) }),
   };
   return { kind: 'Mirror', name, source: object.source, definition };
 }
@@ -38,6 +40,20 @@ function assertNotAllByMistake(spec: Field): void {
   const given = [spec.optional('prefix'), spec.optional('selector')].filter((field) => field !== undefined);
   if (given.length > 0 && given.every((field) => field.string().trim() === ''))
     throw given[0]!.refused('is empty. To mirror all environments, omit prefix and selector');
+}
+
+function adoptionOf(adoption: Field): MirrorAdoption {
+  adoption.only('managed', 'encrypt', 'omittedPrefix', 'spellings');
+  return {
+    managed: adoption.optional('managed')?.boolean() ?? false,
+    encrypt: adoption.optional('encrypt')?.boolean() ?? false,
+    omittedPrefix: adoption.optional('omittedPrefix')?.string() ?? '',
+    spellings:
+      adoption
+        .optional('spellings')
+        ?.items()
+        .map((item) => item.string()) ?? [],
+  };
 }
 
 function targetOf(target: Field): MirrorTarget {

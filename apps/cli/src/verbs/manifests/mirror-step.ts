@@ -30,8 +30,10 @@ export function mirrorDifferences(current: Mirror, wanted: Mirror): readonly Pla
 
 function fieldsOf(mirror: Mirror): ReadonlyMap<string, string> {
   const fields = { regions: 'home', ...mirror };
+  const { adoption = { managed: false, encrypt: false, omittedPrefix: '', spellings: [] } } = mirror;
   return new Map([
     ...mirrorFields.map((key) => [key, String(fields[key])] as const),
+    ...Object.entries(adoption).map(([key, value]) => [`adoption.${key}`, String(value)] as const),
     ...Object.entries(mirror.target).map(([key, value]) => [`target.${key}`, String(value)] as const),
   ]);
 }

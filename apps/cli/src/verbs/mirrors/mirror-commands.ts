@@ -3,9 +3,9 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import { percentArgument, revisionArgument } from '../../arguments/argument-parsers.ts';
 import { addDryRunOption, addExamples, addOutputOption, addReadOptions, addYesOption } from '../../arguments/command-options.ts';
-import { confirmDeletion, type ConfirmFlags, withNamespace } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
-import type { MirrorFlags } from './mirror.ts';
+import type { MirrorFlags } from './mirror-definition.ts';
+import type { DeletionFlags } from './mirror-deletion.ts';
 import { addTargetOptions, addTargetUpdateOptions } from './target-options.ts';
 
 const deliveryFilters: readonly DeliveryFilter[] = [
@@ -35,7 +35,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     .description('Copy environments to targets outside the cluster, and keep the copies up to date');
 
   const create = mirror.command('create <name>').description('Create a mirror');
-  addTargetOptions(addOutputOption(addPolicyOptions(create)));
+  addTargetOptions(addOutputOption(addDryRunOption(addPolicyOptions(create))));
   create.addOption(
     new Option(
       '--follow-home',
@@ -50,7 +50,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     'env-cli mirror create azure --azure-key-vault --vault payments-prod --prefix payments/',
   ]);
   setAction<MirrorFlags>(create, state, async (invocation, { one }, flags) => {
-    await (await import('./mirror.ts')).create(invocation, one(0), flags);
+    await (await import('./mirror-definition.ts')).create(invocation, one(0), flags);
   });
 
   const list = mirror.command('list').description('List the mirrors');
@@ -110,14 +110,14 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
 
   const update = mirror.command('update <name>').description('Change the environments of a mirror, or its policies');
   update.option('--own', 'become the owner of the mirror, even without another change; the mirror then has your rights');
-  addExamples(addOutputOption(addTargetUpdateOptions(addPolicyOptions(update))), [
+  addExamples(addOutputOption(addTargetUpdateOptions(addDryRunOption(addPolicyOptions(update)))), [
     'env-cli mirror update files --drift report',
     'env-cli mirror update files --own',
     'env-cli mirror update files --no-prefix',
     'env-cli mirror update vault --write-interval 0s',
   ]);
   setAction<MirrorFlags>(update, state, async (invocation, { one }, flags) => {
-    await (await import('./mirror.ts')).update(invocation, one(0), flags);
+    await (await import('./mirror-definition.ts')).update(invocation, one(0), flags);
   });
 
   const remove = mirror
@@ -127,15 +127,19 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
     '--abandon',
     'delete the mirror immediately and leave its data at the target, for example if the target no longer exists',
   );
-  addExamples(addYesOption(addDryRunOption(remove)), ['env-cli mirror delete files', 'env-cli mirror delete files --abandon']);
-  setAction<ConfirmFlags & { abandon?: boolean }>(remove, state, async (invocation, { one }, flags) => {
-    const { abandon = false } = flags;
-    if (flags.dryRun === true) return await (await import('./deletion-preview.ts')).previewDeletion(invocation, one(0), abandon);
-    const data = abandon
-      ? '. Its data stays at the target'
-      : ', and its data at the target unless its withdrawal policy is leave';
-    await confirmDeletion(invocation, flags, `the mirror ${withNamespace(invocation, one(0))}${data}`);
-    await (await import('./mirror.ts')).remove(invocation, one(0), abandon);
+  remove.addOption(
+    new Option('--release', 'keep all objects at the target, remove the tags of env-cli, and wait for the end').conflicts(
+      'abandon',
+    ),
+  );
+  addExamples(
+    addYesOption(addDryRunOption(remove)),
+    ['env-cli mirror delete files', 'env-cli mirror delete files --release', 'env-cli mirror delete files --abandon'],
+    'Adopted objects always stay. Without --release, the command waits for 5 s or for --timeout, and exits with 0 even if work remains.',
+  );
+  setAction<DeletionFlags>(remove, state, async (invocation, { one }, flags) => {
+    const deletion = await import('./mirror-deletion.ts');
+    await (flags.dryRun === true ? deletion.previewDeletion : deletion.remove)(invocation, one(0), flags);
   });
 
   const retry = mirror.command('retry <name> [environment]').description('Retry deliveries that failed permanently');
@@ -190,6 +194,10 @@ function addPolicyOptions(command: Command): Command {
     .option('--no-selector', 'environments with any labels')
     .option('--copies', 'also environments whose home is another region')
     .option('--no-copies', 'only local environments, and those whose home is this region')
+    .option('--adopt-managed', 'also adopt and write objects that another system manages')
+    .option('--no-adopt-managed', 'do not adopt objects that another system manages')
+    .option('--encrypt-adopted', 'encrypt an adopted parameter if its variable is a secret; readers must then ask for decryption')
+    .option('--no-encrypt-adopted', 'do not encrypt adopted parameters')
     .addOption(
       new Option('--withdrawal <policy>', 'handling of the data of an environment that is deleted or no longer selected').choices(
         ['delete', 'leave'],

@@ -1,4 +1,4 @@
-import type { DeliveryFilter, EnvironmentDelivery, Mirror, MirrorStatusPage } from '@env-cli/client';
+import type { DeliveryFilter, EnvironmentDelivery, Mirror, MirrorStatusPage, ObjectDrift } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -33,9 +33,11 @@ export async function status(
   const data = PagedData.of(invocation.output, 'environments', 'line-per-field');
   let totals: Totals | null = null;
   let pages = 0;
+  let drifted = 0;
   await withClient(invocation, async (client) => {
     for await (const page of client.mirrors.status(name, { states, pageSize: statusPageSize }).pages()) {
       pages++;
+      drifted += page.items.filter(({ state }) => state === 'unsynced').length;
       if (totals === null) {
         totals = totalsOf(page);
         if (data === null) await printSummary(invocation, name, summaryOf(totals, page, states.length > 0));
@@ -48,8 +50,17 @@ export async function status(
     }
   });
   if (data !== null) return await printData(invocation.io, await data.formatEnd());
-  const { failedCount, paused, missingRight } = totals!;
-  if (failedCount > 0) {
+  const { failedCount, paused, missingRight, scanFailure } = totals!;
+  if (scanFailure)
+    await printMessage(invocation.io, `The last scan failed at ${formatTime(scanFailure.time)}: ${cell(scanFailure.error)}`);
+  if (drifted > 0) {
+    const push = `env-cli cloud sync push --mirrors ${shellWord(name)} --overwrite`;
+    await printMessage(
+      invocation.io,
+      `Another program has changed ${formatCount(drifted, 'environment')} at the target. To undo that, run '${push}'.`,
+    );
+  }
+  if (failedCount > drifted) {
     const them = failedCount === 1 ? 'the failed environment' : 'the failed environments';
     await printMessage(invocation.io, `Fix the errors in the column ERROR, then run 'env-cli mirror retry ${shellWord(name)}'.`);
     if (pages > 1 && states.length === 0)
@@ -72,7 +83,8 @@ async function printSummary({ io }: Invocation, name: string, summary: string): 
   await (io.stdout.isTTY === true ? printData(io, `${sentence}\n`) : printMessage(io, sentence));
 }
 
-interface Totals extends Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind'> {
+interface Totals
+  extends Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind'>, Pick<MirrorStatusPage, 'repairingCount' | 'scanFailure'> {
   readonly pendingCount: number;
   readonly failedCount: number;
   readonly deliveredRevision: number;
@@ -81,27 +93,31 @@ interface Totals extends Pick<Mirror, 'abandonedCount' | 'fenced' | 'behind'> {
   readonly missingRight: string;
 }
 
-function totalsOf({ pendingCount, deliveredRevision, mirror }: MirrorStatusPage): Totals {
+function totalsOf({ pendingCount, deliveredRevision, mirror, repairingCount, scanFailure }: MirrorStatusPage): Totals {
   const { deleting, paused, missingRight, abandonedCount, fenced, behind } = mirror;
   // During the deletion of a mirror, the pending withdrawals include the failed environments.
   const failedCount = deleting && pendingCount > 0 ? 0 : mirror.failedCount;
   const obstacles = { ...(abandonedCount && { abandonedCount }), ...(fenced && { fenced }), ...(behind && { behind }) };
-  return { pendingCount, failedCount, deliveredRevision, deleting, paused, missingRight, ...obstacles };
+  const scans = { ...(repairingCount && { repairingCount }), ...(scanFailure && { scanFailure }) };
+  return { pendingCount, failedCount, deliveredRevision, deleting, paused, missingRight, ...obstacles, ...scans };
 }
 
 /** Summarizes the state of a mirror. The summary contains a revision only if the mirror has delivered one. */
 function summaryOf(
-  { pendingCount, failedCount, deliveredRevision, deleting }: Totals,
+  { pendingCount, failedCount, deliveredRevision, deleting, repairingCount }: Totals,
   { items, nextPageToken, mirror }: MirrorStatusPage,
   isFiltered: boolean,
 ): string {
   const failed = failedCount === 0 ? '' : `; ${formatCount(failedCount, 'environment')} failed permanently`;
-  if (deleting) return `deletion in progress; ${formatCount(pendingCount, 'environment')} to delete at the target${failed}`;
+  if (deleting)
+    return `deletion in progress; ${formatCount(pendingCount, 'environment')} to ${mirror.withdrawal === 'leave' ? 'release' : 'delete'} at the target${failed}`;
   if (mirror.standby) return `standby; it delivers when this region is the home of ${mirror.prefix}`;
   const pending = pendingCount === 0 ? 'no pending deliveries' : `${formatCount(pendingCount, 'environment')} pending`;
   if (mirror.fenced) return `stopped, because another cluster wrote to its target; ${pending}${failed}`;
   if (mirror.abandonedCount)
     return `${formatCount(mirror.abandonedCount, 'environment')} abandoned at the target; ${pending}${failed}`;
+  if (repairingCount)
+    return `the comparison or repair of ${formatCount(repairingCount, 'environment')} has not succeeded yet; ${pending}${failed}`;
   if (mirror.behind) return `${pending}, but the target can lack changes of a source or of another region`;
   if (failedCount > 0) return `${pending}${failed}`;
   const isWhole = nextPageToken === '' && !isFiltered;
@@ -110,7 +126,7 @@ function summaryOf(
   return `${pending}; all changes up to revision ${deliveredRevision} are delivered`;
 }
 
-/** Returns one row for the environment, and one for each variable that is not synced. */
+/** Returns one row for the environment, and one for each variable that is not synced or was repaired. */
 function statusRows(delivery: EnvironmentDelivery, style: Style): string[][] {
   const { deliveredRevision, pendingRevision, attempts } = delivery;
   const first = [
@@ -127,7 +143,16 @@ function statusRows(delivery: EnvironmentDelivery, style: Style): string[][] {
   const others = delivery.variables
     .filter(({ state }) => state !== 'synced')
     .map(({ name, state, error }) => ['', cell(name), formatState(state, style), '', '', '', '', cell(error), '']);
-  return [first, ...others];
+  const unlisted = (delivery.drift ?? []).filter(
+    ({ variables, repaired }) => repaired || !delivery.variables.some(({ name }) => variables.includes(name)),
+  );
+  return [first, ...others, ...unlisted.flatMap((drift) => driftRows(drift, style))];
+}
+
+function driftRows({ key, variables, deleted, repaired, time }: ObjectDrift, style: Style): string[][] {
+  const state = repaired ? style.yellow('repaired') : formatState('unsynced', style);
+  const note = `${deleted ? 'deleted' : 'changed'} at the target, ${repaired ? 'repaired' : 'found'} at ${formatTime(time)}`;
+  return (variables.length === 0 ? [key] : variables).map((name) => ['', cell(name), state, '', '', '', '', '', note]);
 }
 
 /** Removes the cause from the error of an environment if the row of a variable contains it. */

@@ -30,7 +30,10 @@ describe('mirror create --file', () => {
 
   test.each(['/srv/env', 'C:\\env'])('mirror create --file sends the absolute path %s unchanged', async (path) => {
     expect(await run('mirror', 'create', 'files', '--file', path)).toMatchObject({ exitCode: 0 });
-    expect(fakeMember.calls).toMatchObject([{ request: { mirror: { target: { file: { directory: path } } } } }]);
+    expect(fakeMember.calls).toMatchObject([
+      { method: 'Mirrors.Forecast' },
+      { request: { mirror: { target: { file: { directory: path } } } } },
+    ]);
   });
 });
 
@@ -56,6 +59,14 @@ describe('mirror status', () => {
     await runHere(['mirror', 'status', 'files'], { env, stdoutIsTerminal: true, columns: 120, onOutput });
     expect(writtenBeforeSecond.split('\n').map((line) => line.split(' ')[0])).toEqual(['Mirror', 'ENVIRONMENT', 'a', 'b', '']);
     expect(writtenBeforeSecond).toContain('Mirror files: 1 environment pending; 1 environment failed permanently.\n');
+  });
+
+  test('mirror status reports a failing repair and a failed scan, and no delivery', async () => {
+    const scans = { repairingCount: 1n, scanError: 'the app is locked', scanErrorTime: { seconds: 1n } };
+    fakeMember.handlers['Mirrors.Status'] = () => ({ mirror: { name: 'files' }, environments: [synced], ...scans });
+    const { stderr } = await run('mirror', 'status', 'files');
+    expect(stderr).toMatch(/repair of 1 environment has not succeeded yet.*\nThe last scan failed at .*: the app is locked/);
+    expect(stderr).not.toContain('delivered');
   });
 
   test('mirror status names the filter for failed environments if there are several pages', async () => {

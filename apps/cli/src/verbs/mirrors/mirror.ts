@@ -1,31 +1,16 @@
-import type { DriftPolicy, Mirror, MirrorDefinition, WithdrawalPolicy } from '@env-cli/client';
+import type { Mirror } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { requireFilled } from '../../arguments/filled-argument.ts';
-import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { readOptions, withClient, type Invocation } from '../../invocation.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { cell, formatTable, type Column } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
-import { changesTarget, formatTarget, type TargetFlags, targetUpdateFlags, updatedTargetOf } from './target-options.ts';
+import { formatTarget } from './target-options.ts';
 import { formatStuckMirrors } from './stuck-mirrors.ts';
 import type { Style } from '../../output/style.ts';
-import { targetWithDefault } from './default-provider.ts';
-
-export interface MirrorFlags extends TargetFlags {
-  /** False removes the filter. */
-  readonly prefix?: string | false;
-  readonly selector?: string | false;
-  readonly withdrawal?: WithdrawalPolicy;
-  readonly drift?: DriftPolicy;
-  readonly deleteBrake?: number;
-  readonly copies?: boolean;
-  /** Only for `create`. */
-  readonly followHome?: true;
-  /** Only for `update`: the caller becomes the owner, even without another change. */
-  readonly own?: true;
-}
 
 const listColumns: readonly Column[] = [
   { title: 'NAME' },
@@ -46,59 +31,6 @@ const planColumns: readonly Column[] = [
   { title: 'BYTES', align: 'right' },
   { title: 'NOTE', optional: true, wraps: true },
 ];
-
-/** `env-cli mirror create NAME` with `--file DIRECTORY`, `--aws-ssm` or `--aws-secrets-manager`. */
-export async function create(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
-  const changes = changesOf(flags);
-  const target = await targetWithDefault(invocation, flags);
-  const response = await withClient(invocation, (client) => client.mirrors.create({ ...changes, name, target }));
-  const { mirror } = response;
-  const writes = mirror.standby
-    ? `will write to ${formatTarget(mirror)} when this region is the home`
-    : `now writes to ${formatTarget(mirror)}`;
-  const next = `To check its permissions, run 'env-cli mirror test ${shellWord(name)}'.`;
-  await confirm(invocation, response, `Mirror ${name} ${writes}.${otherRegionsHint(mirror)}\n${next}`);
-}
-
-/** `env-cli mirror update NAME`. Changes only the properties that have a flag. */
-export async function update(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
-  const changes = changesOf(flags);
-  if (Object.keys(changes).length === 0 && !changesTarget(flags) && flags.own !== true) {
-    const choice = [
-      '--prefix',
-      '--selector',
-      '--withdrawal',
-      '--drift',
-      '--delete-brake',
-      '--copies',
-      '--own',
-      ...targetUpdateFlags,
-    ].join(', ');
-    throw usageError(`there is nothing to change. Use at least one of ${choice}`);
-  }
-  const response = await withClient(invocation, async (client) => {
-    const { mirrors } = await client.mirrors.list({ consistency: 'strong' });
-    const found = mirrors.find((mirror) => mirror.name === name);
-    if (found === undefined) {
-      throw new CliError(exitCodes.notFound, `mirror ${name} does not exist. To list all mirrors, run 'env-cli mirror list'.`);
-    }
-    return await client.mirrors.update({ ...found, ...changes, target: updatedTargetOf(found, flags) });
-  });
-  await confirm(invocation, response, `Mirror ${name} was changed.${otherRegionsHint(response.mirror)}`);
-}
-
-function otherRegionsHint({ regions, prefix }: Mirror): string {
-  return regions === 'follow-home' ? ` Run the same command in each region that can become the home of ${prefix}.` : '';
-}
-
-/** `env-cli mirror delete NAME`. */
-export async function remove(invocation: Invocation, name: string, abandon: boolean): Promise<void> {
-  const response = await withClient(invocation, (client) => client.mirrors.delete(name, { abandon }));
-  const rest = abandon
-    ? 'Its data remains at the target'
-    : 'Its data at the target is deleted or left, according to its withdrawal policy';
-  await confirm(invocation, response, `Mirror ${name} is deleted. ${rest}.`);
-}
 
 /** `env-cli mirror retry NAME [ENVIRONMENT]`. */
 export async function retry(invocation: Invocation, name: string, environment: string | undefined): Promise<void> {
@@ -235,21 +167,6 @@ export async function wait(
   const subject =
     standby === undefined ? 'All' : `Not checked, because they deliver at the home: ${standby.join(', ')}. All other`;
   if (!isData) await printMessage(invocation.io, `${subject} mirrors have delivered ${what}.`);
-}
-
-function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 'target'>> {
-  const { prefix, selector, withdrawal, drift, deleteBrake: deleteBrakePercent } = flags;
-  requireFilled('--prefix', prefix, 'To mirror environments with any name, use --no-prefix');
-  requireFilled('--selector', selector, 'To mirror environments with any labels, use --no-selector');
-  return {
-    ...(prefix === undefined ? {} : { prefix: prefix || '' }),
-    ...(selector === undefined ? {} : { selector: selector || '' }),
-    ...(withdrawal === undefined ? {} : { withdrawal }),
-    ...(drift === undefined ? {} : { drift }),
-    ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),
-    ...(flags.copies === undefined ? {} : { regions: flags.copies ? 'copies' : 'home' }),
-    ...(flags.followHome && { regions: 'follow-home' }),
-  };
 }
 
 async function confirm(invocation: Invocation, response: unknown, sentence: string): Promise<void> {

@@ -15,7 +15,7 @@ const providers: readonly MirrorProvider[] = Object.values(mirrorProviders);
 
 /** Each flag once: providers can share a flag. If its meaning depends on the provider, the help says all of them. */
 const options = mergedByFlag(providers.flatMap((provider) => provider.options));
-const updatable = options.filter(({ canUpdate }) => canUpdate === true);
+const updatable = mergedByFlag(providers.flatMap((provider) => provider.options.filter(({ canUpdate }) => canUpdate)));
 
 export const targetHeading = 'Options of the target:';
 
@@ -38,7 +38,11 @@ export function referToTargetOptions(parent: Command): void {
 
 /** Adds the flags of those options that an existing mirror can change. */
 export function addTargetUpdateOptions(command: Command): Command {
-  for (const option of updatable) command.addOption(flagOf(option));
+  for (const option of updatable) {
+    const { flag } = option;
+    command.addOption(flagOf(option).helpGroup(targetHeading));
+    if (!flag.includes('<')) command.addOption(new Option(`--no-${flag.slice(2)}`, `turn off ${flag}`).helpGroup(targetHeading));
+  }
   return command;
 }
 
@@ -73,9 +77,6 @@ export function updatedTargetOf({ name, target }: Mirror, flags: TargetFlags): M
   const changes = propertiesOf(flags, provider ?? null, `mirror ${name}, whose provider is ${target.provider}`);
   return { ...target, ...changes };
 }
-
-/** The flags of `mirror update` that change the target. */
-export const targetUpdateFlags: readonly string[] = updatable.map(({ flag }) => longFlagOf(flag));
 
 /** Names the target of a mirror in lists and messages. */
 export function formatTarget({ target }: Mirror): string {

@@ -152,6 +152,13 @@ export const metricCatalogue: Readonly<Record<string, MetricEntry>> = {
       outcome: '`delivered`, `withdrawn`, `retry`, `failed`, `stopped`',
     },
   }),
+  mirror_dead_letters: gauge('Environments of a mirror with a permanent failure or with reported drift.', {
+    labels: { mirror: 'namespace and name, such as `default/params`' },
+  }),
+  mirror_drift_total: counter('Objects that other programs changed or deleted, as this member found them.', {
+    details: 'Reported drift counts once for each leader.',
+    labels: { mirror: 'namespace and name, such as `default/params`', outcome: '`repaired`, `reported`' },
+  }),
   mirror_monthly_budget_usd: gauge('The option `cloud.monthly_budget_usd`, if it is set.'),
   mirror_monthly_cost_usd: gauge('Estimated cost of a mirror in a month, in US dollars.', {
     details:

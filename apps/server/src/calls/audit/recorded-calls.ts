@@ -99,6 +99,12 @@ const mirrors: Recordings<typeof Mirrors> = {
   plan: null,
   retry: { ...mirror, applies: ({ takeBack, forgetAbandoned }) => takeBack || forgetAbandoned },
   test: mirror,
+  // It reads a target with the credentials of the cluster.
+  forecast: {
+    verb: 'mirror',
+    about: ({ change }) => (change.case === 'delete' ? mirror.about(change.value) : definedMirror.about(change.value ?? {})),
+  },
+  repair: mirror,
   pause: mirror,
   resume: mirror,
   wait: null,

@@ -224,6 +224,11 @@ const mirrors = {
     fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless' },
   },
   test: { requires: controlsMirrors, fields: named },
+  forecast: {
+    requires: ({ change }) => (change.case === 'delete' ? controlsMirrors(change.value) : definesMirror(change.value ?? {})),
+    fields: { change: 'checked', runId: 'harmless' },
+  },
+  repair: { requires: controlsMirrors, fields: { ...named, environments: 'checked', overwrite: 'checked', runId: 'harmless' } },
   pause: { requires: controlsMirrors, fields: named },
   resume: { requires: controlsMirrors, fields: named },
   wait: { requires: readsMirrors, fields: { namespace: 'checked', names: 'checked', revision: 'harmless', timeout: 'harmless' } },

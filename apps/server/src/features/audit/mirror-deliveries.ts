@@ -1,4 +1,4 @@
-import type { AttemptEvent } from '@env-cli/outbox';
+import type { AttemptEvent, Drift } from '@env-cli/outbox';
 
 import type { AuditedEvent } from '../../calls/audit/audit.ts';
 
@@ -28,4 +28,17 @@ export function secretDeliveriesOf({
   };
   const object = `mirror ${mirror.definition.name} through ${environment}`;
   return [event, ...secretOrigins.map((origin) => ({ ...event, environments: [origin], object, revision: 0 }))];
+}
+
+/** One record for each variable, because the audit log merges events with several variables and can then drop their names. */
+export function driftRecordsOf({ mirror, environment, revision }: AttemptEvent, { variables, repaired }: Drift): AuditedEvent[] {
+  const event: AuditedEvent = {
+    verb: repaired ? 'repair' : 'drift',
+    namespace: mirror.namespace,
+    environments: [environment],
+    object: `mirror ${mirror.definition.name}`,
+    revision,
+    outcome: 'allowed',
+  };
+  return variables.length === 0 ? [event] : variables.map((name) => ({ ...event, variables: [name] }));
 }

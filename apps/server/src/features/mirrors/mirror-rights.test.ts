@@ -400,3 +400,39 @@ describe('a committed change is reported as done, even if its right is removed b
     expect(shown).toMatchObject({ name: 'm', owner: 'mia', missingRight: expect.stringContaining('the owner mia') });
   });
 });
+
+test.each([
+  ['mia', 'new', 'shop/', '/srv/shop/new'],
+  ['mia', 'new', 'shop/', '/srv/elsewhere'],
+  ['mia', 'new', '', '/srv/shop/new'],
+  ['mia', 'new', 'shop/', '/srv/shop/hidden'],
+  ['mia', 'm', 'shop/a', '/srv/shop/m'],
+  ['eve', 'm', 'shop/', '/srv/shop/m'],
+  ['oda', 'm', 'other/', '/srv/other/m'],
+])('a forecast has the same refusal as its change: %s, mirror %s of "%s" to %s', async (principal, name, prefix, directory) => {
+  await as('mia', Mirrors.method.create, mirror('m', 'shop/', '/srv/shop/m'));
+  await as('root', Mirrors.method.create, mirror('hidden', 'other/', '/srv/shop/hidden'));
+  const value = mirror(name, prefix, directory);
+  for (const change of [
+    { case: 'update', value },
+    { case: 'create', value },
+    { case: 'delete', value: { name } },
+  ] as const) {
+    const foreseen = await refusalOf(as(principal, Mirrors.method.forecast, { change }));
+    expect(foreseen).toEqual(await refusalOf(as(principal, Mirrors.method[change.case], change.value)));
+  }
+});
+
+test('a repair needs the right mirror, and a grant for the target if it overrides the drift policy', async () => {
+  await as('root', Mirrors.method.create, mirror('m', 'shop/', '/srv/elsewhere', { drift: DriftPolicy.REPORT }));
+  const results = [];
+  for (const [principal, overwrite] of [
+    ['eve', false],
+    ['oda', false],
+    ['mia', false],
+    ['mia', true],
+    ['root', true],
+  ] as const)
+    results.push(await resultOf(as(principal, Mirrors.method.repair, { name: 'm', overwrite })));
+  expect(results).toEqual(['access-denied', 'mirror-not-found', 'ok', 'access-denied', 'ok']);
+});

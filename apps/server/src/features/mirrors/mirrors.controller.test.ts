@@ -46,13 +46,10 @@ beforeEach(async () => {
   planned = (_mirror, environments) =>
     Promise.resolve(environments.map((environment) => ({ environment, items: [], refusedBecause: null })));
   const worker: OutboxView = {
+    ...idleWorker,
     status: (_mirror, environment) => live.get(environment) ?? null,
     plan: (id, environments) => planned(id, environments),
-    probe: idleWorker.probe,
-    withTarget: idleWorker.withTarget,
     expedite: (_mirror, environment) => void expedited.push(environment),
-    monthlyCostUsd: () => null,
-    usage: idleWorker.usage,
   };
   serving = await TestServer.of(member, {
     providers: [

@@ -55,6 +55,7 @@ import { planItemsOf, planRefusal, planScopeOf } from './plan.ts';
 import { respondToPreview } from './preview.ts';
 import { probeRequestOf, probeResponse } from './probe.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
+import { requireReleasable } from './release.ts';
 import { mirrorOf, statusResponse, storedMirrorOf } from './status.ts';
 import { refusalOf, targetAdapters } from './target-adapters.ts';
 import { MIRROR_WAITS, waitForMirrors, type WaitServices } from './wait.ts';
@@ -114,6 +115,13 @@ export class MirrorsController {
     });
     await this.#requirePlacement(context, frame.namespace, definition, current);
     const done = await this.writes.propose(context, { kind: 'update-mirror', definition }, frame, check);
+    if (current.onDrift !== definition.onDrift && definition.onDrift !== 'report') {
+      // Reported drift is a dead letter. If this proposal fails, the update still holds, and the next scan applies the new policy.
+      const retry = { kind: 'retry-mirror', mirror: mirror.name, environment: null } as const;
+      await this.writes.propose(context, retry, frame, check).catch((error: unknown) => {
+        if (!(error instanceof Refused)) throw error;
+      });
+    }
     return this.#after(context, done, mirror, MirrorsUpdateResponseSchema);
   }
 
@@ -129,10 +137,8 @@ export class MirrorsController {
   async delete(request: MirrorsDeleteRequest, context: CallContext): Promise<Encoded> {
     const frame = { namespace: namespaceOf(request), session: null, reason: '' };
     const { name: mirror, abandon, release } = request;
-    if (release && abandon) throw invalid('release', 'cannot be combined with abandon');
     const check = await this.#checked(() => this.#requireControl(context, request));
-    if (release && targetAdapters.hasWorkloads(await this.#currentDefinition(context, request)))
-      throw invalid('release', 'would restart the workloads of this mirror: to keep their variables, abandon it instead');
+    if (release) requireReleasable(request, await this.#currentDefinition(context, request));
     const done = await this.writes.propose(
       context,
       { kind: 'delete-mirror', mirror, abandon, ...(release && { release }) },

@@ -19,11 +19,12 @@ import { MirrorsController } from './mirrors.controller.ts';
 import { OtherRegions } from './other-regions.ts';
 import { outboxService } from './outbox-service.ts';
 import { OUTBOX } from './outbox-view.ts';
+import { MirrorRunsController } from './runs.controller.ts';
 import { MIRROR_WAITS } from './wait.ts';
 
 /** Mirrors, their deliveries, and calls that read or change a store in a cloud. */
 @Module({
-  controllers: [MirrorsController, CloudsController],
+  controllers: [MirrorsController, MirrorRunsController, CloudsController],
   providers: [
     factory(PROVIDER_SETTINGS, [OPTIONS], providerSettingsOf),
     service(

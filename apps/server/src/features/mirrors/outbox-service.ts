@@ -27,6 +27,10 @@ const disabledOutbox: Outbox = {
   plan: () => Promise.reject(new NotDelivering('mirrors are turned off on this member')),
   withTarget: () => Promise.reject(new TargetError('refused', disabledProblem)),
   probe: () => Promise.reject(new TargetError('refused', disabledProblem)),
+  forecast: () => Promise.reject(new TargetError('refused', disabledProblem)),
+  repair: () => Promise.reject(new TargetError('refused', disabledProblem)),
+  scanStatus: () => null,
+  drift: () => [],
   expedite: () => undefined,
   monthlyCostUsd: () => null,
   usage: () => null,
@@ -40,6 +44,8 @@ const drillOutbox: Outbox = {
   plan: () => Promise.reject(new TargetError('refused', drillProblem)),
   withTarget: () => Promise.reject(new TargetError('refused', drillProblem)),
   probe: () => Promise.reject(new TargetError('refused', drillProblem)),
+  forecast: () => Promise.reject(new TargetError('refused', drillProblem)),
+  repair: () => Promise.reject(new TargetError('refused', drillProblem)),
 };
 
 export interface OutboxParts {

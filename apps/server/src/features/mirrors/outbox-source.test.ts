@@ -81,7 +81,7 @@ test('the worker learns whether a mirror has delivered an environment, and when'
   expect(await source.deliveredMs(2, 'shop')).toBeGreaterThan(0);
 });
 
-test('with the drift policy report, the worker learns which variables are delivered and did not change since', async () => {
+test('the worker learns which variables are delivered and did not change since', async () => {
   const target = { provider: { case: 'file', value: { directory: '/tmp/reporting' } } } as const;
   await client.call(Mirrors, 'create', { mirror: { name: 'reporting', prefix: 'shop', target, drift: DriftPolicy.REPORT } });
   const { revision } = await write('shop', { A: '1', B: '1' });

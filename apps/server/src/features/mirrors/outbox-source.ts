@@ -76,8 +76,11 @@ export class MemberOutboxSource implements OutboxSource {
   readonly #secrets: Secrets;
   readonly #owners = new OwnerRights();
   readonly #federation = new FederationReader();
+  readonly #proposed: MirrorRow | null;
 
-  constructor(member: Member, secrets: Secrets) {
+  /** With `proposed`, the state looks as if it had this row. The caller has checked the rights for it. */
+  constructor(member: Member, secrets: Secrets, proposed: MirrorRow | null = null) {
+    this.#proposed = proposed;
     this.#member = member;
     this.#secrets = secrets;
   }
@@ -87,7 +90,7 @@ export class MemberOutboxSource implements OutboxSource {
     return await this.#read((tables) => {
       const { accessVersion } = readProgress(tables);
       const federation = this.#federation.read(tables);
-      const active = readMirrors(tables, null).filter((mirror) => !isStandby(mirror, federation));
+      const active = this.#rows(tables).filter((mirror) => !isStandby(mirror, federation));
       return active.map((mirror) => {
         const { id, namespace, definition, deleting, sinceMs } = mirror;
         const missingRight = this.#owners.missingRight(tables, accessVersion, mirror);
@@ -121,10 +124,11 @@ export class MemberOutboxSource implements OutboxSource {
   snapshots(mirror: number, environments: readonly string[]): Promise<readonly DeliverySnapshot[]> {
     return this.#read((tables) => {
       const untilMs = performance.now() + snapshotsMsMax;
-      const row = readMirrors(tables, null).find(({ id }) => id === mirror) ?? null;
+      const row = this.#rows(tables).find(({ id }) => id === mirror) ?? null;
       const { revision, accessVersion, gaps } = readProgress(tables);
       // The worker repeats the read until it has learnt from `mirrors` that the mirror cannot deliver.
-      if (row !== null && this.#owners.missingRight(tables, accessVersion, row) !== '') throw new OwnerLacksRight();
+      if (row !== null && row !== this.#proposed && this.#owners.missingRight(tables, accessVersion, row) !== '')
+        throw new OwnerLacksRight();
       const federation = this.#federation.read(tables);
       const homeSinceMs = (row && followedHome(row, federation))?.tenure.start?.timeMs;
       const snapshots: DeliverySnapshot[] = [];
@@ -150,6 +154,7 @@ export class MemberOutboxSource implements OutboxSource {
           held: delivery === null ? null : heldRowOf(environment, delivery),
           hasDelivered: row !== null && delivery?.delivered != null && !wasEverPlaced(federation, row, environment),
           content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
+          ...(row && { definition: row.definition }),
           ...(isUnrecorded && { isUnrecorded }),
           ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
         });
@@ -161,7 +166,7 @@ export class MemberOutboxSource implements OutboxSource {
 
   earlier(mirror: number, environment: string, revision: number): Promise<readonly PlainVariable[] | null> {
     return this.#read((tables) => {
-      const row = readMirrors(tables, null).find(({ id }) => id === mirror);
+      const row = this.#rows(tables).find(({ id }) => id === mirror);
       if (row === undefined) return null;
       const { floor, gaps } = readProgress(tables);
       if (gaps.some(({ below, above }) => revision > below && revision < above)) return null;
@@ -176,7 +181,7 @@ export class MemberOutboxSource implements OutboxSource {
 
   recentNames(mirror: number, environment: string, part?: 'unbroken'): Promise<readonly string[] | null> {
     return this.#read((tables) => {
-      const row = readMirrors(tables, null).find(({ id }) => id === mirror);
+      const row = this.#rows(tables).find(({ id }) => id === mirror);
       if (row === undefined) return null;
       const first = part === 'unbroken' ? unbrokenSince(tables, this.#federation.read(tables), row, environment) : 0;
       return recentNamesOf(tables, row, environment, first);
@@ -189,7 +194,7 @@ export class MemberOutboxSource implements OutboxSource {
 
   deliveryOf(mirror: number, otherName: string, environment: string): Promise<OtherDelivery> {
     return this.#read((tables) => {
-      const mirrors = readMirrors(tables, null);
+      const mirrors = this.#rows(tables);
       const namespace = mirrors.find(({ id }) => id === mirror)?.namespace;
       const other = mirrors.find((each) => each.namespace === namespace && each.definition.name === otherName) ?? null;
       if (other === null || selectedEnvironment(tables, other, environment) === null) return 'absent';
@@ -199,6 +204,11 @@ export class MemberOutboxSource implements OutboxSource {
     });
   }
 
+  #rows(tables: ReadTables): readonly MirrorRow[] {
+    const [rows, proposed] = [readMirrors(tables, null), this.#proposed];
+    return proposed === null ? rows : [...rows.filter(({ id }) => id !== proposed.id), proposed];
+  }
+
   #hasPublishedMirror(): Promise<boolean> {
     const need = {
       freshness: { kind: 'any' },
@@ -206,7 +216,7 @@ export class MemberOutboxSource implements OutboxSource {
       deadline: performance.now() + readTimeoutMs,
       skipsStaged: true,
     } as const;
-    return this.#member.read(need, (tables) => readMirrors(tables, null).length > 0);
+    return this.#member.read(need, (tables) => this.#rows(tables).length > 0);
   }
 
   #read<T>(work: (tables: ReadTables) => T): Promise<T> {
@@ -248,7 +258,7 @@ function contentOf(
   const environment = mirror === null ? null : selectedEnvironment(tables, mirror, name);
   if (environment === null) return { kind: 'absent', isDeleted: mirror !== null && isDeletedByClient(tables, mirror, name) };
   const content = presentOf(environment, secrets);
-  if (content.kind !== 'present' || mirror?.definition.onDrift !== 'report') return content;
+  if (content.kind !== 'present') return content;
   const changed: ChangedVariable[] = [];
   const cursor = environment.variables();
   while (cursor.next()) changed.push({ name: cursor.name, changedRevision: cursor.changedRevision });

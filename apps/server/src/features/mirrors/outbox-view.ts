@@ -1,6 +1,8 @@
-import type { LiveStatus, OutboxWorker, PlannedEnvironment } from '@env-cli/outbox';
+import type { MirrorRow } from '@env-cli/mirroring';
+import type { Forecast, LiveStatus, OutboxWorker, PlannedEnvironment, RunProgress } from '@env-cli/outbox';
 
 import { token } from '../../base/providers.ts';
+import type { DriftHistory } from './drift-history.ts';
 
 /** The part of the outbox worker that the API uses. The worker runs only on the leader. */
 export interface OutboxView {
@@ -10,6 +12,11 @@ export interface OutboxView {
   status(mirror: number, environment: string, due: 'deliver' | 'withdraw' | null): LiveStatus | null;
   /** Plans deliveries of these environments. Reads the target and changes nothing. */
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]>;
+  /** Adds to `forecast` what a mirror would do with this row. Reads the target and changes nothing. */
+  readonly forecast: (proposed: MirrorRow, forecast: Forecast, progress: RunProgress) => Promise<void>;
+  readonly repair: OutboxWorker['repair'];
+  readonly scanStatus: OutboxWorker['scanStatus'];
+  readonly drift: DriftHistory['of'];
   /** Opens a target for one request of a user. Works on every member. */
   readonly withTarget: OutboxWorker['withTarget'];
   /** Tests the target of a mirror with a probe. */

@@ -10,6 +10,7 @@ import {
   type OutboxObserver,
   OutboxWorker,
   type PlannedEnvironment,
+  TargetError,
 } from '@env-cli/outbox';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
@@ -22,6 +23,8 @@ import type { Tracer } from '../../calls/tracing/tracer.ts';
 import type { Member } from '../../member/member.ts';
 import { secretDeliveriesOf } from '../audit/mirror-deliveries.ts';
 import type { DeliverySlots } from './delivery-slots.ts';
+import { DriftReporter } from './drift-reporter.ts';
+import { environmentsOf } from './forecast.ts';
 import { MemberImportSink } from './import-sink.ts';
 import { alarmedMirrors } from './mirror-alarms.ts';
 import { MirrorCosts } from './mirror-costs.ts';
@@ -55,6 +58,8 @@ export class MemberOutbox implements OutboxView {
   readonly #worker: OutboxWorker;
   readonly #operations = new Map<string, number>();
   readonly #costs: MirrorCosts;
+  readonly #drift: DriftReporter;
+  readonly #secrets: Secrets;
   readonly #unsubscribe: readonly (() => void)[];
   readonly #slots: DeliverySlots;
   #hasLoggedShortage = false;
@@ -68,6 +73,8 @@ export class MemberOutbox implements OutboxView {
   private constructor(member: Member, options: OutboxOptions, hashKey: Uint8Array, log: Log, broken: (error: unknown) => void) {
     this.#member = member;
     this.#slots = options.slots;
+    this.#secrets = options.secrets;
+    this.#drift = new DriftReporter(log, options.audit);
     // Others can read the stamps at targets. Their key therefore differs from the key of the hashes in API responses.
     const stampKey = createSecretKey(createHmac('sha256', hashKey).update('stamps of mirrors').digest());
     const reports = new MemberReportSink(member);
@@ -88,6 +95,7 @@ export class MemberOutbox implements OutboxView {
     this.#unsubscribe = [
       writeLoad.stop,
       member.onLeadership((leading) => this.#worker.leadership(leading)),
+      member.onLeadership(() => this.#drift.history.clear()),
       member.onApplied(() => this.#worker.changed()),
       member.onStateReplaced(() => this.#worker.changed()),
     ];
@@ -104,6 +112,21 @@ export class MemberOutbox implements OutboxView {
   plan(mirror: number, environments: readonly string[]): Promise<readonly PlannedEnvironment[]> {
     return this.#worker.plan(mirror, environments);
   }
+
+  readonly forecast: OutboxView['forecast'] = async (proposed, forecast, progress) => {
+    const source = new MemberOutboxSource(this.#member, this.#secrets, proposed);
+    // A mirror on standby has no record.
+    const mirror = (await source.mirrors()).find(({ id }) => id === proposed.id);
+    if (mirror === undefined) return;
+    const environments = await environmentsOf(this.#member, proposed, progress);
+    if (environments.size > 0) await this.#worker.forecast({ mirror, source, environments, forecast }, progress);
+  };
+
+  readonly repair: OutboxWorker['repair'] = (mirror, request, progress) => this.#worker.repair(mirror, request, progress);
+
+  readonly scanStatus: OutboxWorker['scanStatus'] = (mirror) => this.#worker.scanStatus(mirror);
+
+  readonly drift: OutboxView['drift'] = (mirror, environment) => this.#drift.history.of(mirror, environment);
 
   readonly withTarget: OutboxWorker['withTarget'] = (definition, stopSignal, work) =>
     this.#worker.withTarget(definition, stopSignal, work);
@@ -153,6 +176,13 @@ export class MemberOutbox implements OutboxView {
       const since = mirrors.flatMap(({ id }) => readOutbox(tables, id, '', agedRowsMax).map(({ sinceMs }) => sinceMs));
       return {
         ...Object.fromEntries(alarmedMirrors(tables).map(([kind, { length }]) => [`alarms{kind="mirror-${kind}"}`, length])),
+        ...Object.fromEntries(
+          mirrors.map(({ namespace, definition, failedCount }) => [
+            `mirror_dead_letters{mirror="${namespace}/${definition.name}"}`,
+            failedCount,
+          ]),
+        ),
+        ...this.#drift.figures(mirrors),
         outbox_due_rows: mirrors.reduce((sum, { pendingCount }) => sum + pendingCount, 0),
         outbox_oldest_due_seconds: since.length === 0 ? 0 : Math.max(0, (Date.now() - Math.min(...since)) / 1_000),
         outbox_dead_letters: mirrors.reduce((sum, { failedCount }) => sum + failedCount, 0),
@@ -164,6 +194,7 @@ export class MemberOutbox implements OutboxView {
     return {
       attempted: (event) => {
         this.#count(event);
+        this.#drift.attempted(event);
         this.#logShortage(log);
         tracer?.attempted(event);
         for (const delivery of secretDeliveriesOf(event)) audit.record(delivery);
@@ -181,8 +212,10 @@ export class MemberOutbox implements OutboxView {
         ),
       transientError: ({ mirror, doing, error }) => {
         const what = error instanceof Error ? error.name : typeof error;
+        // The messages of other errors can contain values.
+        const cause = error instanceof TargetError ? { why: error.message } : { stack: framesOf(error) };
         log.warn(
-          { mirror: mirror?.definition.name, doing, what, stack: framesOf(error) },
+          { mirror: mirror?.definition.name, doing, what, ...cause },
           'a temporary error occurred in the mirror worker, which will try again',
         );
       },

@@ -1,7 +1,8 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { list } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
 import { isResponsible, isStandby, type MirrorRow, type PlanAction as LibraryAction, readDeliveries } from '@env-cli/mirroring';
-import { NotDelivering, type PlannedEnvironment, TargetError } from '@env-cli/outbox';
+import { DeliveryAborted, NotDelivering, type PlannedEnvironment, TargetError } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
 import { type MirrorsPlanRequest, PlanAction, type PlanItemSchema } from '@env-cli/wire';
 
@@ -51,29 +52,40 @@ export function planScopeOf(
   }
   const { tables } = snapshot;
   const names = new Set(readDeliveries(tables, mirror.id, '', environmentsMax + 1).map(({ environment }) => environment));
-  let scanEnded = false;
-  if (!mirror.deleting) {
-    const selected = list(tables, {
-      namespace: mirror.namespace,
-      ranges: [{ names: mirror.definition.prefix, isPrefix: true }],
-      labels: mirror.definition.labels,
-      after: null,
-      revision: null,
-      rowsMax: environmentsMax + 1,
-      bytesMax: scanBytesMax,
-      scanMax,
-    });
-    if (selected.kind === 'refused') throw new Refused(selected.refusal);
-    for (const { name } of selected.environments) if (isResponsible(mirror, federation, name)) names.add(name);
-    scanEnded = selected.next !== null;
-  }
+  const selected = selectedPage(tables, mirror, null, environmentsMax + 1);
+  for (const name of selected.names) names.add(name);
   const sorted = [...names].toSorted();
   return {
     mirror,
     environments: sorted.slice(0, environmentsMax),
-    truncated: scanEnded || sorted.length > environmentsMax,
+    truncated: selected.next !== null || sorted.length > environmentsMax,
     isStandby: false,
   };
+}
+
+export interface NamePage {
+  readonly names: readonly string[];
+  /** The name after which the next page starts; null on the last page. */
+  readonly next: string | null;
+}
+
+/** A page of the environments that a mirror selects in this region. */
+export function selectedPage(tables: ReadTables, mirror: MirrorRow, after: string | null, rowsMax: number): NamePage {
+  if (mirror.deleting) return { names: [], next: null };
+  const selected = list(tables, {
+    namespace: mirror.namespace,
+    ranges: [{ names: mirror.definition.prefix, isPrefix: true }],
+    labels: mirror.definition.labels,
+    after,
+    revision: null,
+    rowsMax,
+    bytesMax: scanBytesMax,
+    scanMax,
+  });
+  if (selected.kind === 'refused') throw new Refused(selected.refusal);
+  const federation = new FederationReader().read(tables);
+  const names = selected.environments.map(({ name }) => name).filter((name) => isResponsible(mirror, federation, name));
+  return { names, next: selected.next };
 }
 
 export function planItemsOf(planned: readonly PlannedEnvironment[]): MessageInitShape<typeof PlanItemSchema>[] {
@@ -93,7 +105,11 @@ export function planItemsOf(planned: readonly PlannedEnvironment[]): MessageInit
 /** Converts an error to a refusal. */
 export function planRefusal(error: unknown, mirror: string): unknown {
   if (error instanceof TargetError) return new Refused({ code: 'mirror-target-unreadable', mirror, problem: error.message });
-  if (error instanceof NotDelivering || (error instanceof Error && error.name === 'SourceUnavailable')) {
+  if (
+    error instanceof NotDelivering ||
+    error instanceof DeliveryAborted ||
+    (error instanceof Error && error.name === 'SourceUnavailable')
+  ) {
     return new Refused({ code: 'mirror-worker-away', mirror });
   }
   return error;

@@ -14,19 +14,33 @@ import { requireFollowedPlacement } from './region-policy.ts';
 
 /** Creates the response to `Preview`. It needs the rights of the change itself, because defaults show settings of the members. */
 export function respondToPreview(snapshot: Snapshot, mirror: Mirror, settings: ProviderSettings): Encoded {
-  const namespace = namespaceOf(mirror);
-  const violation = validateMirrorName(mirror.name);
+  requireMirrorName(mirror);
+  const current = readMirror(snapshot.tables, namespaceOf(mirror), mirror.name);
+  return responseOf(MirrorsPreviewResponseSchema, snapshot.header, {
+    mirror: wireMirrorOf(snapshot, checkedMirrorOf(snapshot, mirror, current, settings)),
+    ...(current === null ? {} : { current: wireMirrorOf(snapshot, current) }),
+  });
+}
+
+export function requireMirrorName({ name }: Mirror): void {
+  const violation = validateMirrorName(name);
   if (violation?.kind === 'invalid') throw invalid('mirror.name', violation.problem);
-  const current = readMirror(snapshot.tables, namespace, mirror.name);
+}
+
+/** An unsaved row with the requested definition. Throws {@link Refused} if the caller cannot store it. */
+export function checkedMirrorOf(
+  snapshot: Snapshot,
+  mirror: Mirror,
+  current: MirrorRow | null,
+  settings: ProviderSettings,
+): MirrorRow {
+  const namespace = namespaceOf(mirror);
   if (current !== null) requireControl(snapshot.rights, current);
   const definition = definitionOf(mirror, current?.definition ?? null, settings);
   requireDefinition(snapshot.rights, namespace, definition);
   requireFollowedPlacement(snapshot.tables, namespace, { wanted: definition, current: current?.definition ?? null });
   if (current !== null) refuseUpdate(current, definition);
-  return responseOf(MirrorsPreviewResponseSchema, snapshot.header, {
-    mirror: wireMirrorOf(snapshot, { ...unsaved, namespace, definition }),
-    ...(current === null ? {} : { current: wireMirrorOf(snapshot, current) }),
-  });
+  return { ...unsaved, namespace, definition };
 }
 
 const noRevision = 0 as MirrorRow['createRevision'];

@@ -1,4 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { deliveryFactsOf, validateMirrorName } from '@env-cli/environments';
 import {
   decodeStatus,
@@ -126,16 +127,27 @@ export function statusResponse(
     const isDeadLetter = due === null && row?.failed != null;
     if (filter !== null && !filter.states.includes(delivery.state) && !(filter.deadLetters && isDeadLetter)) continue;
     bytes += delivery.variables.reduce((sum, { name, error }) => sum + name.length + error.length + 16, 0);
-    page.push(delivery);
+    const drift = worker.drift(mirror.id, environment).map(({ key, variables, deleted, repaired, timeMs }) => ({
+      key: showsErrors ? key : '',
+      variables: [...variables],
+      deleted,
+      repaired,
+      time: timestampFromMs(timeMs),
+    }));
+    bytes += drift.reduce((sum, { key, variables }) => sum + key.length + variables.join().length + 32, 0);
+    page.push({ ...delivery, drift });
   }
   // The cost tells the size of all environments of the mirror.
   const monthlyCostUsd = showsErrors ? worker.monthlyCostUsd(mirror.id) : null;
+  const { repairingCount = 0, failure = null } = worker.scanStatus(mirror.id) ?? {};
   return responseOf(MirrorsStatusResponseSchema, snapshot.header, {
     mirror: wireMirrorOf(snapshot, mirror, facts),
     environments: page,
     nextPageToken: next,
     pendingCount: BigInt(mirror.pendingCount),
-    deliveredRevision: BigInt(deliveredUpTo(snapshot, facts, mirror)),
+    deliveredRevision: BigInt(repairingCount > 0 ? 0 : deliveredUpTo(snapshot, facts, mirror)),
+    repairingCount: BigInt(repairingCount),
+    ...(failure && { scanError: showsErrors ? failure.reason : concealedError, scanErrorTime: timestampIn(-failure.agoMs) }),
     ...(monthlyCostUsd !== null && { monthlyCostUsd }),
   });
 }

@@ -1,0 +1,96 @@
+import type { MirrorProvider } from '@env-cli/provider-common';
+import { mirrorProviders } from '@env-cli/provider-registry';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+
+import { FakeMember, FakeRefusal } from '../../testing/fake-member.ts';
+import { run, type RunOptions } from '../../testing/run-program.ts';
+
+const target = { provider: { case: 'awsSsm', value: { highThroughput: true } } };
+const stored = { name: 'm', target, adoption: { managed: true, spellings: ['Billing/Prod'] } };
+const counted = { environmentCount: 9n, releaseCount: 3n, deleteCount: 2n };
+let member: FakeMember;
+
+beforeEach(async () => {
+  member = await FakeMember.start({
+    'Mirrors.List': () => ({ mirrors: [stored] }),
+    'Mirrors.Create': ({ mirror }) => ({ mirror }),
+    'Mirrors.Update': ({ mirror }) => ({ mirror }),
+    'Mirrors.Preview': ({ mirror }) => ({ mirror }),
+    'Mirrors.Delete': () => ({}),
+    'Mirrors.Wait': () => new FakeRefusal('NOT_FOUND', 'MIRROR_NOT_FOUND', 'gone'),
+  });
+});
+afterEach(() => member.stop());
+
+const cli = (line: string, options: RunOptions = {}) => run([...line.split(' '), '-e', member.address], options);
+const methods = () => member.calls.map(({ method }) => method);
+
+test.each(['create m --file /srv/a', 'update m --drift report', 'delete m'].flatMap((line) => [line, `${line} --dry-run`]))(
+  'mirror %s works with a member that has no forecast, and says that the numbers are unknown',
+  async (line) => {
+    expect(await cli(`mirror ${line}`)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('numbers of objects are unknown'),
+    });
+    expect(methods().some((method) => /Create|Update|Delete/.test(method))).toBe(!line.endsWith('--dry-run'));
+  },
+);
+
+test('a forecast that does not end does not stop the change, whose numbers are then partial', async () => {
+  member.handlers['Mirrors.Forecast'] = ({ runId }) =>
+    runId === '' ? { ...counted, run: { id: 'r', comparedCount: 4n } } : new Promise(() => {});
+  const { exitCode, stderr } = await cli('mirror update m --prefix a');
+  expect([exitCode, methods().at(-1)]).toEqual([0, 'Mirrors.Update']);
+  expect(stderr).toContain('These numbers are partial (4 of 9 environments): the target was not read in time.');
+});
+
+test('a dry run ends when the target has not responded for the time of the timeout', async () => {
+  member.handlers['Mirrors.Forecast'] = () => ({ run: { id: 'r', stalled: { seconds: 60n } } });
+  expect((await cli('mirror delete m --dry-run')).stderr).toContain('unknown: the target was not read in time');
+});
+
+test('the question of mirror delete has the numbers, and a no deletes nothing', async () => {
+  member.handlers['Mirrors.Forecast'] = () => ({ ...counted, run: { done: true, comparedCount: 9n } });
+  const terminal = { stdinIsTerminal: true, stderrIsTerminal: true };
+  const { exitCode, stderr } = await cli('mirror delete m', { ...terminal, stdin: 'n\n' });
+  expect([exitCode, methods()]).toEqual([1, ['Mirrors.List', 'Mirrors.Forecast']]);
+  expect(stderr).toMatch(/3 to release, 2 to delete.*This deletes the mirror m, and its data.*\[y\/N\]/s);
+  expect(await cli('mirror delete m --yes', terminal)).toEqual(await cli('mirror delete m'));
+});
+
+test('mirror update turns a switch off, and keeps the other parts of the adoption', async () => {
+  await cli('mirror update m --no-high-throughput --encrypt-adopted');
+  const { request } = member.calls.at(-1)!;
+  expect(request).toMatchObject({ mirror: { adoption: { ...stored.adoption, encrypt: true } } });
+  expect(JSON.stringify(request)).not.toContain('highThroughput');
+  await cli('mirror update m --no-adopt-managed');
+  expect(member.calls.at(-1)!.request).toHaveProperty('mirror.adoption', { spellings: ['Billing/Prod'] });
+  expect(member.calls.at(-1)!.request).toHaveProperty('mirror.target.awsSsm.highThroughput', true);
+});
+
+test('mirror update has a flag for each changeable option of each provider, and a negation for each switch', async () => {
+  const providers: readonly MirrorProvider[] = Object.values(mirrorProviders);
+  const flags = providers
+    .flatMap(({ options }) => options.filter(({ canUpdate }) => canUpdate))
+    .flatMap(({ flag }) => (flag.includes('<') ? [flag] : [flag, flag.replace('--', '--no-')]));
+  const { stdout } = await run(['mirror', 'update', '--help']);
+  expect(flags.filter((flag) => !stdout.includes(`  ${flag}`))).toEqual([]);
+});
+
+test('cloud cost shows the other mirrors if one cannot be read, and then fails', async () => {
+  Object.assign(member.handlers, {
+    'Mirrors.List': () => ({ mirrors: [stored, { name: 'files', target: { provider: { case: 'file', value: {} } } }] }),
+    'Environments.List': () => ({}),
+    'Clouds.List': () => new FakeRefusal('FAILED_PRECONDITION', 'STORE_UNREADABLE', 'the policy denies it'),
+    'Clouds.Usage': () => ({}),
+  });
+  expect(await cli('cloud cost')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/files +sum +0.00\nm +sum +unknown/),
+    stderr: expect.stringMatching(/could not be read: m\..*the policy denies it/s),
+  });
+  expect(JSON.parse((await cli('cloud cost -o json')).stdout)).toMatchObject({
+    mirrors: [{ mirror: 'files' }],
+    failed: [{ mirror: 'm' }],
+  });
+});

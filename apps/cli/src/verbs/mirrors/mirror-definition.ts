@@ -1,0 +1,116 @@
+import type { Client, DriftPolicy, Mirror, MirrorChange, MirrorDefinition, WithdrawalPolicy } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { requireFilled } from '../../arguments/filled-argument.ts';
+import { CliError, exitCodes, usageError } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printMessage } from '../../output/io.ts';
+import { targetWithDefault } from './default-provider.ts';
+import { formatForecast, readForecast } from './forecast.ts';
+import { changesTarget, formatTarget, type TargetFlags, updatedTargetOf } from './target-options.ts';
+
+export interface MirrorFlags extends TargetFlags {
+  /** False removes the filter. */
+  readonly prefix?: string | false;
+  readonly selector?: string | false;
+  readonly withdrawal?: WithdrawalPolicy;
+  readonly drift?: DriftPolicy;
+  readonly deleteBrake?: number;
+  readonly copies?: boolean;
+  readonly adoptManaged?: boolean;
+  readonly encryptAdopted?: boolean;
+  readonly dryRun?: boolean;
+  /** Only for `create`. */
+  readonly followHome?: true;
+  /** Only for `update`: the caller becomes the owner, even without another change. */
+  readonly own?: true;
+}
+
+type DefinitionChange = Exclude<MirrorChange, { readonly kind: 'delete' }>;
+
+/** `env-cli mirror create NAME` with `--file DIRECTORY`, `--aws-ssm` or `--aws-secrets-manager`. */
+export async function create(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
+  const changes = changesOf(flags);
+  const target = await targetWithDefault(invocation, flags);
+  const change = { kind: 'create', definition: { ...changes, name, target } } as const;
+  await withClient(invocation, (client) => (flags.dryRun ? preview : store)(invocation, client, change));
+}
+
+/** `env-cli mirror update NAME`. Changes only the properties that have a flag. */
+export async function update(invocation: Invocation, name: string, flags: MirrorFlags): Promise<void> {
+  const changes = changesOf(flags);
+  if (Object.keys(changes).length === 0 && !changesTarget(flags) && flags.own !== true) {
+    throw usageError('there is nothing to change. Use at least one option, such as --prefix, --selector, --drift or --own');
+  }
+  await withClient(invocation, async (client) => {
+    const { mirrors } = await client.mirrors.list({ consistency: 'strong' });
+    const found = mirrors.find((mirror) => mirror.name === name);
+    if (found === undefined) {
+      throw new CliError(exitCodes.notFound, `mirror ${name} does not exist. To list all mirrors, run 'env-cli mirror list'.`);
+    }
+    const adoption = changes.adoption && { adoption: { ...found.adoption, ...changes.adoption } };
+    const definition = { ...found, ...changes, ...adoption, target: updatedTargetOf(found, flags) };
+    await (flags.dryRun ? preview : store)(invocation, client, { kind: 'update', definition });
+  });
+}
+
+/** The forecast comes first, because the mirror starts to deliver at once. */
+async function store(invocation: Invocation, client: Client, change: DefinitionChange): Promise<void> {
+  const { forecast } = await readForecast(invocation, client, change, 'change');
+  const response = await client.mirrors[change.kind](change.definition);
+  if (await printAsData(invocation, { ...response, forecast })) return;
+  const { mirror } = response;
+  const { name } = change.definition;
+  const isNew = change.kind === 'create';
+  const writes = mirror.standby
+    ? `will write to ${formatTarget(mirror)} when this region is the home`
+    : `now writes to ${formatTarget(mirror)}`;
+  const lines = [
+    `Mirror ${name} ${isNew ? writes : 'was changed'}.${otherRegionsHint(mirror)}`,
+    formatForecast(forecast),
+    ...(isNew ? [`To check its permissions, run 'env-cli mirror test ${shellWord(name)}'.`] : []),
+  ];
+  await printMessage(invocation.io, lines.join('\n'));
+}
+
+async function preview(invocation: Invocation, client: Client, change: DefinitionChange): Promise<void> {
+  const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
+  if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
+  const { mirror, current } = await client.mirrors.preview(change.definition);
+  // Members without forecasts have not checked this.
+  if (change.kind === 'create' && current !== null)
+    throw new CliError(exitCodes.conflict, `mirror ${mirror.name} already exists.`);
+  if (await printAsData(invocation, { dryRun: true, mirror, forecast })) return;
+  const subject = `This would ${change.kind} the mirror ${mirror.name}, which writes to ${formatTarget(mirror)}.`;
+  await printMessage(invocation.io, `${subject}\n${formatForecast(forecast)}\nNothing was changed.`);
+}
+
+function otherRegionsHint({ regions, prefix }: Mirror): string {
+  return regions === 'follow-home' ? ` Run the same command in each region that can become the home of ${prefix}.` : '';
+}
+
+function changesOf(flags: MirrorFlags): Partial<Omit<MirrorDefinition, 'name' | 'target'>> {
+  const {
+    prefix,
+    selector,
+    withdrawal,
+    drift,
+    deleteBrake: deleteBrakePercent,
+    adoptManaged: managed,
+    encryptAdopted: encrypt,
+  } = flags;
+  const adoption = { ...(managed !== undefined && { managed }), ...(encrypt !== undefined && { encrypt }) };
+  requireFilled('--prefix', prefix, 'To mirror environments with any name, use --no-prefix');
+  requireFilled('--selector', selector, 'To mirror environments with any labels, use --no-selector');
+  return {
+    ...(prefix === undefined ? {} : { prefix: prefix || '' }),
+    ...(selector === undefined ? {} : { selector: selector || '' }),
+    ...(withdrawal === undefined ? {} : { withdrawal }),
+    ...(drift === undefined ? {} : { drift }),
+    ...(deleteBrakePercent === undefined ? {} : { deleteBrakePercent }),
+    ...(flags.copies === undefined ? {} : { regions: flags.copies ? 'copies' : 'home' }),
+    ...(Object.keys(adoption).length > 0 && { adoption }),
+    ...(flags.followHome && { regions: 'follow-home' }),
+  };
+}

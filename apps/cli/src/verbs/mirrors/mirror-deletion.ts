@@ -1,0 +1,117 @@
+import { type Client, EnvCliError, type Mirror, type MirrorForecast } from '@env-cli/client';
+import { shellWord } from '@env-cli/support';
+
+import { confirmDeletion, type ConfirmFlags, hasUser, withNamespace } from '../../arguments/confirm.ts';
+import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { type Invocation, withClient } from '../../invocation.ts';
+import { printAsData } from '../../output/data-output.ts';
+import { printMessage } from '../../output/io.ts';
+import { formatCount, oneLine } from '../../output/text.ts';
+import { formatForecast, readForecast } from './forecast.ts';
+import { awaitPendingWork, type WaitLimits } from './pending-work.ts';
+
+export interface DeletionFlags extends ConfirmFlags {
+  readonly abandon?: boolean;
+  readonly release?: boolean;
+}
+
+const briefWait: WaitLimits = { totalMsMax: 5_000 };
+/** Large environments share the rate limit of a store, so minutes can pass before one of them is done. */
+const releaseWait: WaitLimits = { stalledMsMax: 300_000 };
+
+const tagsStay =
+  'The tags of env-cli stay too. A later mirror of this cluster, with any name, adopts the objects whose values are equal.';
+
+/** `env-cli mirror delete NAME`. Only with `--release` is an unfinished deletion an error, because scripts rely on the exit code 0. */
+export async function remove(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
+  const { abandon = false, release = false } = flags;
+  const { io } = invocation;
+  const asks = flags.yes !== true && hasUser(io);
+  const forecast = abandon
+    ? null
+    : await withClient(invocation, async (client) => {
+        if (leavesData(await visibleMirror(client, name), flags)) return null;
+        return (await readForecast(invocation, client, { kind: 'delete', name, release }, asks ? 'question' : 'change')).forecast;
+      });
+  if (asks && forecast !== null) await printMessage(io, formatForecast(forecast));
+  const data =
+    forecast === null || release ? '. Its data stays at the target' : ', and its data at the target, except for adopted objects';
+  await confirmDeletion(invocation, flags, `the mirror ${withNamespace(invocation, name)}${data}`);
+  const { response, rest } = await withClient(invocation, async (client) => ({
+    response: await client.mirrors.delete(name, { abandon, release }),
+    rest: await awaitDeletion(invocation, client, name, flags),
+  }));
+  const isData = await printAsData(invocation, { ...response, deleted: rest === null, ...(forecast && { forecast }) });
+  if (!isData && !asks && forecast !== null) await printMessage(io, formatForecast(forecast));
+  if (rest !== null && release) throw new CliError(rest.exitCode, `mirror ${name} ${rest.text}`);
+  const remains = forecast === null ? ` Its data remains at the target.\n${tagsStay}` : '';
+  if (!isData) await printMessage(io, `Mirror ${name} ${rest?.text ?? 'is deleted.'}${remains}`);
+}
+
+/** `env-cli mirror delete NAME --dry-run`. */
+export async function previewDeletion(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
+  const { release = false } = flags;
+  const forecast = await withClient(invocation, async (client): Promise<MirrorForecast | null> => {
+    if (leavesData(await visibleMirror(client, name), flags)) return null;
+    const read = await readForecast(invocation, client, { kind: 'delete', name, release }, 'dry-run');
+    if (release && read.error !== null) throw read.error;
+    return read.forecast;
+  });
+  const deletesData = forecast !== null && !release;
+  if (await printAsData(invocation, { dryRun: true, name, deletesData, ...(forecast && { forecast }) })) return;
+  const data = deletesData ? 'its data at the target, except for adopted objects' : 'leave its data at the target';
+  const unchecked = forecast?.done ? '' : ' A dry run does not check your right to delete.';
+  const details = forecast === null ? tagsStay : formatForecast(forecast);
+  await printMessage(
+    invocation.io,
+    `This would delete the mirror ${name}, and ${data}.\n${details}\nNothing was changed.${unchecked}`,
+  );
+}
+
+async function visibleMirror(client: Client, name: string): Promise<Mirror> {
+  const mirror = (await client.mirrors.list({ consistency: 'strong' })).mirrors.find((each) => each.name === name);
+  if (mirror !== undefined) return mirror;
+  throw new CliError(
+    exitCodes.notFound,
+    `you can see no mirror ${oneLine(name)}. To list the mirrors, run 'env-cli mirror list'.`,
+  );
+}
+
+/** Whether the deletion makes no call to the target. A release in progress also has the policy `leave`. */
+function leavesData({ withdrawal, deleting }: Mirror, { abandon = false, release = false }: DeletionFlags): boolean {
+  return abandon || (withdrawal === 'leave' && !release && !deleting);
+}
+
+/** Null if the mirror is gone. Otherwise `text` follows its name. */
+async function awaitDeletion({ io, settings }: Invocation, client: Client, name: string, { abandon, release }: DeletionFlags) {
+  const command = (verb: string, flag = ''): string => `'env-cli mirror ${verb} ${shellWord(name)}${flag}'`;
+  const byDefault = release ? releaseWait : briefWait;
+  let mirror: Mirror | null;
+  try {
+    mirror = await awaitPendingWork(
+      io,
+      client,
+      name,
+      settings.origins.timeout.from === 'default' ? byDefault : { totalMsMax: settings.timeoutMs },
+    );
+  } catch (error) {
+    if (!(error instanceof EnvCliError)) throw error;
+    return {
+      exitCode: exitCodes.unavailable,
+      text: `is being deleted, but its state could not be read. Run ${command('status')}.`,
+    };
+  }
+  if (mirror?.deleting !== true) return null;
+  const { paused, pendingCount, failedCount } = mirror;
+  if (paused && !abandon)
+    return { exitCode: exitCodes.refused, text: `is not deleted yet, because it is paused. Run ${command('resume')}.` };
+  if (pendingCount > 0 || failedCount === 0 || abandon) {
+    const pending = `${formatCount(pendingCount, 'environment')} pending`;
+    return {
+      exitCode: exitCodes.unavailable,
+      text: `is not deleted yet: ${pending}. To see the progress and errors, run ${command('status')}.`,
+    };
+  }
+  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.`;
+  return { exitCode: exitCodes.refused, text: `is not deleted yet: ${formatCount(failedCount, 'environment')} failed. ${next}` };
+}

@@ -1,0 +1,60 @@
+import { create, type MessageInitShape, toJsonString } from '@bufbuild/protobuf';
+import { MirrorsForecastRequestSchema } from '@env-cli/wire/messages';
+import type { ReactNode } from 'react';
+
+import { api } from '../api/clients.ts';
+import { problemOf } from '../api/problem.ts';
+import { counted, formatNumber } from '../base/wording.ts';
+import { Facts } from '../controls/labels.tsx';
+import { Callout } from '../controls/states.tsx';
+import { useRun } from './mirror-run.ts';
+import { withLabels } from './target-fields.tsx';
+
+type Change = NonNullable<MessageInitShape<typeof MirrorsForecastRequestSchema>['change']>;
+
+/** The numbers of objects that a change affects. The user can make the change without them. */
+export function Forecast({ change }: { readonly change: Change }): ReactNode {
+  const request = create(MirrorsForecastRequestSchema, { change });
+  const { data, error } = useRun(['forecast', toJsonString(MirrorsForecastRequestSchema, request)], (runId, signal) =>
+    api.mirrors.forecast({ ...request, runId }, { signal }),
+  );
+  const problem = withLabels(error === null ? (data?.run?.problem ?? '') : problemOf(error).message);
+  if (!data?.run?.comparedCount) {
+    if (problem !== '') return <Callout tone="warn">The numbers of objects are unknown: {problem}</Callout>;
+    return data?.run?.done ? null : <Callout tone="accent">Reading the target…</Callout>;
+  }
+  const { run, blockCount, blockReasons } = data;
+  const share = `${formatNumber(run.comparedCount)} of ${counted(data.environmentCount, 'environment')}`;
+  const counts = {
+    ...(change.case !== 'delete' && { Create: data.createCount, Change: data.changeCount, Adopt: data.adoptCount }),
+    Blocked: blockCount,
+    Release: data.releaseCount,
+    Delete: data.deleteCount,
+  };
+  return (
+    <section className="stack tight" aria-label="Objects at the target">
+      <h3>Objects at the target</h3>
+      <Facts
+        look="figures"
+        facts={Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, formatNumber(count)]))}
+      />
+      {data.releaseCount > 0n && <small>A released object stays, without the tags of env-cli.</small>}
+      {problem === '' ? (
+        !run.done && <Callout tone="accent">Reading the target: {share}…</Callout>
+      ) : (
+        <Callout tone="warn">
+          These numbers are partial ({share}): {problem}
+        </Callout>
+      )}
+      {blockCount > 0n && (
+        <Callout tone="warn">
+          {blockReasons.map((reason) => (
+            <p key={reason}>{withLabels(reason)}</p>
+          ))}
+          {blockCount > blockReasons.length && <small>{counted(Number(blockCount) - blockReasons.length, 'more object')}</small>}
+        </Callout>
+      )}
+      {data.braked && <Callout tone="warn">The deletions exceed the delete brake. To allow them, set it to 100.</Callout>}
+    </section>
+  );
+}

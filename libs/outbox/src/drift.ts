@@ -1,0 +1,66 @@
+import type { PlanItem, StepResult } from '@env-cli/mirroring';
+import { equalBytes } from '@env-cli/support';
+
+import type { Job } from './job.ts';
+import { type CloudProvider, type PlainVariable, type ReadCalls, TargetError } from './provider.ts';
+
+/** An object of a mirror that another program has changed or deleted. */
+export interface Drift {
+  readonly key: string;
+  /** The variables that differ. Empty if something else differs, such as the format. */
+  readonly variables: readonly string[];
+  readonly deleted: boolean;
+  /** False: the policy keeps the change. */
+  readonly repaired: boolean;
+}
+
+/** The drift in a plan, as it will be if all steps succeed. */
+export async function driftIn(
+  items: readonly PlanItem[],
+  job: Job,
+  provider: CloudProvider,
+  calls: ReadCalls,
+): Promise<readonly Drift[]> {
+  const drift: Drift[] = [];
+  for (const item of items) {
+    const { key, action, step, hold, found } = item;
+    const isMissing = action === 'create' && item.variables.some((name) => job.delivered.has(name));
+    const repaired = step?.kind === 'write';
+    if ((action !== 'foreign-changed' && !isMissing) || (!repaired && hold?.state !== 'UNSYNCED')) continue;
+    const deleted = found?.valueHash == null;
+    const variables = deleted ? item.variables : await changedVariables(item, job.variables ?? [], provider, calls);
+    drift.push({ key, variables, deleted, repaired });
+  }
+  return drift;
+}
+
+/** Removes the repairs that have not reached the target. A write that starts a rollout is `in-progress` without a delay. */
+export function driftAfter(planned: readonly Drift[], results: readonly StepResult[]): readonly Drift[] {
+  if (planned.length === 0) return planned;
+  const written = new Set(
+    results.flatMap(({ key, failure }) =>
+      failure === null || (failure.class === 'in-progress' && failure.retryAfterMs === 0) ? key : [],
+    ),
+  );
+  return planned.filter(({ key, repaired }) => !repaired || written.has(key));
+}
+
+/** A hash does not show which variable of an object has changed. If the object cannot be read again, all of them count. */
+async function changedVariables(
+  { key, found, variables }: PlanItem,
+  wanted: readonly PlainVariable[],
+  provider: CloudProvider,
+  calls: ReadCalls,
+): Promise<readonly string[]> {
+  if (variables.length < 2) return variables;
+  const stored = await provider.imported?.(key, found!, variables, calls).catch((error: unknown) => {
+    if (error instanceof TargetError) return null;
+    throw error;
+  });
+  if (stored == null) return variables;
+  const values = new Map(stored.map(({ name, value }) => [name, value]));
+  const equal = new Set(
+    wanted.filter(({ name, value }) => values.has(name) && equalBytes(values.get(name)!, value)).map(({ name }) => name),
+  );
+  return variables.filter((name) => !equal.has(name));
+}

@@ -1,0 +1,168 @@
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+
+import { type Client, connect } from '@env-cli/client';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { LocalCluster } from '../support/cluster.ts';
+
+jest.setTimeout(120_000);
+
+let cluster: LocalCluster;
+let client: Client;
+let isSilent = false;
+/** Takes the place of Consul, and denies each request or never responds. */
+const consul = createServer((_request, response) => isSilent || response.writeHead(403).end('Permission denied'));
+
+beforeAll(async () => {
+  await once(consul.listen(0, '127.0.0.1'), 'listening');
+  const env = { CONSUL_HTTP_ADDR: `http://127.0.0.1:${(consul.address() as AddressInfo).port}` };
+  cluster = await LocalCluster.start({ memberCount: 2, env });
+  client = await connect(cluster.addresses, { timeoutMs: 30_000 });
+  for (const name of ['a', 'b', 'c']) await client.environments.create(name, { variables: { HOST: 'db', PORT: '80' } });
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.close();
+  consul.close();
+});
+
+const path = (name: string): string => join(cluster.directory, name);
+const portIn = (file: string): string => JSON.parse(readFileSync(path(file), 'utf8')).PORT;
+const change = (file: string): void => writeFileSync(path(file), JSON.stringify({ HOST: 'db', PORT: 'by-hand' }));
+const log = (): string => cluster.members.map((member) => member.log).join('');
+const names = async () => (await client.mirrors.list()).mirrors.map(({ name }) => name);
+
+/** The output of a command that must end with this code. */
+async function cli(line: string, exitCode = 0): Promise<string> {
+  const result = await run([...line.split(' '), '--timeout', '30s'], { env: { ENV_CLI_ENDPOINT: cluster.addresses } });
+  expect(result).toEqual({ ...result, exitCode });
+  return result.stdout + result.stderr;
+}
+
+async function mirror(name: string, drift = 'overwrite'): Promise<void> {
+  await cli(`mirror create ${name} --file ${path(name)} --format json --drift ${drift}`);
+  await cli(`mirror wait ${name}`);
+}
+
+async function metrics(): Promise<string> {
+  const pages = cluster.members.map(async ({ metricsPort }) => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text());
+  return (await Promise.all(pages)).join('');
+}
+
+test('push repairs drift, and the variable appears in its result, the status, the log, the audit log and a counter', async () => {
+  await mirror('push');
+  change('push/a.json');
+  rmSync(path('push/b.json'));
+  expect(await cli('cloud sync push --mirrors push')).toMatch(
+    /a +delivered +repaired PORT\n.*b +delivered +repaired HOST, PORT\n.*c +delivered\n/,
+  );
+  expect([portIn('push/a.json'), portIn('push/b.json')]).toEqual(['80', '80']);
+  expect(await cli('cloud sync push --mirrors push')).toContain('Nothing needed a repair.');
+  expect(await cli('mirror status push')).toMatch(
+    /PORT +repaired +changed at the target.*HOST +repaired +deleted at the target/s,
+  );
+  expect(await cli('audit search --verb repair --environment a')).toMatch(/PORT mirror push/);
+  expect(await metrics()).toContain('mirror_drift_total{mirror="default/push",outcome="repaired"} 2');
+  await until(() => /"names":"PORT".*a mirror repaired drift/.test(log()));
+  expect(log()).not.toContain('by-hand');
+});
+
+test('reported drift stays and counts once, until push --overwrite or a new policy repairs it', async () => {
+  await mirror('report', 'report');
+  change('report/a.json');
+  change('report/b.json');
+  expect(await cli('cloud sync push --mirrors report', 1)).toMatch(/a +failed +PORT changed.*add --overwrite/s);
+  expect(await cli('mirror status report')).toMatch(/PORT +unsynced.*push --mirrors report --overwrite/s);
+  expect(await metrics()).toContain('mirror_drift_total{mirror="default/report",outcome="reported"} 2');
+  expect(await metrics()).toContain('mirror_dead_letters{mirror="default/report"} 2');
+  expect(await cli('cloud sync push a --mirrors report --overwrite')).toContain('repaired PORT');
+  expect([portIn('report/a.json'), portIn('report/b.json')]).toEqual(['80', 'by-hand']);
+  expect(await cli('mirror update report --drift overwrite --dry-run')).toContain('1 to change');
+  await cli('mirror update report --drift overwrite');
+  await cli('mirror wait report');
+  expect(portIn('report/b.json')).toBe('80');
+});
+
+test('dry runs count the objects of a directory in use, and the deletion does what they said', async () => {
+  await mirror('model');
+  mkdirSync(path('used'), { mode: 0o700 });
+  writeFileSync(path('used/a.json'), readFileSync(path('model/a.json')), { mode: 0o600 });
+  change('used/b.json');
+  const create = `mirror create used --file ${path('used')} --format json`;
+  expect(await cli(`${create} --dry-run`)).toMatch(/1 to create, 1 to adopt, 1 blocked, 0 to delete.\n {2}b.json: /);
+  expect([(await names()).includes('used'), existsSync(path('used/c.json'))]).toEqual([false, false]);
+  await cli(create);
+  await cli('cloud sync push --mirrors used', 1);
+  expect(await cli(`mirror create second --file ${path('used')} --dry-run`, 4)).toContain('would overlap');
+  expect(await cli('mirror update used --prefix b --dry-run')).toContain('1 blocked, 1 to release, 1 to delete');
+  expect(await cli('mirror delete used --release --dry-run')).toContain('2 to release, 0 to delete');
+  expect(await cli('mirror delete used --dry-run')).toContain('1 to release, 1 to delete');
+  expect(await cli('mirror delete used')).toContain('Mirror used is deleted.');
+  expect(await names()).not.toContain('used');
+  expect(['a', 'b', 'c'].filter((name) => existsSync(path(`used/${name}.json`)))).toEqual(['a', 'b']);
+});
+
+test('mirror delete says what keeps the mirror, and --release ends a failed deletion', async () => {
+  await mirror('stuck', 'report');
+  change('stuck/a.json');
+  await cli('mirror pause stuck');
+  expect(await cli('mirror delete stuck')).toContain(
+    "is not deleted yet, because it is paused. Run 'env-cli mirror resume stuck'",
+  );
+  await cli('mirror resume stuck');
+  expect(await cli('mirror delete stuck')).toContain('is not deleted yet: 1 environment failed');
+  expect(await cli('mirror delete stuck --release')).toContain('Mirror stuck is deleted.');
+  expect(portIn('stuck/a.json')).toBe('by-hand');
+});
+
+test('after --abandon, a mirror with another name adopts the objects, as the message says', async () => {
+  await mirror('left');
+  expect(await cli('mirror delete left --abandon')).toMatch(/is deleted.*with any name, adopts/s);
+  expect(await cli(`mirror create later --file ${path('left')} --format json --dry-run`)).toContain(': 3 to adopt, 0 to delete');
+});
+
+test('a target that denies calls or is silent stops no command, and its failed scan is in the status and the log', async () => {
+  expect(await cli('mirror create denied --consul --dry-run')).toMatch(/numbers of objects are unknown: .*denied/i);
+  await cli('mirror create denied --consul');
+  await cli('cloud sync push --mirrors denied', 1);
+  expect(await cli('mirror status denied')).toMatch(/The last scan failed at .*denied/i);
+  await until(() => /"scanning the target".*"why":"[^"]*denied/i.test(log()));
+  isSilent = true;
+  expect(await cli('mirror update denied --delete-brake 60')).toMatch(/was changed.*unknown: the target was not read in time/s);
+  expect(await cli('mirror delete denied --abandon')).toContain('is deleted');
+});
+
+test.each([1, 2])('member %i serves forecasts and repairs, whether it leads or not', async (id) => {
+  const name = `via-${id}`;
+  await mirror(name);
+  const direct = await connect(cluster.member(id).apiAddress, { followLeader: false, timeoutMs: 30_000 });
+  const forecasts = await Array.fromAsync(direct.mirrors.forecast({ kind: 'delete', name }));
+  const repairs = await Array.fromAsync(direct.mirrors.repair(name));
+  await direct.close();
+  expect([forecasts.at(-1), repairs.at(-1)]).toMatchObject([{ objects: { delete: 3 } }, { done: true, comparedCount: 3 }]);
+});
+
+test('a manifest sets the adoption of a mirror, and one without the field keeps it', async () => {
+  const adoption = { managed: true, encrypt: false, omittedPrefix: 'team/', spellings: ['Billing/Prod'] };
+  const apply = (more: object): Promise<string> => {
+    const spec = { prefix: 'team/', target: { provider: 'file', directory: path('applied') }, ...more };
+    writeFileSync(
+      path('mirror.yaml'),
+      JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'applied' }, spec }),
+    );
+    return cli(`apply -f ${path('mirror.yaml')}`);
+  };
+  await apply({ adoption });
+  expect(await apply({ adoption: { managed: true, encrypt: true } })).toMatch(/adoption.encrypt.*false → true/);
+  expect(await apply({})).not.toContain('adoption');
+  expect((await client.mirrors.list()).mirrors.find(({ name }) => name === 'applied')?.adoption).toEqual({
+    ...adoption,
+    encrypt: true,
+  });
+});
