@@ -110,7 +110,7 @@ describe.each(servers)('changes of a user in %s', (_title, start) => {
     const target = await server.open();
     const definition = { ...target.definition, name: 'm', prefix: '', labels: [], paused: false } as const;
     const provider = target.open({ ...definition, onLeave: 'leave', onDrift: 'report', deleteShareMaxPercent: 0 }, context);
-    const store = { provider, calls, context, environment: 'shop', revision: 1 };
+    const store = { provider, calls, context, environment: 'shop', revision: 1, mirrors: new Set<string>() };
     const objects = (environment: string | null, withValues: boolean) => provider.objects!({ environment, withValues }, calls);
     try {
       await work({
@@ -192,7 +192,7 @@ async function inSharedStore(
   const policies = { paused: false, onLeave: 'leave', onDrift: 'report', deleteShareMaxPercent: 0 } as const;
   const provider = target.open({ ...place, ...policies }, context);
   const objects = (environment: string | null, withValues: boolean) => provider.objects!({ environment, withValues }, calls);
-  const storeOf = (environment: string) => ({ provider, calls, context, environment, revision: 1 });
+  const storeOf = (environment: string) => ({ provider, calls, context, environment, revision: 1, mirrors: new Set<string>() });
   const seen = async (name: string) => versionOf(await storedContentOf(name, objects(name, true)), context);
   const set = [{ name: 'A', value: encodeUtf8('1'), secret: true }];
   try {

@@ -4,6 +4,7 @@ interface Parameter {
   readonly Name: string;
   readonly Value: string;
   readonly Version: number;
+  readonly Type: string;
 }
 
 /**
@@ -46,6 +47,27 @@ export class EmulatedStore {
 
   async putParameter(name: string, value: string, type: 'String' | 'SecureString' = 'SecureString'): Promise<void> {
     await this.call('ssm', 'AmazonSSM.PutParameter', { Name: name, Value: value, Type: type, Overwrite: true });
+  }
+
+  async tagParameter(name: string, Key: string, Value: string): Promise<void> {
+    await this.call('ssm', 'AmazonSSM.AddTagsToResource', {
+      ResourceType: 'Parameter',
+      ResourceId: name,
+      Tags: [{ Key, Value }],
+    });
+  }
+
+  /** The value, version, type and tags of each parameter below a path. */
+  async inspect(path: string): Promise<Record<string, object>> {
+    const found: Record<string, object> = {};
+    for (const { Name, Value, Version, Type } of await this.#below(path)) {
+      const { TagList } = await this.call('ssm', 'AmazonSSM.ListTagsForResource', {
+        ResourceType: 'Parameter',
+        ResourceId: Name,
+      });
+      found[Name] = { Value, Version, Type, TagList };
+    }
+    return found;
   }
 
   async deleteParameter(name: string): Promise<void> {

@@ -209,7 +209,7 @@ export class Client {
     this.protections = new Protections(calls);
     this.requests = new ChangeRequests(calls);
     this.mirrors = new Mirrors(calls);
-    this.clouds = new Clouds(calls);
+    this.clouds = new Clouds(calls, this.environments);
     this.regions = new Regions(calls);
     this.cluster = new Cluster(calls, this.#members);
     this.access = new Access(calls, this.#members);

@@ -148,6 +148,7 @@ export type {
   CloudPlace,
   CloudVariable,
   CloudVariableDifference,
+  SkippedObject,
 } from './clouds/cloud.ts';
 export type {
   CloudCompareAnswer,
@@ -163,6 +164,7 @@ export type {
   CloudUpdates,
   CloudUsageAnswer,
 } from './clouds/clouds.ts';
+export type { AdoptedEnvironment, CloudAdoption, CloudAdoptOptions } from './clouds/adoption.ts';
 export type { CloudSyncAnswer, CloudSyncItem, CloudSyncOptions, CloudSyncOutcome, CloudSyncStrategy } from './clouds/sync.ts';
 export type { Backup } from './cluster/backup.ts';
 export type { Access, CanIAnswer, CanIOptions, ChangeAccessOptions, GrantPage, Identity, ShowOptions } from './access/access.ts';

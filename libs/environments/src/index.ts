@@ -66,6 +66,7 @@ export { limitsOf } from './limits/limits-codec.ts';
 export { endOfFolder, list, type ListResult, type ListRequest, variablesWith } from './reads/list-environments.ts';
 export {
   validateEnvironmentName,
+  validateLabelKey,
   validateMirrorName,
   validateSearchPrefix,
   validateNamespace,

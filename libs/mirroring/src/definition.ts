@@ -15,7 +15,10 @@ export interface Adoption {
   readonly managed: boolean;
   /** Whether it encrypts an adopted key when a variable in it is a secret. Readers of the key must then decrypt it. */
   readonly encrypt: boolean;
-  /** The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. */
+  /**
+   * The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. Without a final `/`, it is the
+   * environment of the objects whose names contain none.
+   */
   readonly omittedPrefix: string;
   /** Sorted names of environments in the store that the cluster spells differently, such as `Billing/Prod`. */
   readonly spellings: readonly string[];

@@ -36,7 +36,7 @@ export { canAbandon, followedHome, isResponsible, isStandby, mayExistElsewhere, 
 export { hasRowsIn, homeMirrorsOf } from './placement-mirrors.ts';
 export { mirrorRowAfterRestore } from './restored-mirror.ts';
 export { selects } from './selection.ts';
-export { clusterSpellingOf, StoredNames } from './stored-names.ts';
+export { clusterSpellingOf, StoredNames, unnamedEnvironment } from './stored-names.ts';
 export type { Manager, ObservedKey, ObservedTarget, StoredForm } from './observed.ts';
 export { type Claim, originOf } from './ownership.ts';
 export {

@@ -2,7 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 import { noteOf, outcomeOf, outcomeOfFailure, outcomeOfNoPlan, type StepResult } from './outcome.ts';
-import type { Hold, PlanItem } from './plan.ts';
+import type { Hold } from './holds.ts';
+import type { PlanItem } from './plan.ts';
 import { defaultRetryPolicy, type Failure, type FailureClass, isRetried, waitBeforeRetry } from './retry.ts';
 import { decodeStatus, type DeliveryStatus, deliveryStates, encodeStatus, synced } from './status.ts';
 

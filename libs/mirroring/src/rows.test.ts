@@ -87,6 +87,14 @@ describe('rows are unchanged after encoding and decoding', () => {
     expect(decodeMirror('default', encodeMirror(mirror))).toEqual(mirror);
   });
 
+  test('an adoption sets the highest flag of a definition, and follows it', () => {
+    const adoption = { managed: true, encrypt: false, omittedPrefix: 't/', spellings: ['A'] };
+    const adopting = { ...mirror, definition: { ...mirror.definition, adoption } };
+    const plain = [...encodeMirror(mirror)];
+    expect([...encodeMirror(adopting)]).toEqual([...plain.slice(0, -1), plain.at(-1)! | 0x80, 1, 0, 2, 0x74, 0x2f, 1, 1, 0x41]);
+    expect(decodeMirror(mirror.namespace, encodeMirror(adopting))).toEqual(adopting);
+  });
+
   test('a mirror with custody has format 2, with these fields after its definition', () => {
     const custody = { abandonedCount: 3, hasForgotten: true, fencedEpoch: 4, takenEpoch: 5, takenMs: 6 };
     const bytes = encodeMirror({ ...mirror, custody });

@@ -57,7 +57,8 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   const adopted = new Map(
     observed.keys.flatMap((found) => (originOf(found, claim) === 'adopted' ? [[found.key, found] as const] : [])),
   );
-  const rules = { hash, secrets: job.secrets ?? new Set<string>(), encrypts: adoption?.encrypt ?? false };
+  const secrets = new Set(job.variables?.flatMap((variable) => (variable.secret ? variable.name : [])));
+  const rules = { hash, secrets, adoptsOtherForms: !job.isBelowAdoptionLevel, encrypts: adoption?.encrypt ?? false };
   const keys = wanted.map((key) => inStoredForm(key, adopted.get(key.key), rules));
   return { ...policy, ...claim, observed, recentKeys, source: source.kind === 'wanted' ? { kind: 'wanted', keys } : source };
 }

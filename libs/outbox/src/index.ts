@@ -48,4 +48,4 @@ export { isProbeEnvironment } from './probe/probe-object.ts';
 export type { ProbeReport, ProbeStep } from './probe/probe-report.ts';
 export { StopSignal } from './stop-signal.ts';
 export { DeliveryAborted } from './target-calls.ts';
-export { inStoredForm, jsonString } from './stored-form.ts';
+export { jsonString } from './stored-form.ts';

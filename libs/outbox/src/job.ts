@@ -56,8 +56,8 @@ export interface Job {
   readonly valueBytes: number;
   /** Whether the source contains secrets. */
   readonly hasSecrets: boolean;
-  /** The names of these secrets. */
-  readonly secrets?: ReadonlySet<string>;
+  /** See `EnvironmentContent`. */
+  readonly isBelowAdoptionLevel?: boolean | undefined;
   /** See `EnvironmentContent`. */
   readonly secretOrigins?: readonly string[] | undefined;
 }
@@ -172,7 +172,7 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
         content: wantedContentOf(key.content, hash),
       }));
       const valueBytes = content.variables.reduce((sum, variable) => sum + variable.value.length, 0);
-      const secrets = new Set(content.variables.flatMap(({ name, secret }) => (secret ? name : [])));
+      const hasSecrets = content.variables.some(({ secret }) => secret);
       return {
         ...job,
         source: { kind: 'wanted', keys },
@@ -182,8 +182,8 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
         partial,
         modifyRevision: content.modifyRevision,
         valueBytes,
-        hasSecrets: secrets.size > 0,
-        secrets,
+        hasSecrets,
+        isBelowAdoptionLevel: content.isBelowAdoptionLevel,
         secretOrigins: content.secretOrigins,
       };
     }

@@ -193,7 +193,9 @@ export class OutboxWorker {
   probe(request: ProbeRequest): Promise<ProbeReport> {
     const { cluster, hash, host } = this.#options;
     const mirror = `${request.namespace}/${request.definition.name}`;
-    const running = this.#probes.get(mirror);
+    // Definitions that are not stored can have the same name and different targets.
+    const test = `${mirror} ${request.definition.targetKey}`;
+    const running = this.#probes.get(test);
     if (running !== undefined) return running;
     const stopSignal = new StopSignal();
     const cancel = host.after(probeMsMax, () => stopSignal.stop());
@@ -202,9 +204,9 @@ export class OutboxWorker {
       new Probe(provider, calls, context, host).run(request),
     ).finally(() => {
       cancel();
-      this.#probes.delete(mirror);
+      this.#probes.delete(test);
     });
-    this.#probes.set(mirror, report);
+    this.#probes.set(test, report);
     return report;
   }
 

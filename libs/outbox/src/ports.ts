@@ -103,6 +103,8 @@ export type EnvironmentContent =
       readonly variables: readonly PlainVariable[];
       /** The revision that last changed the environment. */
       readonly modifyRevision: number;
+      /** Set while a member of version 0.5.0 can still become the leader. */
+      readonly isBelowAdoptionLevel?: boolean;
       /** The result of `deliveredVariablesOf`. */
       readonly delivered?: ReadonlySet<string>;
       /** The other environments whose secrets it contains, for the audit log. */

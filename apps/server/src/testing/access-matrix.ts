@@ -61,6 +61,7 @@ const mirror: Request = ({ namespace, name }) => ({
 });
 const named: Request = ({ namespace }) => ({ namespace, name: 'm' });
 const inStore: Request = ({ namespace, name }) => ({ namespace, name, environment: name });
+const adopted: Request = ({ namespace, name }) => ({ mirror: { namespace }, environment: name });
 const conflict: Request = ({ namespace, name }) => ({ namespace, prefix: name, id: { name }, ids: [{ name }] });
 const grant =
   (subject: string, role: string): Request =>
@@ -132,7 +133,7 @@ export const requests: readonly (readonly [form: string, method: DescMethod, req
     (name) => ['', Mirrors.method[name], named] as const,
   ),
   ['', Mirrors.method.wait, ({ namespace }) => ({ namespace, names: ['m'] })],
-  ...Clouds.methods.map((method) => ['', method, inStore] as const),
+  ...Clouds.methods.map((method) => ['', method, ['Survey', 'Adopt'].includes(method.name) ? adopted : inStore] as const),
   ...Cluster.methods.filter(({ methodKind }) => methodKind === 'unary').map((method) => ['', method, nothing] as const),
   ['new holders', Cluster.method.rotateMasterKey, () => ({ to: ['file'] })],
   ['clear', Cluster.method.alarms, () => ({ clear: [{ memberId: 1n }] })],

@@ -427,7 +427,26 @@ const cloudImportOptionsShape: Shape = {
     'environment?': 'string',
     'apply?': 'boolean',
     'overwrite?': 'boolean',
+    'skipUnfit?': 'boolean',
     'reason?': 'string',
+    'namespace?': 'string',
+    'timeoutMs?': 'limit',
+    'signal?': 'signal',
+  },
+};
+const cloudAdoptOptionsShape: Shape = {
+  properties: {
+    'apply?': 'boolean',
+    'into?': 'string',
+    'prefix?': 'string',
+    'exclude?': { items: 'string' },
+    'overwrite?': 'boolean',
+    'merge?': 'boolean',
+    'managed?': 'boolean',
+    'followHome?': 'boolean',
+    'probe?': 'boolean',
+    'reason?': 'string',
+    'onProgress?': 'function',
     'namespace?': 'string',
     'timeoutMs?': 'limit',
     'signal?': 'signal',
@@ -440,6 +459,8 @@ const cloudSyncOptionsShape: Shape = {
     'environments?': { items: 'string' },
     'apply?': 'boolean',
     'overwrite?': 'boolean',
+    'skipUnfit?': 'boolean',
+    'onOtherObjects?': 'function',
     'reason?': 'string',
     'onProgress?': 'function',
     'namespace?': 'string',
@@ -1143,6 +1164,7 @@ export const methodSignatures = {
     },
     compare: { rejects: true, parameters: { place: cloudPlaceShape, name: 'string', 'options?': cloudCompareOptionsShape } },
     import: { rejects: true, parameters: { place: cloudPlaceShape, name: 'string', 'options?': cloudImportOptionsShape } },
+    adopt: { rejects: true, parameters: { name: 'string', target: mirrorTargetShape, 'options?': cloudAdoptOptionsShape } },
     sync: { rejects: true, parameters: { strategy: cloudSyncStrategyShape, 'options?': cloudSyncOptionsShape } },
     usage: { rejects: true, parameters: { mirror: 'string', 'options?': callOptionsShape } },
     create: {
@@ -1427,7 +1449,7 @@ export const methodSignatures = {
     },
     forecast: { rejects: false, parameters: { change: mirrorChangeShape, 'options?': callOptionsShape } },
     repair: { rejects: false, parameters: { name: 'string', 'options?': mirrorRepairOptionsShape } },
-    test: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
+    test: { rejects: true, parameters: { mirror: { either: ['string', mirrorDefinitionShape] }, 'options?': callOptionsShape } },
     retry: {
       rejects: true,
       parameters: {

@@ -94,3 +94,14 @@ export function cloudVariableOf({ name, value, secret, valueBytes, key }: WireVa
 export function differenceOf({ name, difference, secret }: WireVariableDifference): CloudVariableDifference {
   return { name, difference: differences[difference] ?? 'changed', secret };
 }
+
+/** An object of a store that a call leaves alone. */
+export interface SkippedObject {
+  readonly key: string;
+  /** A phrase after the key, such as `is managed by CloudFormation`. */
+  readonly reason: string;
+}
+
+export function skippedObjectOf({ key, reason }: SkippedObject): SkippedObject {
+  return { key, reason };
+}

@@ -19,8 +19,11 @@ import { type Header, headerOf } from '../calls/header.ts';
 import { Listing, type Page } from '../calls/listing.ts';
 import type { CallOptions, View } from '../calls/options.ts';
 import { numberOf } from '../encoding/numbers.ts';
+import type { Environments } from '../environments/environments.ts';
 import { EnvCliError } from '../errors/error.ts';
+import type { MirrorTarget } from '../mirrors/mirror-target.ts';
 import { Mirrors } from '../mirrors/mirrors.ts';
+import { adopt, type CloudAdoption, type CloudAdoptOptions } from './adoption.ts';
 import {
   type CloudEnvironment,
   cloudEnvironmentOf,
@@ -29,6 +32,8 @@ import {
   type CloudVariableDifference,
   cloudVariableOf,
   differenceOf,
+  type SkippedObject,
+  skippedObjectOf,
   wirePlace,
 } from './cloud.ts';
 import { type CloudSyncAnswer, type CloudSyncOptions, type CloudSyncStrategy, sync } from './sync.ts';
@@ -51,6 +56,8 @@ export interface CloudListPage extends Page<CloudEnvironment> {
   readonly header: Header;
   /** Number of objects at the place whose names do not match the name template. */
   readonly otherObjectCount: number;
+  /** The first 100 of these objects. Absent if there are none, or if the leader has an earlier version. */
+  readonly otherObjects?: readonly SkippedObject[];
   /** How long ago the leader has read the store, in milliseconds; 0 if it has read it for this page. */
   readonly ageMs: number;
 }
@@ -117,6 +124,8 @@ export interface CloudImportOptions extends CallOptions {
   readonly apply?: boolean;
   /** Whether to replace other values of the cluster. Defaults to false: such a value lets the import fail with IMPORT_OVERWRITES. */
   readonly overwrite?: boolean;
+  /** Whether to skip objects that the cluster cannot store. Defaults to false: they let the import fail with STORED_ENVIRONMENT_UNFIT. */
+  readonly skipUnfit?: boolean;
   /** The reason for the change, shown in the history. */
   readonly reason?: string;
 }
@@ -131,6 +140,8 @@ export interface CloudImportAnswer {
   readonly created: boolean;
   /** Objects that refer to a secret in another store. An import skips them. */
   readonly skippedKeys: readonly string[];
+  /** The objects that `skipUnfit` has skipped, or that the mirror of the place has not adopted. Absent if there are none. */
+  readonly unfitObjects?: readonly SkippedObject[];
 }
 
 const read = { repeatable: 'repeatable', began: -1 } as const;
@@ -142,9 +153,11 @@ const once = { repeatable: 'once', began: null } as const;
  */
 export class Clouds {
   readonly #calls: Calls;
+  readonly #environments: Environments;
 
   /** @internal */
-  constructor(calls: Calls) {
+  constructor(calls: Calls, environments: Environments) {
+    this.#environments = environments;
     this.#calls = calls;
   }
 
@@ -160,6 +173,7 @@ export class Clouds {
         items: response.environments.map(cloudEnvironmentOf),
         nextPageToken: response.nextPageToken,
         otherObjectCount: numberOf(response.otherObjectCount),
+        ...(response.otherObjects.length > 0 && { otherObjects: response.otherObjects.map(skippedObjectOf) }),
         ageMs: ageMsOf(response),
       };
     });
@@ -195,13 +209,32 @@ export class Clouds {
 
   /** Copies an environment of a store into the cluster with `apply`. Without it, returns the changes and writes nothing. */
   async import(place: CloudPlace, name: string, options: CloudImportOptions = {}): Promise<CloudImportAnswer> {
-    const { environment = '', apply = false, overwrite = false, reason = '' } = options;
-    const fields = { name, environment, apply, overwrite, reason };
+    const { environment = '', apply = false, overwrite = false, reason = '', skipUnfit = false } = options;
+    const fields = { name, environment, apply, overwrite, reason, skipUnfit };
     const request = create(CloudsImportRequestSchema, { ...this.#placeOf(place, options), ...fields });
     const how = apply ? once : read;
     const response = await this.#calls.unary(Service.method.import, request, this.#calls.bounds(options), how);
     const { written, created, skippedKeys } = response;
-    return { header: headerOf(response.header), variables: response.variables.map(differenceOf), written, created, skippedKeys };
+    return {
+      header: headerOf(response.header),
+      variables: response.variables.map(differenceOf),
+      written,
+      created,
+      skippedKeys,
+      ...(response.unfitObjects.length > 0 && { unfitObjects: response.unfitObjects.map(skippedObjectOf) }),
+    };
+  }
+
+  /**
+   * Plans how the mirror `name` takes over a store that is in use. With `apply`, and if the plan has no problems, imports the values and
+   * creates the mirror. The mirror then stamps the objects: use `mirrors.wait`. Repeat the call after an interruption, or for new objects.
+   */
+  async adopt(name: string, target: MirrorTarget, options: CloudAdoptOptions = {}): Promise<CloudAdoption> {
+    return await adopt(
+      { calls: this.#calls, mirrors: new Mirrors(this.#calls), environments: this.#environments },
+      { name, target },
+      options,
+    );
   }
 
   /**

@@ -31,11 +31,13 @@ function found(place: CloudPlace, environment: string) {
 /** Stores and mirrors in memory. */
 const calls = {
   clouds: {
-    async *list(place: CloudPlace) {
-      const store = stores[nameOf(place)];
-      if (store === undefined) throw new EnvCliError({ reason: 'STORE_UNREADABLE', message: 'no permission' });
-      yield* Object.keys(store).map((name) => ({ name }));
-    },
+    list: (place: CloudPlace) => ({
+      async *pages() {
+        const store = stores[nameOf(place)];
+        if (store === undefined) throw new EnvCliError({ reason: 'STORE_UNREADABLE', message: 'no permission' });
+        yield { items: [...Object.keys(store), '_'].map((name) => ({ name, objectCount: 1 })), otherObjectCount: 0 };
+      },
+    }),
     compare: async (place: CloudPlace, name: string) => ({ variables: found(place, name), unreadableKeys: [] }),
     import: async (place: CloudPlace, name: string, { apply = false }: { readonly apply?: boolean }) => {
       const variables = found(place, name);

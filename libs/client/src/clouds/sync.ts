@@ -3,7 +3,7 @@ import type { Reason } from '@env-cli/wire';
 import type { CallOptions } from '../calls/options.ts';
 import { EnvCliError } from '../errors/error.ts';
 import type { Mirrors } from '../mirrors/mirrors.ts';
-import type { CloudDifference, CloudPlace, CloudVariableDifference } from './cloud.ts';
+import type { CloudDifference, CloudPlace, CloudVariableDifference, SkippedObject } from './cloud.ts';
 import { push } from './push.ts';
 
 /**
@@ -28,6 +28,10 @@ export interface CloudSyncOptions extends CallOptions {
    * mirror is. Defaults to false: an environment that keeps a difference fails.
    */
   readonly overwrite?: boolean;
+  /** With `pull`: whether to skip objects that the cluster cannot store. Defaults to false: their environment fails. */
+  readonly skipUnfit?: boolean;
+  /** Called with the first 100 objects of a store that belong to no environment, and the number of all of them. */
+  readonly onOtherObjects?: (objects: readonly SkippedObject[], count: number) => void;
   /** With `pull`: the reason for the changes, shown in the history. */
   readonly reason?: string;
   /** With `push`: receives the number of environments that a mirror has compared, about once a second. */
@@ -68,9 +72,15 @@ export interface CloudSyncAnswer {
   readonly items: readonly CloudSyncItem[];
 }
 
+interface ListedPage {
+  readonly items: readonly { readonly name: string; readonly objectCount: number }[];
+  readonly otherObjects?: readonly SkippedObject[];
+  readonly otherObjectCount: number;
+}
+
 /** The calls to stores that a synchronisation needs. `Clouds` has them. */
 interface StoreCalls {
-  list(place: CloudPlace, options: CallOptions): AsyncIterable<{ readonly name: string }>;
+  list(place: CloudPlace, options: CallOptions): { pages(): AsyncIterable<ListedPage> };
   compare(
     place: CloudPlace,
     name: string,
@@ -84,10 +94,11 @@ interface StoreCalls {
     readonly variables: readonly CloudVariableDifference[];
     readonly written: boolean;
     readonly skippedKeys?: readonly string[];
+    readonly unfitObjects?: readonly SkippedObject[];
   }>;
 }
 
-type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'reason'>;
+type ImportOptions = CallOptions & Pick<CloudSyncOptions, 'apply' | 'overwrite' | 'reason' | 'skipUnfit'>;
 
 /** The calls that a synchronisation consists of. */
 export interface SyncCalls {
@@ -184,7 +195,17 @@ async function namesAt(
     return environments === undefined ? names : names.filter((name) => environments.includes(name));
   }
   if (environments !== undefined) return environments;
-  for await (const { name } of clouds.list(place, options)) names.push(name);
+  let last: ListedPage | undefined;
+  let unnamedCount = 0;
+  for await (last of clouds.list(place, options).pages()) {
+    for (const { name, objectCount } of last.items) {
+      // App Configuration lists its key-values without a label under this name.
+      if (name === '_') unnamedCount += objectCount;
+      else names.push(name);
+    }
+  }
+  const count = unnamedCount + (last?.otherObjectCount ?? 0);
+  if (count > 0) options.onOtherObjects?.(last?.otherObjects ?? [], count);
   return names;
 }
 
@@ -214,10 +235,11 @@ async function pullOne(
   environment: string,
   options: CloudSyncOptions,
 ): Promise<CloudSyncItem> {
-  const { variables, written, skippedKeys = [] } = await clouds.import(place, environment, options);
+  const { variables, written, skippedKeys = [], unfitObjects = [] } = await clouds.import(place, environment, options);
   const different = variables.filter(({ difference }) => importedDifferences.includes(difference));
   const planned = different.length === 0 ? 'equal' : 'different';
-  const error = skippedKeys.length === 0 ? '' : `references to secrets are not imported: ${skippedKeys.join(', ')}`;
+  const references = skippedKeys.length === 0 ? [] : [`references to secrets are not imported: ${skippedKeys.join(', ')}`];
+  const error = [...references, ...unfitObjects.map(({ key, reason }) => `skipped: ${key} ${reason}`)].join('; ');
   return { place, environment, outcome: written ? 'imported' : planned, variables: different, error, reason: null };
 }
 

@@ -3,8 +3,11 @@ import type { MirrorsTestResponse } from '@env-cli/wire';
 import { type Header, headerOf } from '../calls/header.ts';
 
 export interface MirrorTestStep {
-  /** `restore` exists only at targets that keep deleted objects, and `clean-up` only if an earlier test left its probe. */
-  readonly action: 'list' | 'create' | 'read' | 'change' | 'remove' | 'restore' | 'clean-up';
+  /**
+   * `release` exists only in the test of a definition, `restore` only at targets that keep deleted objects, and `clean-up` only if an
+   * earlier test left its probe.
+   */
+  readonly action: 'list' | 'create' | 'read' | 'change' | 'remove' | 'release' | 'restore' | 'clean-up';
   readonly result: 'ok' | 'failed' | 'not-checked';
   /** In the words of the vendor, such as `ssm:PutParameter`. If the step is `ok`, deliveries work without them. */
   readonly missingPermissions: readonly string[];

@@ -41,7 +41,10 @@ export interface MirrorAdoption {
   readonly managed?: boolean;
   /** Whether it encrypts an adopted parameter when its variable is a secret. Readers must then ask for decryption. Defaults to false. */
   readonly encrypt?: boolean;
-  /** The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. Cannot be changed. */
+  /**
+   * The start of all selected names that the store omits. With `team/`, the store has `team/prod` as `prod`. Without a final `/`, it is the
+   * environment of the objects whose names contain none. Cannot be changed.
+   */
   readonly omittedPrefix?: string;
   /** Names of environments in the store that the cluster spells differently, such as `Billing/Prod`. An update can only add names. */
   readonly spellings?: readonly string[];

@@ -269,10 +269,13 @@ export class Mirrors {
 
   /**
    * Lets the leader create, read, change and remove one probe at the target. Workloads are only read. A failed step does not
-   * reject: check `passed`. `timeoutMs` defaults to 130 seconds.
+   * reject: check `passed`. `timeoutMs` defaults to 130 seconds. With a definition of a store, the mirror does not have to exist.
    */
-  async test(name: string, options: CallOptions = {}): Promise<MirrorTestAnswer> {
-    const request = create(MirrorsTestRequestSchema, { namespace: this.#calls.namespace(options), name });
+  async test(mirror: string | MirrorDefinition, options: CallOptions = {}): Promise<MirrorTestAnswer> {
+    const namespace = this.#calls.namespace(options);
+    const fields =
+      typeof mirror === 'string' ? { name: mirror } : { name: mirror.name, definition: wireMirror(namespace, mirror) };
+    const request = create(MirrorsTestRequestSchema, { namespace, ...fields });
     const bounds = this.#calls.bounds(options, options.timeoutMs ?? testMsDefault);
     return mirrorTestOf(await this.#calls.unary(Service.method.test, request, bounds, idempotent));
   }

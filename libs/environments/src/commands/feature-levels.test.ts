@@ -65,6 +65,16 @@ describe('the feature level of a command', () => {
     expect(commandLevel({ kind: 'update-mirror', definition })).toBe(4);
   });
 
+  test('an adoption, a release, and options that 0.5.0 cannot read need feature level 6', () => {
+    const definitions = [
+      { options: [], adoption: { managed: true } },
+      { options: [{ key: 'validity_ms', value: '86400000' }] },
+      { options: [{ key: 'name_template', value: '{variable:colon}' }] },
+    ] as unknown as MirrorDefinition[];
+    expect(definitions.map((definition) => commandLevel({ kind: 'create-mirror', definition }))).toEqual([6, 6, 6]);
+    expect(commandLevel({ kind: 'delete-mirror', mirror: 'm', abandon: false, release: true })).toBe(6);
+  });
+
   test('the role developer and the client secret of an issuer need feature level 4', () => {
     const grant = { subject: 'bob', namespace: 'default', names: '', untilMs: 0, targets: [] };
     expect(levelOf({ kind: 'give', grant: { ...grant, role: 'editor' } })).toBe(3);

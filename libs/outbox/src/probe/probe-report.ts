@@ -1,5 +1,5 @@
-/** `restore` exists only at targets that keep deleted objects, and `clean-up` only if an earlier test left its probe. */
-export type ProbeAction = 'list' | 'create' | 'read' | 'change' | 'remove' | 'restore' | 'clean-up';
+/** `restore` exists only at targets that keep deleted objects, and `clean-up` only if an earlier test left its probe. A request must ask for `release`. */
+export type ProbeAction = 'list' | 'create' | 'read' | 'change' | 'remove' | 'release' | 'restore' | 'clean-up';
 
 export interface ProbeStep {
   readonly action: ProbeAction;

@@ -53,6 +53,11 @@ export class ProbeSteps {
     return failure;
   }
 
+  /** Adds a detail to the step that has just succeeded. */
+  note(detail: string): void {
+    this.results.push({ ...this.results.pop()!, detail });
+  }
+
   /** Replaces the result if the step has just run, but proved nothing. */
   skip(action: ProbeAction, detail: string): void {
     if (this.results.at(-1)?.action === action) this.results.pop();

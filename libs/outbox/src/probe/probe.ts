@@ -1,4 +1,4 @@
-import { isOwnFor, type MirrorDefinition, type ObservedKey, type Step } from '@env-cli/mirroring';
+import { isOwnFor, type MirrorDefinition, type ObservedKey, type Stamp, type Step } from '@env-cli/mirroring';
 
 import {
   type CloudProvider,
@@ -16,6 +16,8 @@ import { failureOf, isRejection, type ProbeHost, ProbeSteps } from './probe-step
 const earlierProbesMax = 20;
 /** Maximum number of environments that a test without a probe reads. */
 const readEnvironmentsMax = 5;
+/** Maximum number of unreadable workloads that a test names. */
+const skippedMax = 5;
 
 export interface ProbeRequest {
   readonly namespace: string;
@@ -24,6 +26,8 @@ export interface ProbeRequest {
   readonly hasWorkloads: boolean;
   /** Environments of the mirror. A test that cannot write a probe reads the keys of the first ones. */
   readonly environments: readonly string[];
+  /** Whether the probe also loses its stamp, and gets it again. Only adopted keys need the permissions for that. */
+  readonly releases?: boolean;
 }
 
 /** One test of a target. It changes only keys with the stamp of `context.owner`, which must not be the owner of real data. */
@@ -44,13 +48,16 @@ export class Probe {
     this.#steps = new ProbeSteps(calls, host);
   }
 
-  async run({ definition, hasWorkloads, environments }: ProbeRequest): Promise<ProbeReport> {
+  async run({ definition, hasWorkloads, environments, releases = false }: ProbeRequest): Promise<ProbeReport> {
     const earlier = new Set<string>();
+    let skipped: readonly string[] = [];
     const failure = await this.#steps.run('list', async () => {
       for await (const environment of this.#provider.ownedEnvironments(this.#steps.calls)) {
         if (isProbeEnvironment(environment) && earlier.size < earlierProbesMax) earlier.add(environment);
       }
+      skipped = await this.#browse(hasWorkloads);
     });
+    if (skipped.length > 0) this.#steps.note(`skipped: ${skipped.join('; ')}`);
     if (failure !== null && !isRejection(failure)) return this.#report('', 'the target is not available');
     const probe = hasWorkloads
       ? 'a write would restart a workload'
@@ -59,7 +66,7 @@ export class Probe {
       await this.#readOnly(environments.slice(0, readEnvironmentsMax));
       return this.#report('', probe);
     }
-    const skipReason = await this.#exercise(probe);
+    const skipReason = await this.#exercise(probe, releases);
     for (const environment of earlier) await this.#cleanUp(environment);
     return this.#report(probe.key, skipReason);
   }
@@ -67,6 +74,36 @@ export class Probe {
   #report(key: string, skipReason: string): ProbeReport {
     const remaining = [...this.#remaining].map(([name, state]) => ({ key: name, state }));
     return { key, steps: completeSteps(this.#steps.results, skipReason), remaining };
+  }
+
+  /** Starts the list of `cloud list`, whose denial does not fail the step. Returns the first workloads that cannot be read. */
+  async #browse(hasWorkloads: boolean): Promise<readonly string[]> {
+    const skipped: string[] = [];
+    try {
+      for await (const { key, problem } of this.#provider.objects?.(
+        { environment: null, withValues: false },
+        this.#steps.calls,
+      ) ?? []) {
+        if (!hasWorkloads || skipped.length === skippedMax) break;
+        if (problem !== undefined) skipped.push(`${key} ${problem}`);
+      }
+    } catch (error) {
+      if (!isRejection(failureOf(error))) throw error;
+    }
+    return skipped;
+  }
+
+  /** The first stamp shows that the test may write the last one, without which it could not remove the probe. */
+  async #releaseAndAdopt(probe: ProbeObject): Promise<void> {
+    const { environment, key, variables, second } = probe;
+    for (const kind of ['mark', 'release', 'mark'] as const) {
+      const found = (await this.#provider.read(environment, [key], this.#steps.calls)).keys.find((each) => each.key === key);
+      if (found?.valueHash !== this.#hashOf(second))
+        throw new TargetError('conflict', `${key} does not have the value that the test wrote`);
+      await this.#apply(
+        kind === 'release' ? { kind, key, found } : { kind, key, variables, found, stamp: this.#stampOf(environment, second) },
+      );
+    }
   }
 
   async #readOnly(environments: readonly string[]): Promise<void> {
@@ -88,7 +125,7 @@ export class Probe {
   }
 
   /** Returns why the omitted steps could not run. */
-  async #exercise(probe: ProbeObject): Promise<string> {
+  async #exercise(probe: ProbeObject, releases: boolean): Promise<string> {
     const steps = this.#steps;
     const failure = await steps.run('create', () => this.#create(probe));
     // A creation can have several calls, and fail after the one that wrote the key.
@@ -99,7 +136,8 @@ export class Probe {
     const unread = await steps.run('read', () => (failure === null ? this.#verify(probe, probe.first) : this.#find(probe)));
     // Every change names the version that it replaces.
     if (unread !== null && isRejection(unread)) return 'the probe cannot be read';
-    if (failure === null) await steps.run('change', () => this.#change(probe, probe.second));
+    const isChanged = failure === null && (await steps.run('change', () => this.#change(probe, probe.second))) === null;
+    if (isChanged && releases) await steps.run('release', () => this.#releaseAndAdopt(probe));
     await steps.run('remove', () => this.#remove(probe));
     if (this.#remaining.get(probe.key) === 'soft-deleted') {
       // A mirror restores such a key if its variable is set again.
@@ -174,15 +212,19 @@ export class Probe {
 
   #write({ environment, key, variables }: ProbeObject, content: ProbeContent, found: ObservedKey | null): Promise<void> {
     this.#deleted.delete(key);
-    const stamp = {
+    const stamp = this.#stampOf(environment, content);
+    return this.#apply({ kind: 'write', key, bytes: content.bytes, attributes: content.attributes, variables, stamp, found });
+  }
+
+  #stampOf(environment: string, content: ProbeContent): Stamp {
+    return {
       ...this.#context.owner,
       epoch: 1,
       environment,
       revision: ++this.#revision,
       valueHash: this.#hashOf(content),
       origin: 'created',
-    } as const;
-    return this.#apply({ kind: 'write', key, bytes: content.bytes, attributes: content.attributes, variables, stamp, found });
+    };
   }
 
   async #apply(step: Step): Promise<void> {

@@ -3,7 +3,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { type AccountInUse, type ConformanceCase, type Harness, rule, scanMs } from './conformance-harness.ts';
 
 /** What a rule needs. `adoption`: a store that shows its values. `workloads`: services or functions. The others are methods of the account. */
-type Need = 'adoption' | 'workloads' | 'manage' | 'addNeighbours' | 'delayLists' | 'denyWrites';
+type Need = 'adoption' | 'workloads' | 'manage' | 'addOddObjects' | 'delayLists' | 'denyWrites';
 
 const existing = { POOL: '5432', HOST: 'db.internal', DEBUG: 'true' };
 
@@ -157,8 +157,8 @@ const rules = [
     await write(harness, 'shop', { ...existing, HOST: 'ours' });
     equal((await harness.target.contents(['shop']))['shop']?.['HOST'], writesValue ? existing.HOST : 'ours');
   }),
-  inUse('addNeighbours', 'odd neighbours stop no delivery, scan or withdrawal', async (harness, account) => {
-    await account.addNeighbours('shop');
+  inUse('addOddObjects', 'odd objects of others stop no delivery, scan or withdrawal', async (harness, account) => {
+    await account.addOddObjects('shop');
     await start(harness);
     await harness.advance(scanMs);
     await leave(harness);

@@ -49,7 +49,7 @@ export interface AccountInUse {
   /** Lets another system manage the existing objects of an environment. If the store knows systems that write values, it is one of them. */
   manage?(environment: string): Promise<{ readonly writesValue: boolean }>;
   /** Adds objects beside those of an environment that are locked, incomplete, binary or unusually named. */
-  addNeighbours?(environment: string): Promise<void>;
+  addOddObjects?(environment: string): Promise<void>;
   /** From now on, lists omit new objects. */
   delayLists?(): Promise<void>;
   /** Starts or ends a policy that denies writes. */

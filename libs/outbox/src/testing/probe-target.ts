@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { Probe } from '../probe/probe.ts';
 import type { ProbeReport } from '../probe/probe-report.ts';
 import type { ProbeHost } from '../probe/probe-steps.ts';
-import type { TargetUnderTest } from './conformance.ts';
+import type { TargetUnderTest } from './conformance-harness.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 interface Summary extends ProbeReport {

@@ -34,7 +34,7 @@ describe.each(isComplete ? runs : [runs[1], runs[2]])(
     const found = real === null ? emulatorOrSkip(emulated) : null;
     const against = real === null ? `the emulator ${emulated}` : `AWS itself, account ${real.account}, ${real.region}`;
     const inUse = [
-      ...inUseCases('adoption', 'manage', 'addNeighbours', 'denyWrites'),
+      ...inUseCases('adoption', 'manage', 'addOddObjects', 'denyWrites'),
       ...(store === 'aws-ssm' ? [] : inUseCases('delayLists')),
     ];
     const timeoutMs = real === null ? 60_000 : 3_600_000;

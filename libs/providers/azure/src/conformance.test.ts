@@ -26,7 +26,7 @@ describe.each(stores)('the conformance suite with %s in the layout %s', (_store,
   afterAll(() => fake?.close());
 
   describe(`against ${real === null ? 'our fake' : `Azure itself, ${real.name}`}`, () => {
-    const inUse = real === null ? inUseCases('adoption', 'manage', 'addNeighbours', 'denyWrites') : [];
+    const inUse = real === null ? inUseCases('adoption', 'manage', 'addOddObjects', 'denyWrites') : [];
     test.each([...conformanceCases, ...inUse, ...storyCases.filter((story) => story.layout === layout)])(
       '$title',
       async ({ run }) => {
@@ -62,7 +62,7 @@ describe.each(workloads)('the conformance suite with %s against our fake%s', (_p
   }, 60_000);
   afterAll(() => fake.close());
 
-  test.each([...cases, ...inUseCases('workloads', 'addNeighbours', 'denyWrites')])('$title', async ({ run }) => {
+  test.each([...cases, ...inUseCases('workloads', 'addOddObjects', 'denyWrites')])('$title', async ({ run }) => {
     await expect(run(open(fake))).resolves.toBeUndefined();
   });
 });

@@ -1,5 +1,5 @@
-import type { MirrorLayout } from '@env-cli/mirroring';
-import { TargetError } from '@env-cli/outbox';
+import { type MirrorLayout, unnamedEnvironment } from '@env-cli/mirroring';
+import { isProbeEnvironment, TargetError } from '@env-cli/outbox';
 
 import type { ObjectNames } from './rendering.ts';
 import { type Spelling, spellings, usualNames } from './spelling.ts';
@@ -16,7 +16,8 @@ export const defaultTemplates: Readonly<Record<MirrorLayout, string>> = {
 
 /**
  * The names of keys below the prefix of a mirror. `{environment}` is in the folders and `{variable}` in the last segment. Each
- * name therefore identifies its environment, and two environments cannot have the same name.
+ * name therefore identifies its environment, and two environments cannot have the same name. The template `{variable}` is for one folder,
+ * which holds only the unnamed environment.
  */
 export class NameTemplate implements ObjectNames {
   readonly #prefix: string;
@@ -26,10 +27,12 @@ export class NameTemplate implements ObjectNames {
   readonly #spelling: Spelling;
   readonly #tail: string;
   readonly #layout: MirrorLayout;
+  readonly #isUnnamed: boolean;
 
   /** Throws {@link TargetError} (`refused`). */
   constructor(prefix: string, template: string, layout: MirrorLayout) {
-    const parts = layout === 'blob' ? blob.exec(template) : perVariable.exec(template);
+    this.#isUnnamed = layout !== 'blob' && template === '{variable}';
+    const parts: readonly string[] | null = this.#isUnnamed ? [] : (layout === 'blob' ? blob : perVariable).exec(template);
     if (parts === null) throw new TargetError('refused', templateProblem(template, layout));
     const [, before = '', after = '', head = '', spelling = 'as-is', tail = ''] = parts;
     this.#prefix = prefix;
@@ -43,12 +46,21 @@ export class NameTemplate implements ObjectNames {
 
   /** The folder with all keys of an environment, with a `/` at its end. Null for the layout `blob`, which has one key. */
   folder(environment: string): string | null {
-    return this.#layout === 'blob' ? null : `${this.#prefix}${this.#before}${environment}${this.#after}`;
+    return this.#layout === 'blob' ? null : this.#placeOf(environment);
+  }
+
+  problem(environment: string): string | null {
+    if (!this.#isUnnamed || environment === unnamedEnvironment || isProbeEnvironment(environment)) return null;
+    return 'the name template has no {environment}, so it suits only the environment that `env-cli cloud adopt` has found';
+  }
+
+  #placeOf(environment: string): string {
+    return this.#isUnnamed ? this.#prefix : `${this.#prefix}${this.#before}${environment}${this.#after}`;
   }
 
   /** The key of a variable. For the layout `blob`, the key of all variables. */
   key(environment: string, variable: string): string {
-    const place = `${this.#prefix}${this.#before}${environment}${this.#after}`;
+    const place = this.#placeOf(environment);
     if (this.#layout === 'blob') return place;
     return `${place}${this.#head}${spellings[this.#spelling](variable)}${this.#tail}`;
   }
@@ -60,6 +72,7 @@ export class NameTemplate implements ObjectNames {
     if (!last.startsWith(this.#head) || !last.endsWith(this.#tail)) return null;
     const start = `${this.#prefix}${this.#before}`;
     const place = key.slice(0, end);
+    if (this.#isUnnamed) return place === start ? unnamedEnvironment : null;
     if (!place.startsWith(start) || !place.endsWith(this.#after)) return null;
     const environment = place.slice(start.length, place.length - this.#after.length);
     return environment === '' ? null : environment;

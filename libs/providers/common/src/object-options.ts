@@ -26,6 +26,7 @@ export const objectOptions: readonly TargetOption[] = [
   {
     key: 'empty_values',
     property: 'emptyValues',
+    canUpdate: true,
     flag: '--empty-values <policy>',
     text: 'handling of empty values that the store does not accept',
     default: 'refuse',
@@ -34,6 +35,7 @@ export const objectOptions: readonly TargetOption[] = [
   {
     key: 'empty_replacement',
     property: 'emptyReplacement',
+    canUpdate: true,
     flag: '--empty-replacement <text>',
     text: 'value that replaces an empty value',
     default: '',
@@ -43,6 +45,7 @@ export const objectOptions: readonly TargetOption[] = [
   {
     key: 'unfit_values',
     property: 'unfitValues',
+    canUpdate: true,
     flag: '--unfit-values <policy>',
     text: 'handling of other values and names that the store does not accept',
     default: 'refuse',

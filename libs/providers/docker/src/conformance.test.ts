@@ -43,8 +43,8 @@ const root = dockerOrSkip();
     // A secret hides its value, so a mirror cannot adopt it.
     const rules =
       kind === 'secret'
-        ? [...hiddenValueCases, ...inUseCases('addNeighbours'), ...originCases.slice(0, 2)]
-        : [...conformanceCases, ...inUseCases('adoption', 'manage', 'addNeighbours'), ...originCases];
+        ? [...hiddenValueCases, ...inUseCases('addOddObjects'), ...originCases.slice(0, 2)]
+        : [...conformanceCases, ...inUseCases('adoption', 'manage', 'addOddObjects'), ...originCases];
     test.each([...rules, ...storyCases.filter((story) => story.layout === layout)])(
       '$title',
       async ({ run }) => {

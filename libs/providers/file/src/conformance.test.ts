@@ -70,7 +70,7 @@ function folder(format: FileFormatName): TargetUnderTest {
         const hasStamp = existsSync(join(directory, manifestFolder, stampName(`${environment}${file.extension}`)));
         return { [environment]: { properties: { mode, uid, gid }, hasStamp, content: [ino, mtimeMs, read(environment)] } };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         mkdirSync(pathOf(`${environment}-folder`), { recursive: true });
         writeFileSync(pathOf(`${environment} binary`), Uint8Array.of(0xff));
         symlinkSync('missing', pathOf(`${environment}-link`));
@@ -84,7 +84,7 @@ function folder(format: FileFormatName): TargetUnderTest {
 describe.each(['dotenv', 'json'] as const)('the conformance suite with file in the format %s', (format) => {
   // Version 0.5.0 adopted only dotenv files that a mirror had written.
   const origins = format === 'json' ? originCases : originCases.slice(0, 2);
-  test.each([...conformanceCases, ...inUseCases('adoption', 'addNeighbours'), ...origins])('$title', async ({ run }) => {
+  test.each([...conformanceCases, ...inUseCases('adoption', 'addOddObjects'), ...origins])('$title', async ({ run }) => {
     const target = folder(format);
     try {
       await expect(run(target)).resolves.toBeUndefined();

@@ -229,7 +229,7 @@ test('the mirror finds the names of its environments, also those that a paramete
 
 test('a list names the manager or the problem of each parameter, and reads given keys without listing', async () => {
   const target = parametersInUse(under, fake);
-  await target.inUse!.addNeighbours!('shop-prod');
+  await target.inUse!.addOddObjects!('shop-prod');
   await raw.put(key, '{}');
   await target.inUse!.manage!('shop-prod');
   await raw.put(`${key}-full`, '{}');

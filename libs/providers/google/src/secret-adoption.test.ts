@@ -121,7 +121,7 @@ test('an adopted secret is released although its value can no longer be read', a
 });
 
 test('a list names the manager or the problem of each secret, and reads given keys without listing', async () => {
-  await secretsInUse(under, fake).inUse!.addNeighbours!('shop');
+  await secretsInUse(under, fake).inUse!.addOddObjects!('shop');
   await create('plain');
   await create('denied');
   await create('rotated', { rotation: { nextRotationTime: { seconds: 4_000_000_000 } } });

@@ -9,6 +9,7 @@ import { applyAlias } from '../../arguments/released-spellings.ts';
 import { confirmDeletion, type ConfirmFlags } from '../../arguments/confirm.ts';
 import { setAction, type ProgramState } from '../../verb-action.ts';
 import { addTargetOptions, referToTargetOptions } from '../mirrors/target-options.ts';
+import { addAdoptVerb } from './adopt-command.ts';
 import type { ChangeFlags } from './cloud-change.ts';
 import type { ImportFlags, ReadFlags } from './cloud.ts';
 import type { RouteFlags } from './cloud-route.ts';
@@ -25,6 +26,7 @@ export function addCloudVerbs(program: Command, state: ProgramState): void {
     .command('cloud')
     .description('Look at environments in cloud stores, change or import them, and compare them with the cluster');
   referToTargetOptions(cloud);
+  addAdoptVerb(cloud, state);
 
   const list = cloud.command('list').description('List the environments of a store, whether a mirror wrote them or not');
   addExamples(
@@ -168,6 +170,7 @@ Latency, failed calls and free quota come from the calls of existing mirrors.`,
       '--overwrite',
       'with pull: replace different values of the cluster; with push: overwrite drift, whatever the policy is',
     )
+    .option('--skip-unfit', 'with pull: leave out objects that the cluster cannot store')
     .option('--reason <text>', 'with pull: reason for the changes, shown in the history');
   addExamples(
     sync,
@@ -193,6 +196,7 @@ synchronised, 1 if check finds a difference or an environment fails, and 5 if a 
     .option('--yes', 'make the changes; without it, the command only lists them')
     .addOption(applyAlias())
     .option('--overwrite', 'replace values of the cluster that are different')
+    .option('--skip-unfit', 'leave out objects that the cluster cannot store')
     .option('--reason <text>', 'reason for the change, shown in the history');
   addExamples(
     importVerb,

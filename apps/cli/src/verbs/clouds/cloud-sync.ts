@@ -15,6 +15,7 @@ import { targetWithDefault } from '../mirrors/default-provider.ts';
 export interface SyncFlags extends TargetFlags, ConfirmFlags {
   readonly mirrors?: readonly string[];
   readonly overwrite?: boolean;
+  readonly skipUnfit?: boolean;
   readonly reason?: string;
 }
 
@@ -33,10 +34,11 @@ export async function sync(
   flags: SyncFlags,
 ): Promise<void> {
   const apply = isConfirmed(flags);
-  const { yes = false, overwrite = false, reason } = flags;
+  const { yes = false, overwrite = false, skipUnfit = false, reason } = flags;
   if (strategy !== 'pull' && (yes || reason !== undefined)) {
     throw usageError(`--yes and --reason cannot be used with ${strategy}`);
   }
+  if (strategy !== 'pull' && skipUnfit) throw usageError(`--skip-unfit cannot be used with ${strategy}`);
   if (strategy === 'check' && overwrite) throw usageError('--overwrite cannot be used with check');
   if (strategy === 'push' && flags.dryRun === true)
     throw usageError("push has no dry run. To see the differences, run 'env-cli cloud sync check'");
@@ -47,12 +49,17 @@ export async function sync(
     const total = [...compared.set(mirror, count).values()].reduce((sum, each) => sum + each);
     progress.reached(total, 0);
   };
+  const notes: string[] = [];
   const { items } = await withClient(invocation, (client) =>
     client.clouds.sync(strategy, {
       ...(places.length === 0 ? {} : { places }),
       ...(environments.length === 0 ? {} : { environments }),
-      ...(strategy === 'pull' ? { apply, overwrite, ...(reason === undefined ? {} : { reason }) } : {}),
+      ...(strategy === 'pull' ? { apply, overwrite, skipUnfit, ...(reason === undefined ? {} : { reason }) } : {}),
       ...(strategy === 'push' && { overwrite, onProgress }),
+      onOtherObjects: (objects, count) => {
+        const keys = objects.map(({ key }) => `\n  ${cell(key)}`).join('');
+        notes.push(`Left out ${formatCount(count, 'object')} without an environment${keys === '' ? '.' : `:${keys}`}`);
+      },
     }),
   ).finally(() => progress.end());
   const isData = await printAsData(invocation, { strategy, items });
@@ -65,6 +72,9 @@ export async function sync(
     ]);
     await printData(invocation.io, formatTable(columns, rows, invocation));
   }
+  if (items.some((item) => item.reason === 'STORED_ENVIRONMENT_UNFIT'))
+    notes.push('To import the other objects of these environments, add --skip-unfit.');
+  for (const note of notes) await printMessage(invocation.io, note);
   const failure = failureOf(strategy, items);
   if (failure !== null) throw failure;
   if (!isData) await printMessage(invocation.io, summaryOf(items, flags, strategy));

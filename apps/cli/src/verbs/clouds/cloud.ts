@@ -1,4 +1,4 @@
-import type { CloudDifference, CloudEnvironment, CloudVariableDifference } from '@env-cli/client';
+import type { CloudDifference, CloudEnvironment, CloudVariableDifference, SkippedObject } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { type ConfirmFlags, isConfirmed } from '../../arguments/confirm.ts';
@@ -18,6 +18,7 @@ export interface ReadFlags extends PlaceFlags {
 
 export interface ImportFlags extends PlaceFlags, ConfirmFlags {
   readonly overwrite?: boolean;
+  readonly skipUnfit?: boolean;
   readonly reason?: string;
 }
 
@@ -39,11 +40,12 @@ export async function list(invocation: Invocation, flags: ReadFlags): Promise<vo
   const data = PagedData.of(invocation.output, 'environments', 'line-per-field');
   let count = 0;
   let otherObjectCount = 0;
+  let otherObjects: readonly SkippedObject[] = [];
   let oldestMs = 0;
   await withClient(invocation, async (client) => {
     for await (const page of client.clouds.list(place, maxAgeOf(flags)).pages()) {
       count += page.items.length;
-      ({ otherObjectCount } = page);
+      ({ otherObjectCount, otherObjects = [] } = page);
       oldestMs = Math.max(oldestMs, page.ageMs);
       const rows = page.items.map((environment) => [
         cell(environment.name),
@@ -52,8 +54,10 @@ export async function list(invocation: Invocation, flags: ReadFlags): Promise<vo
         formatOwner(environment),
       ]);
       const text =
-        (await data?.formatPage({ otherObjectCount, ageMs: page.ageMs }, page.items)) ??
-        (rows.length === 0 ? '' : table.formatRows(rows));
+        (await data?.formatPage(
+          { otherObjectCount, ...(page.otherObjects && { otherObjects }), ageMs: page.ageMs },
+          page.items,
+        )) ?? (rows.length === 0 ? '' : table.formatRows(rows));
       await printData(invocation.io, text);
     }
   });
@@ -64,6 +68,7 @@ export async function list(invocation: Invocation, flags: ReadFlags): Promise<vo
     const objects = formatCount(otherObjectCount, 'object');
     const cause = otherObjectCount === 1 ? 'is not listed, because its name does' : 'are not listed, because their names do';
     await printMessage(invocation.io, `${objects} at this place ${cause} not match the name template.`);
+    for (const { key, reason } of otherObjects) await printMessage(invocation.io, `  ${cell(key)} ${cell(reason)}`);
   }
 }
 
@@ -114,14 +119,24 @@ export async function importEnvironment(
   flags: ImportFlags,
 ): Promise<void> {
   const apply = isConfirmed(flags);
-  const { overwrite = false, reason } = flags;
+  const { overwrite = false, skipUnfit = false, reason } = flags;
   const place = await placeOf(invocation, flags);
   const to = environment ?? name;
   invocation.attempt = { environment: to, checkCommand: `env-cli history ${shellWord(to)}` };
-  const options = { apply, overwrite, environment: to, ...(reason === undefined ? {} : { reason }) };
+  const options = { apply, overwrite, skipUnfit, environment: to, ...(reason === undefined ? {} : { reason }) };
   const response = await withClient(invocation, (client) => client.clouds.import(place, name, options));
+  // A store without folders spells `a/b` as `a-b`.
+  if (to !== name && to.replaceAll('/', '-') !== name) {
+    const next = "To keep the existing ones current, use 'env-cli cloud adopt'.";
+    await printMessage(
+      invocation.io,
+      `A mirror to this store would write ${to} under its new name, and would not update the objects of ${name}. ${next}`,
+    );
+  }
   if (await printAsData(invocation, response)) return;
   await printDifferences(invocation, response.variables);
+  for (const unfit of response.unfitObjects ?? [])
+    await printMessage(invocation.io, `Skipped: ${cell(unfit.key)} ${cell(unfit.reason)}.`);
   if (response.skippedKeys.length > 0) {
     const keys = response.skippedKeys.map(cell).join(', ');
     await printMessage(

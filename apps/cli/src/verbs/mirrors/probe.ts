@@ -14,7 +14,7 @@ const columns: readonly Column[] = [
   { title: 'DETAIL', optional: true, wraps: true },
 ];
 
-const remainingTexts = {
+export const remainingTexts = {
   exists: 'remains at the target. The next test that has all permissions removes it',
   unknown: 'may remain at the target. The next test that has all permissions removes it',
   'soft-deleted': 'is deleted. The target keeps it until its recovery period ends',

@@ -135,6 +135,12 @@ const clouds: Recordings<typeof Clouds> = {
   update: store,
   delete: store,
   import: { ...store, applies: ({ apply }) => apply },
+  survey: null,
+  adopt: {
+    verb: 'mirror',
+    about: (request) => ({ ...definedMirror.about(request), environments: [request.environment] }),
+    applies: ({ apply }) => apply,
+  },
 };
 
 const access: Recordings<typeof Access> = {

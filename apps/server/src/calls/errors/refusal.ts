@@ -86,7 +86,12 @@ export type ApiOnlyRefusal =
   | { readonly code: 'stored-environment-unfit'; readonly environment: string; readonly problem: string }
   | { readonly code: 'stored-environment-exists'; readonly environment: string }
   | { readonly code: 'stored-environment-changed'; readonly environment: string }
-  | { readonly code: 'stored-environment-owned'; readonly environment: string; readonly mirror: string }
+  | {
+      readonly code: 'stored-environment-owned';
+      readonly environment: string;
+      readonly mirror: string;
+      readonly isDeleted?: true;
+    }
   /** `done` of `all` changes were made. */
   | { readonly code: 'store-unwritten'; readonly problem: string; readonly done: number; readonly all: number }
   | { readonly code: 'import-overwrites'; readonly environment: string; readonly variables: readonly string[] }

@@ -635,7 +635,12 @@ export const refusalRows: Rows = {
   },
   'stored-environment-owned': {
     reason: 'STORED_ENVIRONMENT_OWNED',
-    problem: ({ environment, mirror }) => `${mirror === '' ? 'a mirror' : `the mirror ${mirror}`} owns ${environment}`,
+    problem: ({ environment, mirror, isDeleted }) =>
+      isDeleted
+        ? `${environment} still has the tags of the deleted mirror ${mirror}. To deliver it again, run 'env-cli cloud adopt' for this place. ` +
+          'To remove the tags, then delete the new mirror with --release'
+        : `${mirror === '' ? 'a mirror' : `the mirror ${mirror}`} owns ${environment}`,
+    namesNextStep: ({ isDeleted }) => isDeleted === true,
     metadata: ({ environment, mirror }) => ({ environment, mirror }),
   },
   'store-unwritten': {

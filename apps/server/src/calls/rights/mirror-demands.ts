@@ -44,6 +44,21 @@ export function importsStored(request: StoredRequest): readonly Demand[] {
   return [...comparesStored(request), forOne('write', namespaceOf(request), environmentOf(request))];
 }
 
+/** The handler checks the rights for the mirror that it proposes. */
+export function surveysStore({ mirror }: { readonly mirror?: Mirror | undefined }): readonly Demand[] {
+  return controlsMirrors({ namespace: mirror?.namespace ?? '' });
+}
+
+export function adoptsStored({
+  mirror,
+  environment,
+}: {
+  readonly mirror?: Mirror | undefined;
+  readonly environment: string;
+}): readonly Demand[] {
+  return importsStored({ namespace: mirror?.namespace ?? '', name: '', environment });
+}
+
 /** An environment of a store has the same name in the cluster, unless the request names another one. */
 export function environmentOf({ environment, name }: Pick<StoredRequest, 'name' | 'environment'>): string {
   return environmentName(environment || name, 'environment');

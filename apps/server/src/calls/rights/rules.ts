@@ -20,7 +20,15 @@ import {
 import { environmentName, namePrefix, namespaceOf, scopeNames } from '../requests/requested-names.ts';
 import { type Demand, forAll, forCluster, forOne, forSome, isFolder } from './demand.ts';
 import { demandsOfPreview, demandsOfWrite, listVerbOf, readsMany, readsOne } from './environment-demands.ts';
-import { comparesStored, controlsMirrors, definesMirror, importsStored, readsMirrors } from './mirror-demands.ts';
+import {
+  adoptsStored,
+  comparesStored,
+  controlsMirrors,
+  definesMirror,
+  importsStored,
+  readsMirrors,
+  surveysStore,
+} from './mirror-demands.ts';
 import type { MirrorSelections } from './mirror-selections.ts';
 import { definesPolicy } from './policy-demands.ts';
 import { demandsOfSubmission } from './request-demands.ts';
@@ -223,7 +231,7 @@ const mirrors = {
     requires: controlsMirrors,
     fields: { ...named, environment: 'checked', takeBack: 'harmless', forgetAbandoned: 'harmless' },
   },
-  test: { requires: controlsMirrors, fields: named },
+  test: { requires: controlsMirrors, fields: { ...named, definition: 'checked' } },
   forecast: {
     requires: ({ change }) => (change.case === 'delete' ? controlsMirrors(change.value) : definesMirror(change.value ?? {})),
     fields: { change: 'checked', runId: 'harmless' },
@@ -258,6 +266,20 @@ const clouds = {
       environment: 'checked',
       apply: 'checked',
       overwrite: 'harmless',
+      reason: 'harmless',
+      skipUnfit: 'harmless',
+    },
+  },
+  survey: { requires: surveysStore, fields: { mirror: 'checked', into: 'checked', keepLayout: 'harmless' } },
+  adopt: {
+    requires: adoptsStored,
+    fields: {
+      mirror: 'checked',
+      environment: 'checked',
+      keys: 'harmless',
+      apply: 'checked',
+      overwrite: 'harmless',
+      merge: 'harmless',
       reason: 'harmless',
     },
   },

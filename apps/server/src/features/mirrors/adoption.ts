@@ -25,7 +25,6 @@ export function adoptionOf(mirror: Mirror, current: MirrorDefinition | null): Pi
   const omittedPrefix = current === null ? requested.omittedPrefix : (current.adoption?.omittedPrefix ?? '');
   if (requested.omittedPrefix !== '' && requested.omittedPrefix !== omittedPrefix)
     throw invalid('mirror.adoption.omitted_prefix', 'cannot change: release the mirror, and adopt the store again');
-  if (omittedPrefix !== '' && !omittedPrefix.endsWith('/')) throw invalid('mirror.adoption.omitted_prefix', 'must end with /');
   if (!mirror.prefix.startsWith(omittedPrefix))
     throw invalid('mirror.prefix', `must start with ${omittedPrefix}, which the names in the store omit`);
   const spellings = [...new Set([...(current?.adoption?.spellings ?? []), ...requested.spellings])].toSorted();

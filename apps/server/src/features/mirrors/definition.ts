@@ -125,8 +125,12 @@ function targetDefinitionFor(
 ): TargetDefinition {
   const provider = target?.provider;
   if (provider?.case !== undefined) {
+    // An empty prefix selects the default of the member. A mirror to a whole store shows one too, and must keep it.
+    const isWholeStore = current?.options.some(({ key, value }) => key === 'prefix' && value === '') === true;
+    const value =
+      isWholeStore && 'prefix' in provider.value ? { ...provider.value, prefix: provider.value.prefix || '/' } : provider.value;
     return withUnchangedNames(
-      refusingInvalidTarget(() => targetAdapters.definitionOf(provider, settings, current !== null)),
+      refusingInvalidTarget(() => targetAdapters.definitionOf({ case: provider.case, value }, settings, current !== null)),
       current,
     );
   }

@@ -200,7 +200,7 @@ export class MirrorsController {
     if (passedOn !== null) return passedOn;
     const { reads, member, mirrorWorker } = this;
     const { probe, header } = await reads.readLocal(context, { freshness: { kind: 'strong' }, appliedIndex: 0 }, (snapshot) => ({
-      probe: probeRequestOf(snapshot, request),
+      probe: probeRequestOf(snapshot, request, this.providerSettings),
       header: snapshot.header,
     }));
     if (member.view().role !== 'leader') throw new Refused({ code: 'mirror-worker-away', mirror: request.name });

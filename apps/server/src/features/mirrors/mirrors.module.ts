@@ -13,6 +13,8 @@ import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { TRACER } from '../../calls/tracing/tracer.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { IS_BOOTSTRAPPING } from '../../member/start-member.ts';
+import { CheckedPreviews } from '../environments/checked-previews.ts';
+import { AdoptionController } from './clouds/adoption.controller.ts';
 import { CloudsController } from './clouds/clouds.controller.ts';
 import { createDefaultMirror } from './default-mirror.ts';
 import { MirrorsController } from './mirrors.controller.ts';
@@ -24,8 +26,9 @@ import { MIRROR_WAITS } from './wait.ts';
 
 /** Mirrors, their deliveries, and calls that read or change a store in a cloud. */
 @Module({
-  controllers: [MirrorsController, MirrorRunsController, CloudsController],
+  controllers: [MirrorsController, MirrorRunsController, CloudsController, AdoptionController],
   providers: [
+    CheckedPreviews,
     factory(PROVIDER_SETTINGS, [OPTIONS], providerSettingsOf),
     service(
       OUTBOX,

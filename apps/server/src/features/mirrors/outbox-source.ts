@@ -4,11 +4,13 @@ import {
   environmentKey,
   type EnvironmentReader,
   EnvironmentRow,
+  readClusterIdentity,
   readProgress,
   type ReadTables,
   toRevision,
 } from '@env-cli/keyspace';
 import {
+  adoptionLevel,
   canAbandon,
   type ChangedVariable,
   custodyOf,
@@ -262,7 +264,8 @@ function contentOf(
   const changed: ChangedVariable[] = [];
   const cursor = environment.variables();
   while (cursor.next()) changed.push({ name: cursor.name, changedRevision: cursor.changedRevision });
-  return { ...content, delivered: deliveredVariablesOf(delivery, changed) };
+  const isBelowAdoptionLevel = readClusterIdentity(tables)!.featureLevel < adoptionLevel;
+  return { ...content, isBelowAdoptionLevel, delivered: deliveredVariablesOf(delivery, changed) };
 }
 
 /** Null: the environment does not exist, or the mirror does not select it. */

@@ -44,7 +44,7 @@ export function checkedMirrorOf(
 }
 
 const noRevision = 0 as MirrorRow['createRevision'];
-const unsaved: Omit<MirrorRow, 'namespace' | 'definition'> = {
+export const unsaved: Omit<MirrorRow, 'namespace' | 'definition'> = {
   id: 0,
   createRevision: noRevision,
   modifyRevision: noRevision,

@@ -1,4 +1,5 @@
 import type { ProbeReport, ProbeRequest } from '@env-cli/outbox';
+import type { ProviderSettings } from '@env-cli/provider-registry';
 import { shellWord } from '@env-cli/support';
 import { type MirrorsTestRequest, MirrorsTestResponseSchema } from '@env-cli/wire';
 
@@ -6,12 +7,18 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
+import { proposedMirrorOf } from './clouds/proposed-mirror.ts';
 import { missingRightOfOwner } from './mirror-rights.ts';
 import { planScopeOf } from './plan.ts';
 import { targetAdapters } from './target-adapters.ts';
 
 /** Throws {@link Refused} if the caller cannot control the mirror, or if the mirror must not use its target. */
-export function probeRequestOf(snapshot: Snapshot, { namespace, name }: MirrorsTestRequest): ProbeRequest {
+export function probeRequestOf(snapshot: Snapshot, request: MirrorsTestRequest, settings: ProviderSettings): ProbeRequest {
+  const { namespace, name } = request;
+  if (request.definition !== undefined) {
+    const proposed = proposedMirrorOf(snapshot, { ...request.definition, namespace, name }, settings);
+    return { ...proposed, environments: [], hasWorkloads: false, releases: true };
+  }
   const { mirror, environments } = planScopeOf(snapshot, { namespace, name, environment: '' });
   // A mirror that is being deleted needs no rights, but only because it creates nothing.
   const missingRight = missingRightOfOwner(snapshot.tables, snapshot.rights, { ...mirror, deleting: false });

@@ -33,7 +33,7 @@ export function parametersInUse(raw: RawParameters, target: AwsTarget, proxy: Fa
       }
       return { writesValue: false };
     },
-    async addNeighbours(environment) {
+    async addOddObjects(environment) {
       const folder = `${target.prefix}${environment}`;
       for (const name of ['2fa.issuer', 'hosts/0', 'DENIED']) await raw.put(`${folder}/${name}`, 'theirs');
       proxy.policy = [...proxy.policy!, denial('ssm:*', `*${folder}/DENIED`)];
@@ -57,7 +57,7 @@ export function secretsInUse(raw: RawSecrets, target: AwsTarget, proxy: FaultyPr
       }
       return { writesValue: true };
     },
-    async addNeighbours(environment) {
+    async addOddObjects(environment) {
       const folder = `${target.prefix}${environment}`;
       await raw.client.send(new CreateSecretCommand({ Name: `${folder}/key+store`, SecretBinary: Uint8Array.of(0xff) }));
       await raw.put(`${folder}/DENIED`, 'theirs');

@@ -63,7 +63,7 @@ export function appsUnderTest(fake: AzureFake): TargetUnderTest {
     inUse: {
       seed: async (environment, variables) => appOf(environment).put(variables),
       inspect: async (environment) => inspectedWorkload(appOf(environment).settings(), {}),
-      addNeighbours: async () => void (fake.management.app(group, 'locked').hasReadOnlyLock = true),
+      addOddObjects: async () => void (fake.management.app(group, 'locked').hasReadOnlyLock = true),
       denyWrites: async (isDenied) => fake.management.denyWrites(group, isDenied),
     },
     close: async () => {},

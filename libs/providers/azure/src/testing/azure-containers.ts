@@ -62,7 +62,7 @@ export function containersUnderTest(fake: AzureFake, plainValues: 'off' | 'on'):
         const containers = properties.containers.map((each) => ({ ...each.properties, environmentVariables: [] }));
         return inspectedWorkload(found.variables(), { tags, ...properties, containers });
       },
-      addNeighbours: async () =>
+      addOddObjects: async () =>
         void fake.management.containers(group, 'pair', groupOf({ a: { image: 'a' }, b: { image: 'b' } })),
       denyWrites: async (isDenied) => fake.management.denyWrites(group, isDenied),
     },

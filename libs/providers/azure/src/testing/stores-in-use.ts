@@ -70,7 +70,7 @@ export function vaultInUse(target: KeyVaultTarget, client: SecretClient, vault: 
       }
       return { writesValue: true };
     },
-    async addNeighbours(environment) {
+    async addOddObjects(environment) {
       const place = `${target.prefix}${environment}`;
       vault.put(`${place}--Tls`, 'MIIK', {}, { managed: true, contentType: 'application/x-pkcs12' });
       for (const name of ['', '2fa', 'disabled', 'deleted']) await client.setSecret(`${place}--${name}`, '');
@@ -115,7 +115,7 @@ export function settingsInUse(
       }
       return { writesValue: false };
     },
-    async addNeighbours(environment) {
+    async addOddObjects(environment) {
       for (const label of [environment, '', '_', 'a:b']) store.put(label, `${target.prefix}App:No value`, null);
       store.lock(environment, `${target.prefix}App:No value`);
     },

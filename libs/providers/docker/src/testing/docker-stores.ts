@@ -108,7 +108,7 @@ export function dockerUnderTest(
         }
         return { writesValue: false };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         await engine.call('POST', `/${kind}s/create`, { Name: `${names.key(environment, '')}2FA.Binary`, Data: '/w==' });
       },
     },

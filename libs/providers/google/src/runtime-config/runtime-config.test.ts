@@ -98,7 +98,7 @@ test('the key of a target has the project and the segments of the prefix', () =>
 test('a config with binary data is named in a list, and given keys are read without listing', async () => {
   const target = runtimeConfigUnderTest(fake);
   await target.inUse!.seed('shop', { A: '1' });
-  await target.inUse!.addNeighbours!('shop');
+  await target.inUse!.addOddObjects!('shop');
   expect(await obstaclesIn(target, { environment: 'shop', keys: ['env-cli-shop'] })).toEqual({ 'env-cli-shop': null });
   expect(fake.requests.filter(({ path }) => path.endsWith('/configs'))).toEqual([]);
   expect(await obstaclesIn(target)).toEqual({ 'env-cli-shop': null, 'env-cli-shop-Odd': expect.stringContaining('binary data') });

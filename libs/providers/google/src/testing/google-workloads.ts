@@ -58,7 +58,7 @@ export function workloadsUnderTest(provider: GoogleWorkloads, fake: FakePlatform
           [environment]: { properties, hasStamp: JSON.stringify(definition).includes('ENV_CLI_MIRROR_'), content: definition },
         };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         const incomplete =
           provider === 'gcp-functions' ? { state: 'FAILED', serviceConfig: undefined } : { template: { containers: [{}, {}] } };
         fake.deploy(nameOf(`${environment}-odd`), {}, incomplete);

@@ -51,7 +51,7 @@ export function secretsInUse(target: ReturnType<typeof secretsUnderTest>, fake: 
           await client.updateSecret({ secret: { name: raw.name(key), rotation }, updateMask: { paths: ['rotation'] } });
         return { writesValue: true };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         const start = names.key(environment, '');
         for (const name of ['0empty', 'Binary', 'disabled']) await create(`${start}${name}`);
         await client.addSecretVersion({ parent: raw.name(`${start}Binary`), payload: { data: Buffer.of(0xff) } });
@@ -94,7 +94,7 @@ export function parametersInUse(target: ReturnType<typeof parametersUnderTest>, 
         await raw.label(`${prefix}${environment}`, { 'goog-terraform-provisioned': 'true' });
         return { writesValue: false };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         for (const name of ['_Empty', '-yaml']) await create(`${prefix}${environment}${name}`);
         await raw.put(`${prefix}${environment}-yaml`, 'hosts: [a]');
       },

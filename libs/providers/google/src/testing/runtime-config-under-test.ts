@@ -52,7 +52,7 @@ export function runtimeConfigUnderTest(fake: FakeRuntimeConfig): TargetUnderTest
           },
         };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         const variables = new Map([['images/logo', '\xff']]);
         fake.configs.set(nameOf(`${environment}-Odd`), {
           description: 'env-cli mirror {}',

@@ -107,7 +107,7 @@ function consulInUse(api: RawApi, { prefix, names, layout }: HashicorpTarget): A
         await api.send('PUT', `/v1/kv/${key}?acquire=${ID}`, (await entryOf(key)).value);
       return { writesValue: true };
     },
-    addNeighbours: async (environment) => {
+    addOddObjects: async (environment) => {
       for (const name of ['', '.lock', 'two%20words', 'hosts/0']) await api.send('PUT', `/v1/kv/${prefix}${environment}/${name}`);
     },
   };
@@ -154,7 +154,7 @@ export function nomadUnderTest(address: string): StoreUnderTest {
         const { CreateIndex, Items } = body as { CreateIndex: number; Items: Record<string, string> };
         return { [environment]: { properties: CreateIndex, hasStamp: stampItem in Items, content: { ...Items } } };
       },
-      addNeighbours: (environment) => put(`${environment}/~Odd`, { 'two words': '', [stampItem]: 'null' }),
+      addOddObjects: (environment) => put(`${environment}/~Odd`, { 'two words': '', [stampItem]: 'null' }),
     },
     close: async () => {
       for (const path of await paths()) await api.send('DELETE', `/v1/var/${path}`);

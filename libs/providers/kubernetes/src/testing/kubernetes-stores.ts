@@ -87,7 +87,7 @@ export async function kubernetesUnderTest(
         await server.call('PATCH', pathOf(environment), { metadata: { annotations } }, 'application/merge-patch+json');
         return { writesValue: true };
       },
-      addNeighbours: async (environment) => {
+      addOddObjects: async (environment) => {
         await server.call('POST', folder, {
           metadata: { name: `${environment}.previous` },
           data: { A: '/w==' },

@@ -59,15 +59,17 @@ import { MEMBER, type Member } from '../../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../outbox-view.ts';
 import { mirrorOf } from '../status.ts';
 import { targetAdapters } from '../target-adapters.ts';
+import { withoutLeftAlone } from './adoptable-objects.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
-import { definitionOfPlace, requireOwners, federationIdOfPlace, storedName } from './place.ts';
+import { definitionOfPlace, requireOwners, federationIdOfPlace, stampNamesOf, storedName } from './place.ts';
 import { readKeyOf, RecentReads } from './recent-reads.ts';
 import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
-import { assertImportable, type StoredContent, storedContentOf, withoutReferences } from './stored-content.ts';
+import { assertImportable, type StoredContent, storedContentOf, withoutReferences, withoutUnfit } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
+import { adoptionLabelOf } from './survey.ts';
 
 const service = 'envcli.v1.Clouds';
 const listSize = { default: 100, max: 1_000 } as const;
@@ -119,11 +121,12 @@ export class CloudsController {
           storedPageOf(objects(null, false), { after, size, clusterId }),
         ),
     );
-    const { environments, next, otherObjects } = result;
+    const { environments, next, otherObjects, firstOthers } = result;
     return responseOf(CloudsListResponseSchema, snapshot.header, {
       environments: [...environments],
       nextPageToken: next === null ? '' : encodePageToken(issuer, scope, { revision: snapshot.progress.revision, after: next }),
       otherObjectCount: BigInt(otherObjects),
+      otherObjects: [...firstOthers],
       age: durationFromMs(Math.round(ageMs)),
     });
   }
@@ -172,9 +175,11 @@ export class CloudsController {
       ]),
       acceptedAgeMs(request),
       () =>
-        withStore(this.mirrorWorker, context, definition, async (objects, store) =>
-          comparableContentOf(await this.#contentOf(context, { definition, clusterId }, name, objects), store.context),
-        ),
+        withStore(this.mirrorWorker, context, definition, async (objects, store) => {
+          const all = await this.#contentOf(context, { definition, clusterId }, name, objects);
+          const { content } = await this.#adoptedPart(context, { definition, namespace: namespaceOf(request), environment }, all);
+          return comparableContentOf(content, store.context);
+        }),
     );
     const { variables, unreadableKeys, version } = result;
     return this.#strongly(context, (snapshot) => {
@@ -197,9 +202,15 @@ export class CloudsController {
     const namespace = namespaceOf(request);
     const stored = storedName(request.name, 'name');
     const { definition, clusterId } = await this.#placeOf(context, request);
-    const { content, skippedKeys } = await withStore(this.mirrorWorker, context, definition, async (objects) =>
-      withoutReferences(await this.#contentOf(context, { definition, clusterId }, stored, objects)),
+    const { content: all, leftAlone } = await withStore(this.mirrorWorker, context, definition, async (objects) =>
+      this.#adoptedPart(
+        context,
+        { definition, namespace, environment },
+        await this.#contentOf(context, { definition, clusterId }, stored, objects),
+      ),
     );
+    const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
+    const { content, skippedKeys } = withoutReferences(fit);
     assertImportable(content, stored);
     const { differences, modifyRevision, header } = await this.#strongly(context, (snapshot) => {
       // A copy can be outdated, so only the home can show what an import would replace.
@@ -211,14 +222,20 @@ export class CloudsController {
       if (found !== null) requireOwnValues(compared, found);
       return { differences: compared, modifyRevision: found?.modifyRevision ?? 0, header: snapshot.header };
     });
-    const result = { variables: [...differences], created: modifyRevision === 0, skippedKeys: [...skippedKeys] };
+    const result = {
+      variables: [...differences],
+      created: modifyRevision === 0,
+      skippedKeys: [...skippedKeys],
+      unfitObjects: [...leftAlone, ...unfitObjects],
+    };
     if (!request.apply) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const changed = differences.filter(({ difference }) => difference === CloudDifference.CHANGED).map(({ name }) => name);
     if (changed.length > 0 && !request.overwrite) {
       throw new Refused({ code: 'import-overwrites', environment, variables: changed });
     }
     const isEqual = !differences.some(({ difference }) => difference === CloudDifference.ONLY_IN_STORE) && changed.length === 0;
-    if (isEqual && modifyRevision > 0) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
+    if (isEqual && (modifyRevision > 0 || fit.objects.length === 0))
+      return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const { variables } = content;
     const write = importWriteOf({ namespace, environment, modifyRevision, variables, differences, reason: request.reason });
     const done = await this.writes.write(context, write);
@@ -282,7 +299,7 @@ export class CloudsController {
     work: (store: ChangeableStore, objects: ReadObjects) => Promise<void>,
   ): Promise<Encoded> {
     const environment = storedName(request.name, 'name');
-    const { definition, snapshot } = await this.#placeOf(context, request);
+    const { definition, snapshot, mirrors } = await this.#placeOf(context, request);
     if (targetAdapters.hasWorkloads(definition)) {
       const next = 'create a mirror to them, and change the environment in the cluster';
       throw invalid(
@@ -293,7 +310,7 @@ export class CloudsController {
     const { revision } = snapshot.progress;
     try {
       await withStore(this.mirrorWorker, context, definition, (objects, store) =>
-        work({ ...store, environment, revision }, objects),
+        work({ ...store, environment, revision, mirrors }, objects),
       );
     } finally {
       // A change that failed can have changed some objects.
@@ -315,16 +332,40 @@ export class CloudsController {
     return content;
   }
 
+  /** All of the content, unless the place is a mirror that has adopted its store. */
+  async #adoptedPart(
+    context: CallContext,
+    {
+      definition,
+      namespace,
+      environment,
+    }: { readonly definition: MirrorDefinition; readonly namespace: string; readonly environment: string },
+    content: StoredContent,
+  ): ReturnType<typeof withoutLeftAlone> {
+    if (!definition.labels.some(({ key }) => key === adoptionLabelOf(definition.name))) return { content, leftAlone: [] };
+    const names = new Set<string>();
+    await this.#strongly(context, (snapshot) => {
+      for (const cursor = clusterEnvironmentOf(snapshot, namespace, environment)?.variables(); cursor?.next();)
+        names.add(cursor.name);
+    });
+    return await withoutLeftAlone(content, names);
+  }
+
   #placeOf(
     context: CallContext,
     request: { readonly namespace: string; readonly place?: CloudPlace | undefined },
-  ): Promise<Place & { readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }> {
+  ): Promise<Place & { readonly mirrors: ReadonlySet<string>; readonly snapshot: Pick<Snapshot, 'header' | 'progress'> }> {
     // Without a leader, people can still look at a store.
     const freshness = { kind: this.member.view().leaderId === null ? 'any' : 'strong' } as const;
     return this.reads.readLocal(context, { freshness, appliedIndex: 0 }, (snapshot) => {
       const definition = definitionOfPlace(snapshot, request, this.providerSettings);
       const clusterId = federationIdOfPlace(snapshot, definition) ?? hexOf(this.member.identity.clusterId);
-      return { definition, clusterId, snapshot: { header: snapshot.header, progress: snapshot.progress } };
+      return {
+        definition,
+        clusterId,
+        mirrors: stampNamesOf(snapshot),
+        snapshot: { header: snapshot.header, progress: snapshot.progress },
+      };
     });
   }
 

@@ -14,6 +14,8 @@ export interface ImportedContent {
   readonly variables: readonly StoredVariable[];
   readonly differences: readonly Difference[];
   readonly reason: string;
+  /** Labels to add. */
+  readonly labels?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -21,22 +23,22 @@ export interface ImportedContent {
  * comparison. New variables become secrets, unless the store keeps them unencrypted. The others stay what they are.
  */
 export function importWriteOf(content: ImportedContent): WriteRequest {
-  const { namespace, environment, modifyRevision, reason } = content;
+  const { namespace, environment, modifyRevision, reason, labels = {} } = content;
   const byName = new Map(content.differences.map(({ name, difference }) => [name, difference]));
   const variables = content.variables.flatMap(({ name, value, secret }) => {
     const difference = byName.get(name);
     if (difference === CloudDifference.CHANGED) return [{ name, value: decodeUtf8(value) }];
     return difference === CloudDifference.ONLY_IN_STORE ? [{ name, value: decodeUtf8(value), secret }] : [];
   });
+  const changes = [
+    ...(variables.length === 0 ? [] : [{ case: 'set', value: { variables } } as const]),
+    ...(Object.keys(labels).length === 0 ? [] : [{ case: 'label', value: { set: labels } } as const]),
+  ];
+  const actions = modifyRevision === 0 ? [{ case: 'create', value: { variables, labels } } as const] : changes;
   return create(WriteRequestSchema, {
     namespace,
     conditions: [{ environment, demand: { case: 'modifyRevision', value: BigInt(modifyRevision) } }],
-    operations: [
-      {
-        environment,
-        action: modifyRevision === 0 ? { case: 'create', value: { variables } } : { case: 'set', value: { variables } },
-      },
-    ],
+    operations: actions.map((action) => ({ environment, action })),
     reason,
   });
 }

@@ -30,14 +30,19 @@ interface PlaceRequest {
  */
 export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {
   const definition = requestedDefinition(snapshot, request, settings);
-  snapshot.rights.require(() => [{ ...forSome('mirror', namespaceOf(request), ''), target: definition.targetKey }]);
+  requirePlace(snapshot, namespaceOf(request), definition);
+  return definition;
+}
+
+/** Checks the rights that {@link definitionOfPlace} describes. */
+export function requirePlace(snapshot: Snapshot, ofCaller: string, definition: MirrorDefinition): void {
+  snapshot.rights.require(() => [{ ...forSome('mirror', ofCaller, ''), target: definition.targetKey }]);
   // The stamps of objects are not enough: from an enclosing place, they can be invisible, and environments have other names.
   for (const mirror of readMirrors(snapshot.tables, null)) {
     if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey)) continue;
     const { namespace, name } = selectionOf(mirror);
     requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
   }
-  return definition;
 }
 
 /** The id of the federation, if the place is the target of a mirror that follows a home. Otherwise null. */
@@ -60,7 +65,7 @@ interface PlaceReader {
  */
 export async function requireOwners(
   { rights, mirrors, definition, clusterId }: PlaceReader,
-  { objects }: StoredContent,
+  { objects }: Pick<StoredContent, 'objects'>,
 ): Promise<void> {
   if (!rights.isLimited || rights.granted.allowsCluster('administer')) return;
   await forEachConcurrently(objects, async (object) => {
@@ -113,4 +118,9 @@ function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings
 export function storedName(name: string, field: string): string {
   if (isStoredName(name)) return name;
   throw invalid(field, storedNameRule);
+}
+
+/** All mirrors of the cluster, as stamps name them. */
+export function stampNamesOf({ tables }: Snapshot): ReadonlySet<string> {
+  return new Set(readMirrors(tables, null).map(({ namespace, definition }) => `${namespace}/${definition.name}`));
 }

@@ -32,11 +32,11 @@ export interface ReadKey {
  */
 export function readKeyOf(
   { role, term }: Pick<MemberView, 'role' | 'term'>,
-  { provider, targetKey, layout, options }: MirrorDefinition,
+  { provider, targetKey, layout, options, labels, adoption }: MirrorDefinition,
   part: readonly (string | number)[],
 ): ReadKey | null {
   if (role !== 'leader') return null;
-  return { term, place: JSON.stringify([provider, targetKey, layout, options]), part: JSON.stringify(part) };
+  return { term, place: JSON.stringify([provider, targetKey, layout, options, labels, adoption]), part: JSON.stringify(part) };
 }
 
 /**

@@ -2,6 +2,7 @@ import type { MirrorDefinition } from '@env-cli/mirroring';
 import {
   type CloudProvider,
   DeliveryAborted,
+  type ObjectsRequest,
   type ReadCalls,
   StopSignal,
   type StoredObject,
@@ -15,12 +16,16 @@ import { Refused } from '../../../calls/errors/refusal.ts';
 import type { OutboxView } from '../outbox-view.ts';
 
 /** Maximum number of objects that one request reads. A larger place needs a longer prefix. */
-const objectsMax = 20_000;
+export const objectsMax = 20_000;
 /** Maximum size of the values that one request reads, in bytes. An environment of the cluster has at most 2 MiB. */
 const valueBytesMax = 8 * 1024 * 1024;
 
 /** Lists the objects of one environment or of a whole place. Throws {@link Refused} if there are too many. */
-export type ReadObjects = (environment: string | null, withValues: boolean) => AsyncIterable<StoredObject>;
+export type ReadObjects = (
+  environment: string | null,
+  withValues: boolean,
+  keys?: readonly string[],
+) => AsyncIterable<StoredObject>;
 
 /** The parts of an open store. */
 export interface OpenStore {
@@ -41,7 +46,7 @@ export async function withStore<T>(
   const stopListening = context.onCancelled(() => stopSignal.stop());
   try {
     return await worker.withTarget(definition, stopSignal, (provider, calls, userContext) =>
-      work((environment, withValues) => objectsOf(provider, calls, { environment, withValues }), {
+      work((environment, withValues, keys) => objectsOf(provider, calls, { environment, withValues, ...(keys && { keys }) }), {
         provider,
         calls,
         context: userContext,
@@ -55,11 +60,7 @@ export async function withStore<T>(
   }
 }
 
-async function* objectsOf(
-  provider: CloudProvider,
-  calls: ReadCalls,
-  request: { readonly environment: string | null; readonly withValues: boolean },
-): AsyncGenerator<StoredObject> {
+async function* objectsOf(provider: CloudProvider, calls: ReadCalls, request: ObjectsRequest): AsyncGenerator<StoredObject> {
   if (provider.objects === undefined) throw new TargetError('refused', 'this version cannot list the objects of this provider');
   let count = 0;
   let valueBytes = 0;

@@ -12,6 +12,8 @@ export interface ChangeableStore extends OpenStore {
   readonly environment: string;
   /** The newest revision of the cluster, for stamps. */
   readonly revision: number;
+  /** The existing mirrors, as stamps name them. */
+  readonly mirrors: ReadonlySet<string>;
 }
 
 /** The changes of a user. */
@@ -132,7 +134,11 @@ async function observedKeys(store: ChangeableStore, keys: readonly string[]): Pr
   const observed = await provider.read(environment, [...new Set(keys)], calls);
   for (const { stamps, remark, key } of observed.keys) {
     const owner = stamps.find(isMirrorStamp);
-    if (owner !== undefined) throw new Refused({ code: 'stored-environment-owned', environment, mirror: owner.mirror });
+    if (owner !== undefined) {
+      const isDeleted =
+        owner.clusterId === store.context.owner.clusterId && owner.mirror !== '' && !store.mirrors.has(owner.mirror);
+      throw new Refused({ code: 'stored-environment-owned', environment, mirror: owner.mirror, ...(isDeleted && { isDeleted }) });
+    }
     if (remark !== undefined) throw unfit(store, `${key}: ${remark}`);
   }
   return new Map(observed.keys.map((key) => [key.key, key]));

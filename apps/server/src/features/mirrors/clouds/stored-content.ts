@@ -26,15 +26,18 @@ export interface StoredContent {
 /** Collects the content of an environment. Throws {@link Refused} if the store does not have it. */
 export async function storedContentOf(name: string, listed: AsyncIterable<StoredObject>): Promise<StoredContent> {
   const objects: StoredObject[] = [];
+  for await (const object of listed) objects.push(object);
+  if (objects.length === 0) throw new Refused({ code: 'stored-environment-not-found', environment: name });
+  return contentOf(objects);
+}
+
+export function contentOf(objects: readonly StoredObject[]): StoredContent {
   const found: StoredVariable[] = [];
   const unreadableKeys: string[] = [];
-  for await (const object of listed) {
-    const { key, secret, variables } = object;
-    objects.push(object);
+  for (const { key, secret, variables } of objects) {
     if (variables === null) unreadableKeys.push(key);
     else found.push(...variables.map((variable) => ({ ...variable, secret, key })));
   }
-  if (objects.length === 0) throw new Refused({ code: 'stored-environment-not-found', environment: name });
   return { objects, variables: found.toSorted((a, b) => (a.name < b.name ? -1 : 1)), unreadableKeys };
 }
 
@@ -48,6 +51,33 @@ export function withoutReferences(content: StoredContent): {
     content: { ...content, unreadableKeys: content.unreadableKeys.filter((key) => !skipped.has(key)) },
     skippedKeys: [...skipped],
   };
+}
+
+/** An object that a call leaves alone. `reason` is a phrase after the key. */
+export interface SkippedObject {
+  readonly key: string;
+  readonly reason: string;
+}
+
+/** Why the cluster cannot store an object that was read with its value; null if it can. */
+export function unfitReasonOf({ variables, problem }: StoredObject): string | null {
+  if (variables === null) return problem ?? 'does not contain variables';
+  if (variables.every(({ name }) => validateVariableName(name, defaultLimits) === null)) return null;
+  return 'has no valid name for a variable, which starts with a letter or _ and continues with letters, digits or _.-';
+}
+
+/** Removes the objects that the cluster cannot store. References stay, because an import names them separately. */
+export function withoutUnfit({ objects }: StoredContent): {
+  readonly content: StoredContent;
+  readonly unfitObjects: SkippedObject[];
+} {
+  const unfitObjects: SkippedObject[] = [];
+  const fit = objects.filter((object) => {
+    const reason = object.reference === undefined ? unfitReasonOf(object) : null;
+    if (reason !== null) unfitObjects.push({ key: object.key, reason });
+    return reason === null;
+  });
+  return { content: contentOf(fit), unfitObjects };
 }
 
 /** Throws {@link Refused} if the cluster could not store the whole content. */

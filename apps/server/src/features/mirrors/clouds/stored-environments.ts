@@ -6,6 +6,10 @@ import { forEachConcurrently } from '@env-cli/provider-common';
 import { type CloudEnvironmentSchema, CloudOwner } from '@env-cli/wire';
 
 import type { ReadResult } from './recent-reads.ts';
+import type { SkippedObject } from './stored-content.ts';
+
+/** Maximum number of objects without an environment that a list names. */
+const namedOthersMax = 100;
 
 type WireEnvironment = MessageInitShape<typeof CloudEnvironmentSchema>;
 
@@ -23,16 +27,19 @@ export interface StoredEnvironment {
 export interface StoredEnvironments {
   readonly environments: readonly StoredEnvironment[];
   readonly otherObjects: number;
+  readonly firstOthers: readonly SkippedObject[];
 }
 
 /** Groups objects by their environment. */
 export async function storedEnvironmentsOf(objects: AsyncIterable<StoredObject>): Promise<StoredEnvironments> {
   const byName = new Map<string, StoredEnvironment>();
   let otherObjects = 0;
+  const firstOthers: SkippedObject[] = [];
   for await (const object of objects) {
     const { environment: name, changedMs } = object;
     if (name === null) {
-      otherObjects++;
+      if (otherObjects++ < namedOthersMax)
+        firstOthers.push({ key: object.key, reason: object.problem ?? 'does not match the name template' });
       continue;
     }
     const known = byName.get(name);
@@ -43,7 +50,7 @@ export async function storedEnvironmentsOf(objects: AsyncIterable<StoredObject>)
       sample: known?.sample ?? object,
     });
   }
-  return { environments: [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1)), otherObjects };
+  return { environments: [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1)), otherObjects, firstOthers };
 }
 
 /** A page of the environments of a store. */
@@ -52,6 +59,7 @@ export interface StoredPage extends ReadResult {
   /** The last name on the page; null if it is the last page. */
   readonly next: string | null;
   readonly otherObjects: number;
+  readonly firstOthers: readonly SkippedObject[];
 }
 
 /** Collects the page after an environment. Reads the owners of its environments, because some stores need a call for each. */
@@ -59,7 +67,7 @@ export async function storedPageOf(
   objects: AsyncIterable<StoredObject>,
   { after, size, clusterId }: { readonly after: string; readonly size: number; readonly clusterId: string },
 ): Promise<StoredPage> {
-  const { environments, otherObjects } = await storedEnvironmentsOf(objects);
+  const { environments, otherObjects, firstOthers } = await storedEnvironmentsOf(objects);
   const rest = environments.filter(({ name }) => name > after);
   const page = rest.slice(0, size);
   const owners = new Map<string, readonly Stamp[]>();
@@ -68,7 +76,8 @@ export async function storedPageOf(
     environments: page.map((environment) => wireEnvironmentOf(environment, owners.get(environment.name) ?? [], clusterId)),
     next: rest.length > size ? page.at(-1)!.name : null,
     otherObjects,
-    itemCount: page.length,
+    firstOthers,
+    itemCount: page.length + firstOthers.length,
   };
 }
 

@@ -1,0 +1,120 @@
+import { defaultLimits, validateEnvironmentName, validateLabelKey } from '@env-cli/environments';
+import { type Adoption, clusterSpellingOf, type MirrorDefinition, StoredNames, unnamedEnvironment } from '@env-cli/mirroring';
+import { isProbeEnvironment } from '@env-cli/outbox';
+
+import { invalid } from '../../../calls/errors/refusal.ts';
+import { selectorOf } from '../../../calls/requests/selector.ts';
+import { isStoredName } from '../adoption.ts';
+import type { ProposedMirror } from './proposed-mirror.ts';
+import { omitsEnvironments, withBestLayout, type WithStore } from './store-layout.ts';
+import type { SkippedObject } from './stored-content.ts';
+
+/** Maximum size of the names and reasons of a survey, so that its response fits into a message. */
+const surveyBytesMax = 3 * 1024 * 1024;
+
+const noAdoption: Adoption = { managed: false, encrypt: false, omittedPrefix: '', spellings: [] };
+
+export interface Survey {
+  readonly definition: MirrorDefinition;
+  readonly environments: { readonly environment: string; readonly name: string; readonly keys: string[] }[];
+  readonly skipped: SkippedObject[];
+}
+
+/** The label by which a mirror selects the environments that it has adopted. Other environments of the cluster must not reach the store. */
+export function adoptionLabelOf(mirror: string): string {
+  return `mirror/${mirror}`;
+}
+
+/** Lists a store, and proposes the definition of a mirror that keeps its names. */
+export async function surveyStore(
+  { definition: requested, current }: ProposedMirror,
+  { into, keepLayout }: { readonly into: string; readonly keepLayout: boolean },
+  withStore: WithStore,
+): Promise<Survey> {
+  const { adoption: given = noAdoption, ...plain } = current?.definition ?? requested;
+  const laidOut = current === null ? await withBestLayout(plain, keepLayout, withStore) : plain;
+  const { keysByName, skipped, isUnnamed } = await listNames(laidOut, withStore);
+  const { omittedPrefix, ...selection } =
+    current === null ? selectionOf(requested, into, isUnnamed) : { omittedPrefix: given.omittedPrefix, prefix: plain.prefix };
+
+  const spellings = new Set(given.spellings);
+  const byEnvironment = Map.groupBy(keysByName.keys(), clusterSpellingOf);
+  const environments: Survey['environments'] = [];
+  for (const [name, keys] of keysByName) {
+    const spelled = clusterSpellingOf(name);
+    const environment = new StoredNames({ omittedPrefix, spellings: [name] }).inCluster(name) ?? '';
+    const known = given.spellings.find((each) => clusterSpellingOf(each) === spelled);
+    const rival = known === name ? undefined : (known ?? byEnvironment.get(spelled)!.find((each) => each !== name));
+    const reason = nameProblemOf({ name, environment, rival }, selection.prefix);
+    if (reason !== null) skipped.push(...keys.map((key) => ({ key, reason })));
+    else {
+      environments.push({ environment, name, keys: keys.toSorted() });
+      if (name !== spelled && environment !== omittedPrefix) spellings.add(name);
+    }
+  }
+  if (JSON.stringify([environments, skipped]).length > surveyBytesMax)
+    throw invalid('mirror.target', `has names of more than ${surveyBytesMax} bytes: use a longer prefix`);
+  const managed = given.managed || requested.adoption?.managed === true;
+  return {
+    definition: {
+      ...laidOut,
+      ...selection,
+      adoption: { ...given, managed, omittedPrefix, spellings: [...spellings].toSorted() },
+    },
+    environments: environments.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)),
+    skipped,
+  };
+}
+
+interface Listed {
+  /** By the name of the environment in the store. */
+  readonly keysByName: ReadonlyMap<string, readonly string[]>;
+  readonly skipped: SkippedObject[];
+  readonly isUnnamed: boolean;
+}
+
+function listNames(definition: MirrorDefinition, withStore: WithStore): Promise<Listed> {
+  return withStore(definition, async (objects, { provider }) => {
+    const listed = {
+      keysByName: new Map<string, string[]>(),
+      skipped: [] as SkippedObject[],
+      isUnnamed: omitsEnvironments(provider),
+    };
+    for await (const { key, environment, problem } of objects(null, false)) {
+      const name = listed.isUnnamed ? unnamedEnvironment : environment;
+      if (name === null) listed.skipped.push({ key, reason: problem ?? 'has no environment in its name' });
+      else if (listed.keysByName.has(name)) listed.keysByName.get(name)!.push(key);
+      else listed.keysByName.set(name, [key]);
+    }
+    return listed;
+  });
+}
+
+/** The environments of a new mirror. */
+function selectionOf(
+  { name, prefix }: MirrorDefinition,
+  into: string,
+  isUnnamed: boolean,
+): Pick<MirrorDefinition, 'prefix' | 'labels'> & { readonly omittedPrefix: string } {
+  const isFolder = into === '' || into.endsWith('/');
+  const [whole, folder] = isFolder ? [`${into}${name}`, into] : [into, `${into}/`];
+  const omittedPrefix = isUnnamed ? whole : folder;
+  if (!prefix.startsWith(omittedPrefix) && !omittedPrefix.startsWith(prefix))
+    throw invalid('mirror.prefix', `selects nothing, because all adopted environments start with ${omittedPrefix}`);
+  const violation = validateLabelKey(adoptionLabelOf(name));
+  if (violation?.kind === 'invalid')
+    throw invalid('mirror.name', `gives the label ${adoptionLabelOf(name)}, which ${violation.problem}`);
+  const labels = selectorOf(adoptionLabelOf(name), 'mirror.name');
+  return { omittedPrefix, labels, prefix: prefix.length > omittedPrefix.length ? prefix : omittedPrefix };
+}
+
+function nameProblemOf(
+  { name, environment, rival }: { readonly name: string; readonly environment: string; readonly rival: string | undefined },
+  prefix: string,
+): string | null {
+  if (isProbeEnvironment(name)) return 'is the probe of an interrupted test';
+  if (!isStoredName(name) || validateEnvironmentName(environment, defaultLimits) !== null)
+    return 'has no valid name for an environment';
+  if (!environment.startsWith(prefix)) return `is outside of the prefix ${prefix}`;
+  return rival === undefined ? null : `collides: ${name} and ${rival} would both become ${environment}`;
+}

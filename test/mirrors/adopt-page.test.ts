@@ -1,0 +1,99 @@
+import { execFile } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src/testing/emulated-account.ts';
+import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
+import { GuardedCluster } from '../agent/guarded-cluster.ts';
+import { GlobalPrefix } from '../readme/global-prefix.ts';
+import { installMsMax, sh, userEnv, version } from '../readme/installation.ts';
+import { emulatorOrSkip } from '../support/aws-emulators.ts';
+import { EmulatedStore } from '../support/aws-store.ts';
+
+const moto = emulatorOrSkip('moto');
+const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text)\n([^`]+)/g)].map(([, lines]) => lines!);
+
+(moto === null ? describe.skip : describe)('docs/adopt.md, with the installed package and the AWS policy of the manual', () => {
+  const world = new GuardedCluster();
+  let folder: string;
+  let account: EmulatedAccount;
+  let installed: GlobalPrefix;
+
+  async function shell(lines: string | undefined, user = 'mia'): Promise<string> {
+    const env = {
+      ...installed.env,
+      ENV_CLI_ENDPOINT: world.cluster.addresses,
+      ENV_CLI_CA: 'certs/ca.pem',
+      ENV_CLI_CERT: `certs/user-${user}.pem`,
+      ENV_CLI_KEY: `certs/user-${user}-key.pem`,
+    };
+    const script = `{ ${lines}\n} >output 2>&1`;
+    const isOk = await promisify(execFile)('bash', ['-ec', script], { cwd: installed.home, env }).then(
+      () => true,
+      () => false,
+    );
+    const output = readFileSync(join(installed.home, 'output'), 'utf8');
+    if (!isOk) throw new Error(`${lines}: ${output}`);
+    // A slow machine shows progress.
+    return output.replaceAll(/^.* per second.*\n/gm, '');
+  }
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'env-cli-adopt-page-'));
+    sh(`flock tools/pack.mjs '${process.execPath}' tools/pack.mjs '${folder}'`, '.', process.env);
+    account = await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' }));
+    await world.start({ ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' });
+    installed = new GlobalPrefix(folder, userEnv(process.execPath));
+    installed.install(join(folder, `env-cli-${version}.tgz`));
+    cpSync(world.folder, join(installed.home, 'certs'), { recursive: true });
+    writeFileSync(join(installed.home, 'new-key.txt'), 'second-key');
+    await shell('env-cli certs user mia', 'admin');
+  }, installMsMax);
+  afterAll(async () => {
+    await world.close();
+    await account.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('a maintainer of one folder adopts a store, changes it and leaves, as the page says', async () => {
+    const store = new EmulatedStore(account.emulator);
+    const plain = ['region', 'auth/prod/2fa_issuer', 'auth/prod/TTL', 'shop/prod/PORT', 'shop/prod/HOST', 'shop/prod/QUEUE_URL'];
+    for (const name of plain) await store.putParameter(`/acme/${name}`, '1', 'String');
+    for (const name of ['Billing/Prod/ApiKey', 'shop/prod/DB_PASSWORD']) await store.putParameter(`/acme/${name}`, 'first-key');
+    await store.tagParameter('/acme/Billing/Prod/ApiKey', 'team', 'billing');
+    await store.tagParameter('/acme/shop/prod/QUEUE_URL', 'aws:cloudformation:stack-name', 'queues');
+    const before = await store.inspect('/acme');
+    const [grant, plan, planned, adopt, create, pull, overwrite, leave, ...unused] = blocks;
+    expect(unused).toEqual([]);
+
+    await expect(shell(plan)).rejects.toThrow('mia');
+    await shell(grant, 'admin');
+    await shell('env-cli create acme/private A=1');
+    expect(await shell(plan)).toBe(planned);
+    expect(await store.inspect('/acme')).toEqual(before);
+
+    const adopted = await shell(adopt);
+    expect(adopted).toContain(`run '${overwrite!.trim()}'`);
+    expect(adopted).toContain(`run '${leave!.trim()}'`);
+    expect(adopted).not.toMatch(/first-key|second-key/);
+    await shell(`${create}env-cli cloud sync check`);
+
+    await store.putParameter('/acme/shop/prod/PORT', '2', 'String');
+    await shell(`${pull}${overwrite}env-cli mirror wait --timeout 1m`);
+    expect(await shell('env-cli export acme/shop/prod --reveal -o dotenv')).toBe('DB_PASSWORD=first-key\nHOST=1\nPORT=2\n');
+    expect(await shell(leave)).toContain('Mirror params is deleted.');
+
+    const changed = (key: string, Value: string) => ({ [key]: { ...before[key], Value, Version: 2 } });
+    expect(await store.inspect('/acme')).toEqual({
+      ...before,
+      ...changed('/acme/Billing/Prod/ApiKey', 'second-key'),
+      ...changed('/acme/shop/prod/PORT', '2'),
+      '/acme/shop/staging/PORT': { Value: '8080', Version: 1, Type: 'SecureString', TagList: [] },
+    });
+    expect(account.proxy.denials).toEqual([]);
+  }, 300_000);
+});
