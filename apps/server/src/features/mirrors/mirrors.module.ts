@@ -13,9 +13,6 @@ import { SECRETS } from '../../calls/secrets/secrets.ts';
 import { TRACER } from '../../calls/tracing/tracer.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { IS_BOOTSTRAPPING } from '../../member/start-member.ts';
-import { CheckedPreviews } from '../environments/checked-previews.ts';
-import { AdoptionController } from './clouds/adoption.controller.ts';
-import { CloudsController } from './clouds/clouds.controller.ts';
 import { createDefaultMirror } from './default-mirror.ts';
 import { MirrorsController } from './mirrors.controller.ts';
 import { OtherRegions } from './other-regions.ts';
@@ -24,11 +21,10 @@ import { OUTBOX } from './outbox-view.ts';
 import { MirrorRunsController } from './runs.controller.ts';
 import { MIRROR_WAITS } from './wait.ts';
 
-/** Mirrors, their deliveries, and calls that read or change a store in a cloud. */
+/** Mirrors and their deliveries. */
 @Module({
-  controllers: [MirrorsController, MirrorRunsController, CloudsController, AdoptionController],
+  controllers: [MirrorsController, MirrorRunsController],
   providers: [
-    CheckedPreviews,
     factory(PROVIDER_SETTINGS, [OPTIONS], providerSettingsOf),
     service(
       OUTBOX,
@@ -47,7 +43,7 @@ import { MIRROR_WAITS } from './wait.ts';
       otherRegions: new OtherRegions(region),
     })),
   ],
-  exports: [MIRROR_WAITS],
+  exports: [MIRROR_WAITS, OUTBOX, PROVIDER_SETTINGS],
 })
 export class MirrorsModule implements OnApplicationBootstrap {
   constructor(
