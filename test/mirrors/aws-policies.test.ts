@@ -89,5 +89,6 @@ const ministack = emulatorOrSkip('ministack');
     aws.proxy.policy = manualPolicy({ '"arn:aws:ssm:eu-west-1:123456789012:parameter/env-cli",': '' });
     await succeed('set payments/prod PORT=81 --wait mirrored');
     expect((await cli('cloud list --mirror params')).stderr).toContain('AccessDeniedException');
+    expect((await cli('mirror test params')).stdout).toMatch(/list +ok +ssm:GetParametersByPath/);
   }, 120_000);
 });

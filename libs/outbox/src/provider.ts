@@ -275,7 +275,8 @@ export class TargetDenial extends TargetError {
   readonly permission: string;
 
   constructor(error: TargetError, permission: string) {
-    super(error.class, error.message, error.retryAfterMs);
+    const { message } = error;
+    super(error.class, message.includes(permission) ? message : `${message} (the call needs ${permission})`, error.retryAfterMs);
     this.permission = permission;
   }
 
