@@ -50,6 +50,12 @@ async function mirror(name: string, drift = 'overwrite'): Promise<void> {
   await cli(`mirror wait ${name}`);
 }
 
+async function lastOf<T>(results: AsyncIterable<T>): Promise<T | undefined> {
+  let last: T | undefined;
+  for await (const result of results) last = result;
+  return last;
+}
+
 async function metrics(): Promise<string> {
   const pages = cluster.members.map(async ({ metricsPort }) => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text());
   return (await Promise.all(pages)).join('');
@@ -128,11 +134,11 @@ test('after --abandon, a mirror with another name adopts the objects, as the mes
 });
 
 test('a target that denies calls or is silent stops no command, and its failed scan is in the status and the log', async () => {
-  expect(await cli('mirror create denied --consul --dry-run')).toMatch(/numbers of objects are unknown: .*denied/i);
+  expect(await cli('mirror create denied --consul --dry-run')).toMatch(/numbers of objects are unknown: .*no permission/);
   await cli('mirror create denied --consul');
   await cli('cloud sync push --mirrors denied', 1);
-  expect(await cli('mirror status denied')).toMatch(/The last scan failed at .*denied/i);
-  await until(() => /"scanning the target".*"why":"[^"]*denied/i.test(log()));
+  expect(await cli('mirror status denied')).toMatch(/The last scan failed at .*no permission/);
+  await until(() => /"scanning the target".*"why":"[^"]*no permission/.test(log()));
   isSilent = true;
   expect(await cli('mirror update denied --delete-brake 60')).toMatch(/was changed.*unknown: the target was not read in time/s);
   expect(await cli('mirror delete denied --abandon')).toContain('is deleted');
@@ -142,22 +148,23 @@ test.each([1, 2])('member %i serves forecasts and repairs, whether it leads or n
   const name = `via-${id}`;
   await mirror(name);
   const direct = await connect(cluster.member(id).apiAddress, { followLeader: false, timeoutMs: 30_000 });
-  const forecasts = await Array.fromAsync(direct.mirrors.forecast({ kind: 'delete', name }));
-  const repairs = await Array.fromAsync(direct.mirrors.repair(name));
+  const forecast = await lastOf(direct.mirrors.forecast({ kind: 'delete', name }));
+  const repair = await lastOf(direct.mirrors.repair(name));
   await direct.close();
-  expect([forecasts.at(-1), repairs.at(-1)]).toMatchObject([{ objects: { delete: 3 } }, { done: true, comparedCount: 3 }]);
+  expect([forecast, repair]).toMatchObject([{ objects: { delete: 3 } }, { done: true, comparedCount: 3 }]);
 });
+
+const apply = (more: object): Promise<string> => {
+  const spec = { prefix: 'team/', target: { provider: 'file', directory: path('applied') }, ...more };
+  writeFileSync(
+    path('mirror.yaml'),
+    JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'applied' }, spec }),
+  );
+  return cli(`apply -f ${path('mirror.yaml')}`);
+};
 
 test('a manifest sets the adoption of a mirror, and one without the field keeps it', async () => {
   const adoption = { managed: true, encrypt: false, omittedPrefix: 'team/', spellings: ['Billing/Prod'] };
-  const apply = (more: object): Promise<string> => {
-    const spec = { prefix: 'team/', target: { provider: 'file', directory: path('applied') }, ...more };
-    writeFileSync(
-      path('mirror.yaml'),
-      JSON.stringify({ apiVersion: 'env-cli.io/v1', kind: 'Mirror', metadata: { name: 'applied' }, spec }),
-    );
-    return cli(`apply -f ${path('mirror.yaml')}`);
-  };
   await apply({ adoption });
   expect(await apply({ adoption: { managed: true, encrypt: true } })).toMatch(/adoption.encrypt.*false → true/);
   expect(await apply({})).not.toContain('adoption');

@@ -16,10 +16,11 @@ import {
 } from '@env-cli/mirroring';
 
 import { compareWithTarget } from './comparison.ts';
-import { type Drift, driftAfter, driftIn } from './drift.ts';
+import { driftAfter, driftIn } from './drift.ts';
 import { importDrift } from './import-drift.ts';
 import { type DeliveryContext, type Job, leavesTargetAlone } from './job.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
+import type { Drift } from './ports.ts';
 import { countWrites, rateLimitedOutcome, rateLimitedPlan } from './rate-limited-plan.ts';
 import { type CloudProvider, TargetError, type WriteCalls } from './provider.ts';
 

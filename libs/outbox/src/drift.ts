@@ -2,17 +2,8 @@ import type { PlanItem, StepResult } from '@env-cli/mirroring';
 import { equalBytes } from '@env-cli/support';
 
 import type { Job } from './job.ts';
+import type { Drift } from './ports.ts';
 import { type CloudProvider, type PlainVariable, type ReadCalls, TargetError } from './provider.ts';
-
-/** An object of a mirror that another program has changed or deleted. */
-export interface Drift {
-  readonly key: string;
-  /** The variables that differ. Empty if something else differs, such as the format. */
-  readonly variables: readonly string[];
-  readonly deleted: boolean;
-  /** False: the policy keeps the change. */
-  readonly repaired: boolean;
-}
 
 /** The drift in a plan, as it will be if all steps succeed. */
 export async function driftIn(

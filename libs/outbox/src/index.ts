@@ -1,4 +1,3 @@
-export type { Drift } from './drift.ts';
 export { type Forecast, newForecast } from './forecast.ts';
 export type { LiveStatus, ScanStatus } from './live-status.ts';
 export type { RunProgress } from './run-progress.ts';
@@ -9,6 +8,7 @@ export type {
   AttemptEvent,
   DeliveryReport,
   DeliverySnapshot,
+  Drift,
   DueRow,
   EnvironmentContent,
   HeldRow,

@@ -1,7 +1,6 @@
 import type { Revision } from '@env-cli/keyspace';
 import type { CustodyChange, DeliveryStatus, MirrorDefinition, VariableRefusal } from '@env-cli/mirroring';
 
-import type { Drift } from './drift.ts';
 import type { ImportedVariable, OtherDelivery, PlainVariable } from './provider.ts';
 
 /**
@@ -197,6 +196,16 @@ export interface OutboxObserver {
   alarm(event: { readonly mirror: MirrorRecord; readonly reason: string }): void;
   /** A temporary error outside of deliveries, such as a failed read, proposal or scan. */
   transientError(event: { readonly mirror: MirrorRecord | null; readonly doing: string; readonly error: unknown }): void;
+}
+
+/** An object of a mirror that another program has changed or deleted. */
+export interface Drift {
+  readonly key: string;
+  /** The variables that differ. Empty if something else differs, such as the format. */
+  readonly variables: readonly string[];
+  readonly deleted: boolean;
+  /** False: the policy keeps the change. */
+  readonly repaired: boolean;
 }
 
 export interface AttemptEvent {

@@ -25,6 +25,7 @@ async function deliver(definition: Partial<MirrorDefinition> = {}): Promise<void
 }
 
 const mirror = async () => (await harness.cluster.mirrors())[0]!;
+const look = () => [leader.worker.status(1, 'a', null)?.status.state, leader.worker.scanStatus(1)?.repairingCount];
 const drift = () => leader.events.flatMap((event) => event.drift ?? []);
 
 function fail(pattern: RegExp, failure: 'unavailable' | 'refused' = 'unavailable'): void {
@@ -100,7 +101,6 @@ describe('repairs', () => {
     harness.cloud.changeExternally('a--A', 'x');
     fail(/^write/);
     await repair();
-    const look = () => [leader.worker.status(1, 'a', null)?.status.state, leader.worker.scanStatus(1)?.repairingCount];
     const seen = [look()];
     harness.cloud.before = async (call) => void (call.startsWith('write') && seen.push(look()));
     await harness.host.advance(60_000);

@@ -38,7 +38,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await field(visitor, 'Format').selectOption('json');
     await visitor.push('Review');
     await visitor.page.getByRole('row', { name: 'shop/prod will be written 2 variables, 1 secret' }).waitFor();
-    await visitor.sees('Create2Change0Adopt0Blocked0Release0Delete0');
+    await visitor.sees('2 to create');
     await visitor.inspect('mirror-review');
     expect([await stored('files'), existsSync(folder('files'))]).toEqual([undefined, false]);
     await visitor.push('Create and test');
@@ -57,7 +57,7 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await visitor.inspect('mirror-options');
     await visitor.push('Review');
     await visitor.page.getByRole('row', { name: 'shop/dev will be withdrawn' }).waitFor();
-    await visitor.sees('Release0Delete1');
+    await visitor.sees('1 to delete');
     await visitor.inspect('mirror-change');
     await visitor.push('Save');
     await visitor.sees('The mirror files was changed.');
@@ -80,9 +80,9 @@ describeWhere('mirrors in the console', chromiumMissing, () => {
     await visitor.inspect('mirror-page');
 
     await visitor.push('Delete');
-    await visitor.sees('Release0Delete1');
+    await visitor.sees('1 to delete');
     await field(visitor, 'Its objects').selectOption('release');
-    await visitor.sees('Release1Delete0');
+    await visitor.sees('1 to release');
     await visitor.inspect('mirror-delete');
     await visitor.push('Delete mirror');
     await visitor.sees('The mirror files was deleted.');

@@ -5,7 +5,7 @@ import type { ReactNode } from 'react';
 import { api } from '../api/clients.ts';
 import { problemOf } from '../api/problem.ts';
 import { counted, formatNumber } from '../base/wording.ts';
-import { Facts } from '../controls/labels.tsx';
+import { Tag } from '../controls/labels.tsx';
 import { Callout } from '../controls/states.tsx';
 import { useRun } from './mirror-run.ts';
 import { withLabels } from './target-fields.tsx';
@@ -25,19 +25,27 @@ export function Forecast({ change }: { readonly change: Change }): ReactNode {
   }
   const { run, blockCount, blockReasons } = data;
   const share = `${formatNumber(run.comparedCount)} of ${counted(data.environmentCount, 'environment')}`;
-  const counts = {
-    ...(change.case !== 'delete' && { Create: data.createCount, Change: data.changeCount, Adopt: data.adoptCount }),
-    Blocked: blockCount,
-    Release: data.releaseCount,
-    Delete: data.deleteCount,
-  };
+  const counts = [
+    [data.createCount, 'to create', 'good'],
+    [data.changeCount, 'to change', 'accent'],
+    [data.adoptCount, 'to adopt', 'accent'],
+    [blockCount, 'blocked', 'warn'],
+    [data.releaseCount, 'to release', 'neutral'],
+  ] as const;
   return (
     <section className="stack tight" aria-label="Objects at the target">
       <h3>Objects at the target</h3>
-      <Facts
-        look="figures"
-        facts={Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, formatNumber(count)]))}
-      />
+      <p className="line">
+        {counts.map(
+          ([count, action, tone]) =>
+            count > 0n && (
+              <Tag key={action} tone={tone}>
+                {formatNumber(count)} {action}
+              </Tag>
+            ),
+        )}
+        <Tag tone={data.deleteCount > 0n ? 'bad' : 'neutral'}>{formatNumber(data.deleteCount)} to delete</Tag>
+      </p>
       {data.releaseCount > 0n && <small>A released object stays, without the tags of env-cli.</small>}
       {problem === '' ? (
         !run.done && <Callout tone="accent">Reading the target: {share}…</Callout>

@@ -8,7 +8,7 @@ import { FakeCloud } from './fake-cloud.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeHost } from './fake-host.ts';
 
-export function hash(bytes: Uint8Array): string {
+function hash(bytes: Uint8Array): string {
   return createHmac('sha256', 'a key').update(bytes).digest('hex');
 }
 

@@ -37,16 +37,19 @@ let client: TestClient;
 let live: Map<string, LiveStatus>;
 /** The environments whose deliveries were expedited. */
 let expedited: string[];
+let repairingCount: number;
 let planned: OutboxView['plan'];
 
 beforeEach(async () => {
   member = FakeMember.alone();
   live = new Map();
   expedited = [];
+  repairingCount = 0;
   planned = (_mirror, environments) =>
     Promise.resolve(environments.map((environment) => ({ environment, items: [], refusedBecause: null })));
   const worker: OutboxView = {
     ...idleWorker,
+    scanStatus: () => ({ repairingCount, failure: null }),
     status: (_mirror, environment) => live.get(environment) ?? null,
     plan: (id, environments) => planned(id, environments),
     expedite: (_mirror, environment) => void expedited.push(environment),
@@ -629,4 +632,12 @@ describe('waiting for mirrors', () => {
     const { behind } = await client.call(Mirrors, 'wait', {}, { deadlineMs: 1_000 });
     expect(behind).toEqual(['files']);
   });
+});
+
+test('the status names no delivered revision while a repair needs another attempt', async () => {
+  await create('files', '/srv/env', { prefix: 'other/' });
+  const deliveredRevision = BigInt(await write('a'));
+  expect(await client.call(Mirrors, 'status', { name: 'files' })).toMatchObject({ deliveredRevision });
+  repairingCount = 1;
+  expect(await client.call(Mirrors, 'status', { name: 'files' })).toMatchObject({ deliveredRevision: 0n, repairingCount: 1n });
 });

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { Runs } from './runs.ts';
 
 let runs: Runs<null>;
-let started: (PromiseWithResolvers<void> & { readonly progress: RunProgress })[];
+let started: { readonly progress: RunProgress; readonly reject: (error: Error) => void }[];
 
 beforeEach(() => {
   jest.useFakeTimers();
@@ -14,9 +14,10 @@ beforeEach(() => {
 afterEach(() => void jest.useRealTimers());
 
 function work(progress: RunProgress): Promise<void> {
-  started.push({ ...Promise.withResolvers<void>(), progress });
-  return started.at(-1)!.promise;
+  return new Promise((_resolve, reject) => void started.push({ progress, reject }));
 }
+
+const start = () => runs.attend({ id: '', subject: 'mia', state: null, work }, Infinity);
 
 async function attend(id = '', subject = 'mia') {
   const [{ run }] = await Promise.all([
@@ -46,7 +47,6 @@ test('a run stops without calls, and another caller cannot continue it', async (
 });
 
 test('the number of runs has a limit', async () => {
-  const start = () => runs.attend({ id: '', subject: 'mia', state: null, work }, Infinity);
   for (let count = 0; count < 64; count++) void start();
   await expect(start()).rejects.toThrow('already runs 64');
 });
