@@ -5,13 +5,8 @@ import type { StoreUnderTest } from '@env-cli/provider-common/testing';
 import { encodeUtf8 } from '@env-cli/support';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import {
-  createStored,
-  deleteStored,
-  updateStored,
-  versionOf,
-} from '../../apps/server/src/features/mirrors/clouds/stored-change.ts';
-import { storedContentOf } from '../../apps/server/src/features/mirrors/clouds/stored-content.ts';
+import { createStored, deleteStored, updateStored, versionOf } from '../../apps/server/src/features/clouds/stored-change.ts';
+import { storedContentOf } from '../../apps/server/src/features/clouds/stored-content.ts';
 import { storeUnderTest as awsUnderTest } from '../../libs/providers/aws/src/testing/store-under-test.ts';
 import { storeUnderTest as settingsUnderTest } from '../../libs/providers/azure/src/testing/azure-settings.ts';
 import { vaultUnderTest } from '../../libs/providers/azure/src/testing/azure-stores.ts';

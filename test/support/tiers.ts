@@ -76,7 +76,7 @@ const patterns = {
     'apps/cli/src/{main,verbs/{{backup,edit}/*,program/certs}}',
     'apps/server/src/{main,{lifecycle,member,subcommands,transport/regions}/**}',
     'apps/server/src/calls/{{reads,regions,secrets,writes}/*,requests/decode-request,rights/!(matrix)}',
-    'apps/server/src/features/{{access,audit,cluster,instances,links,mirrors,redactions,regions}/**,environments/{browsing,due-worker,inheritance,preview,{history,pipeline,watch}/*}}',
+    'apps/server/src/features/{{access,audit,clouds,cluster,instances,links,mirrors,redactions,regions}/**,environments/{browsing,due-worker,inheritance,preview,{history,pipeline,watch}/*}}',
     'libs/client/src/{arguments/checks,client,live/live,pipeline/{pipeline,*.fuzz},watch/watch}',
     'libs/environments/src/apply/{preview,state-machine}',
     'libs/outbox/src/outbox-worker',

@@ -497,7 +497,7 @@ export const clusterReasons = {
     code: 'FAILED_PRECONDITION',
     remedy: 'never',
     meaning: 'The cluster cannot store an object of the environment. Nothing was imported.',
-    next: 'Rename or move the object in the store that the message names. An import can leave it out with --skip-unfit.',
+    next: 'Rename or move the object in the store that the message names, or import with --skip-unfit.',
   },
   STORED_ENVIRONMENT_EXISTS: {
     code: 'ALREADY_EXISTS',

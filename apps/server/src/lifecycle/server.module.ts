@@ -8,7 +8,7 @@ import { ClusterModule } from '../features/cluster/cluster.module.ts';
 import { EnvironmentsModule } from '../features/environments/environments.module.ts';
 import { InstancesModule } from '../features/instances/instances.module.ts';
 import { LinksModule } from '../features/links/links.module.ts';
-import { CloudsModule } from '../features/mirrors/clouds/clouds.module.ts';
+import { CloudsModule } from '../features/clouds/clouds.module.ts';
 import { MirrorsModule } from '../features/mirrors/mirrors.module.ts';
 import { PoliciesModule } from '../features/policies/policies.module.ts';
 import { RedactionsModule } from '../features/redactions/redactions.module.ts';

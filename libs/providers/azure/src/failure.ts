@@ -22,7 +22,7 @@ const failuresByCode: Readonly<Record<string, Row>> = {
   ForbiddenByPolicy: ['refused', permission],
   ForbiddenByGovernancePolicy: [
     'refused',
-    'an Azure Policy denies it, whatever the role allows: if the policy limits the validity of secrets, set --validity',
+    'an Azure Policy denies it, whatever the role allows: if the policy limits the validity of secrets, set --version-validity',
   ],
   RequestDisallowedByPolicy: [
     'refused',

@@ -153,7 +153,7 @@ describe('the validity of secrets', () => {
     under.vault.policyDaysMax = 90;
     await start();
     await write({ A: '1' });
-    expect(under.harness.output()).toMatch(/an Azure Policy denies it.*--validity/);
+    expect(under.harness.output()).toMatch(/an Azure Policy denies it.*--version-validity/);
     expect(under.harness.output()).not.toContain('permission');
   });
 

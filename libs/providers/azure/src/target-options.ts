@@ -72,7 +72,7 @@ const keyVault: readonly TargetOption[] = [
   {
     key: 'validity_ms',
     property: 'validityMs',
-    flag: '--validity <duration>',
+    flag: '--version-validity <duration>',
     text: 'time after which a version of a secret expires, from 1d to 3650d; the mirror renews it after two thirds',
     default: '0',
     defaultText: '`0s`: none',

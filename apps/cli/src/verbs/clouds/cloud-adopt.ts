@@ -45,6 +45,7 @@ export async function adopt(invocation: Invocation, name: string, flags: AdoptFl
   requireFilled('--into', flags.into, "To keep the store's names, omit it");
   const target = await targetWithDefault(invocation, flags);
   await withClient(invocation, async (client) => {
+    await printMessage(invocation.io, 'Reading the store.');
     const adoption = await adoptWithProgress(invocation, client, { name, target }, flags);
     const isData = await printAsData(invocation, adoption);
     if (!isData) await printPlan(invocation, adoption);
@@ -142,13 +143,14 @@ function requireNoProblem({ problems, applied, environments, skipped }: CloudAdo
 }
 
 async function awaitStamps({ io, settings }: Invocation, client: Client, name: string): Promise<void> {
-  await awaitPendingWork(
+  const look = await awaitPendingWork(
     io,
     client,
     name,
     settings.origins.timeout.from === 'default' ? { stalledMsMax } : { totalMsMax: settings.timeoutMs },
   );
-  const { behind, stuck } = await client.mirrors.wait({ names: [name], timeoutMs: 1_000 });
+  if (look === null) throw refusedError(`the values are imported, but mirror ${name} was deleted meanwhile.`);
+  const { behind, stuck } = look;
   if (behind.length === 0) return;
   const next = `To see the reason, run 'env-cli mirror status ${shellWord(name)}'.`;
   if (stuck.length > 0)

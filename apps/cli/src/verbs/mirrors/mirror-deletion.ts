@@ -86,14 +86,15 @@ function leavesData({ withdrawal, deleting }: Mirror, { abandon = false, release
 async function awaitDeletion({ io, settings }: Invocation, client: Client, name: string, { abandon, release }: DeletionFlags) {
   const command = (verb: string, flag = ''): string => `'env-cli mirror ${verb} ${shellWord(name)}${flag}'`;
   const byDefault = release ? releaseWait : briefWait;
-  let mirror: Mirror | null;
+  let mirror: Mirror | undefined;
   try {
-    mirror = await awaitPendingWork(
+    const look = await awaitPendingWork(
       io,
       client,
       name,
       settings.origins.timeout.from === 'default' ? byDefault : { totalMsMax: settings.timeoutMs },
     );
+    mirror = look?.mirror;
   } catch (error) {
     if (!(error instanceof EnvCliError)) throw error;
     return {

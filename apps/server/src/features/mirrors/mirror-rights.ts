@@ -1,11 +1,11 @@
 import { type AccessEdit, type AccessRules, readMirrorOwner, rulesAfter } from '@env-cli/access';
 import type { ReadTables } from '@env-cli/keyspace';
-import { type MirrorDefinition, type MirrorRow, readMirrors } from '@env-cli/mirroring';
+import { type MirrorDefinition, type MirrorRow, readMirrors, targetsOverlap } from '@env-cli/mirroring';
 
 import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { CallerRights } from '../../calls/rights/caller-rights.ts';
-import { type Demand, forAll } from '../../calls/rights/demand.ts';
+import { type Demand, forAll, forSome } from '../../calls/rights/demand.ts';
 import { verbsOfMirror } from '../../calls/rights/mirror-demands.ts';
 import { noMirrors, selectionOf } from '../../calls/rights/mirror-selections.ts';
 
@@ -75,4 +75,28 @@ export function mirrorsStoppedBy({ tables, rights }: Snapshot, rules: AccessRule
     .filter((mirror) => canSee(rights, mirror))
     .filter((mirror) => missingRightOfOwner(tables, rights, mirror) === '' && missingRightOfOwner(tables, after, mirror) !== '')
     .map(({ namespace, definition }) => `${namespace}/${definition.name}`);
+}
+
+/**
+ * Throws `access-denied` if the caller could not create a mirror to a place, because requests use the credentials of the members there. If
+ * the place overlaps the target of a mirror, the caller must also be able to reveal all secrets of that mirror.
+ */
+export function requirePlace(snapshot: Snapshot, ofCaller: string, definition: MirrorDefinition): void {
+  snapshot.rights.require(() => [{ ...forSome('mirror', ofCaller, ''), target: definition.targetKey }]);
+  // The stamps of objects are not enough: from an enclosing place, they can be invisible, and environments have other names.
+  for (const mirror of readMirrors(snapshot.tables, null)) {
+    if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey)) continue;
+    const { namespace, name } = selectionOf(mirror);
+    requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
+  }
+}
+
+/** The refusal names neither the mirror nor its environments, which can be hidden from the caller. */
+export function requireForPlace(rights: CallerRights, { targetKey }: MirrorDefinition, demand: Demand): void {
+  try {
+    rights.require(() => [demand]);
+  } catch (error) {
+    if (!(error instanceof Refused) || error.refusal.code !== 'access-denied') throw error;
+    throw new Refused({ code: 'place-mirrored', principal: rights.identity.principal, target: targetKey });
+  }
 }

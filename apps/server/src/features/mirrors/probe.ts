@@ -7,7 +7,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { responseOf } from '../../calls/responses/response.ts';
-import { proposedMirrorOf } from './clouds/proposed-mirror.ts';
+import { proposedMirrorOf } from './proposed-mirror.ts';
 import { missingRightOfOwner } from './mirror-rights.ts';
 import { planScopeOf } from './plan.ts';
 import { targetAdapters } from './target-adapters.ts';

@@ -4,12 +4,12 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { Clouds, Environments, Mirrors } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import type { FaultSink } from '../../../calls/errors/faults.ts';
-import { Refused } from '../../../calls/errors/refusal.ts';
-import { grantOf, switchAccessOn } from '../../../testing/access-rules.ts';
-import { FakeMember } from '../../../testing/fake-member.ts';
-import { InProcessApi } from '../../../testing/in-process-calls.ts';
-import { setOperation } from '../../../testing/operations.ts';
+import type { FaultSink } from '../../calls/errors/faults.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
+import { grantOf, switchAccessOn } from '../../testing/access-rules.ts';
+import { FakeMember } from '../../testing/fake-member.ts';
+import { InProcessApi } from '../../testing/in-process-calls.ts';
+import { setOperation } from '../../testing/operations.ts';
 
 const faults: string[] = [];
 const sink: FaultSink = {

@@ -2,9 +2,9 @@ import { getEnvironment } from '@env-cli/environments';
 import type { EnvironmentReader } from '@env-cli/keyspace';
 import { CloudDifference } from '@env-cli/wire';
 
-import { Refused } from '../../../calls/errors/refusal.ts';
-import type { Snapshot } from '../../../calls/reads/snapshot.ts';
-import { plaintextOf } from '../../../calls/secrets/secrets.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { plaintextOf } from '../../calls/secrets/secrets.ts';
 import { type ComparableVariable, digestOf } from './comparable-content.ts';
 
 /** A variable of a store or of the cluster. Contains no value. */

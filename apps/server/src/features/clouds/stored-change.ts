@@ -2,7 +2,7 @@ import type { ObservedKey, Stamp, Step, StepResult } from '@env-cli/mirroring';
 import { contentHash, type PlainVariable, type RenderedKey, type StoredObject, type UserContext } from '@env-cli/outbox';
 import { encodeUtf8 } from '@env-cli/support';
 
-import { invalid, Refused } from '../../../calls/errors/refusal.ts';
+import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { OpenStore, ReadObjects } from './store-session.ts';
 import { assertImportable, type StoredContent, storedContentOf } from './stored-content.ts';
 import { isMirrorStamp, storedEnvironmentsOf } from './stored-environments.ts';

@@ -4,13 +4,13 @@ import type { CloudProvider } from '@env-cli/outbox';
 import { FederationReader } from '@env-cli/regions';
 import { CloudDifference, type CloudsAdoptRequest, type WriteRequest } from '@env-cli/wire';
 
-import { Refused } from '../../../calls/errors/refusal.ts';
-import type { Snapshot } from '../../../calls/reads/snapshot.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import type { SortedObjects } from './adoptable-objects.ts';
 import { comparable } from './comparable-content.ts';
 import { clusterEnvironmentOf, type Difference, differencesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
-import type { ProposedMirror } from './proposed-mirror.ts';
+import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { contentOf } from './stored-content.ts';
 import { adoptionLabelOf } from './survey.ts';
 

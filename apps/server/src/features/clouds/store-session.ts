@@ -11,9 +11,9 @@ import {
   type WriteCalls,
 } from '@env-cli/outbox';
 
-import type { CallContext } from '../../../calls/admission/call-context.ts';
-import { Refused } from '../../../calls/errors/refusal.ts';
-import type { OutboxView } from '../outbox-view.ts';
+import type { CallContext } from '../../calls/admission/call-context.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
+import type { OutboxView } from '../mirrors/outbox-view.ts';
 
 /** Maximum number of objects that one request reads. A larger place needs a longer prefix. */
 export const objectsMax = 20_000;

@@ -1,19 +1,20 @@
 import { everyNamespace } from '@env-cli/access';
-import { type MirrorDefinition, readMirrors, targetsOverlap } from '@env-cli/mirroring';
+import { type MirrorDefinition, readMirrors } from '@env-cli/mirroring';
 import { forEachConcurrently, InvalidTarget } from '@env-cli/provider-common';
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import { FederationReader } from '@env-cli/regions';
 import type { CloudPlace } from '@env-cli/wire';
 
-import { invalid, Refused } from '../../../calls/errors/refusal.ts';
-import type { Snapshot } from '../../../calls/reads/snapshot.ts';
-import { namespaceOf } from '../../../calls/requests/requested-names.ts';
-import type { CallerRights } from '../../../calls/rights/caller-rights.ts';
-import { type Demand, forAll, forOne, forSome } from '../../../calls/rights/demand.ts';
-import { type MirrorSelections, selectionOf } from '../../../calls/rights/mirror-selections.ts';
-import { isStoredName, storedNameRule } from '../adoption.ts';
-import { mirrorOf } from '../status.ts';
-import { targetAdapters } from '../target-adapters.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { namespaceOf } from '../../calls/requests/requested-names.ts';
+import type { CallerRights } from '../../calls/rights/caller-rights.ts';
+import { forAll, forOne } from '../../calls/rights/demand.ts';
+import type { MirrorSelections } from '../../calls/rights/mirror-selections.ts';
+import { isStoredName, storedNameRule } from '../mirrors/adoption.ts';
+import { requireForPlace, requirePlace } from '../mirrors/mirror-rights.ts';
+import { mirrorOf } from '../mirrors/status.ts';
+import { targetAdapters } from '../mirrors/target-adapters.ts';
 import type { StoredContent } from './stored-content.ts';
 import { isMirrorStamp } from './stored-environments.ts';
 
@@ -23,26 +24,11 @@ interface PlaceRequest {
   readonly place?: CloudPlace | undefined;
 }
 
-/**
- * The definition of a mirror to the place of a request. The cluster does not have to have such a mirror. Throws `access-denied` if the
- * caller could not create a mirror to this place, because the request uses the credentials of the members. If the place overlaps the
- * target of a mirror, the caller must also be able to reveal all secrets of that mirror.
- */
+/** The definition of a mirror to the place of a request, if the caller may use it. The cluster does not have to have such a mirror. */
 export function definitionOfPlace(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {
   const definition = requestedDefinition(snapshot, request, settings);
   requirePlace(snapshot, namespaceOf(request), definition);
   return definition;
-}
-
-/** Checks the rights that {@link definitionOfPlace} describes. */
-export function requirePlace(snapshot: Snapshot, ofCaller: string, definition: MirrorDefinition): void {
-  snapshot.rights.require(() => [{ ...forSome('mirror', ofCaller, ''), target: definition.targetKey }]);
-  // The stamps of objects are not enough: from an enclosing place, they can be invisible, and environments have other names.
-  for (const mirror of readMirrors(snapshot.tables, null)) {
-    if (!targetsOverlap(mirror.definition.targetKey, definition.targetKey)) continue;
-    const { namespace, name } = selectionOf(mirror);
-    requireForPlace(snapshot.rights, definition, forAll('reveal', namespace, name));
-  }
 }
 
 /** The id of the federation, if the place is the target of a mirror that follows a home. Otherwise null. */
@@ -81,16 +67,6 @@ export async function requireOwners(
       isKnown ? forOne('reveal', namespace, stamp.environment) : forAll('reveal', everyNamespace, ''),
     );
   });
-}
-
-/** The refusal names neither the mirror nor its environments, which can be hidden from the caller. */
-function requireForPlace(rights: CallerRights, { targetKey }: MirrorDefinition, demand: Demand): void {
-  try {
-    rights.require(() => [demand]);
-  } catch (error) {
-    if (!(error instanceof Refused) || error.refusal.code !== 'access-denied') throw error;
-    throw new Refused({ code: 'place-mirrored', principal: rights.identity.principal, target: targetKey });
-  }
 }
 
 function requestedDefinition(snapshot: Snapshot, request: PlaceRequest, settings: ProviderSettings): MirrorDefinition {

@@ -1,7 +1,7 @@
 import { Module } from '@nestjs/common';
 
-import { EnvironmentsModule } from '../../environments/environments.module.ts';
-import { MirrorsModule } from '../mirrors.module.ts';
+import { EnvironmentsModule } from '../environments/environments.module.ts';
+import { MirrorsModule } from '../mirrors/mirrors.module.ts';
 import { AdoptionController } from './adoption.controller.ts';
 import { CloudsController } from './clouds.controller.ts';
 

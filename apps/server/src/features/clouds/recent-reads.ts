@@ -1,6 +1,6 @@
 import type { MirrorDefinition } from '@env-cli/mirroring';
 
-import type { MemberView } from '../../../member/member.ts';
+import type { MemberView } from '../../member/member.ts';
 
 /** Results that are older are not kept, in milliseconds: 5 minutes. */
 export const resultAgeMsMax = 300_000;

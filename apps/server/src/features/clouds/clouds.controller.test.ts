@@ -4,8 +4,8 @@ import { type CloudPlaceSchema, Clouds, Mirrors } from '@env-cli/wire';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 
-import { FakeMember } from '../../../testing/fake-member.ts';
-import { TestClient, TestServer } from '../../../testing/test-server.ts';
+import { FakeMember } from '../../testing/fake-member.ts';
+import { TestClient, TestServer } from '../../testing/test-server.ts';
 
 const identity = { subscriptionId: 'aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee' };
 const apps = { provider: { case: 'azureFunctions', value: { resourceGroup: 'payments', identity } } } as const;

@@ -2,10 +2,10 @@ import { defaultLimits, validateEnvironmentName, validateLabelKey } from '@env-c
 import { type Adoption, clusterSpellingOf, type MirrorDefinition, StoredNames, unnamedEnvironment } from '@env-cli/mirroring';
 import { isProbeEnvironment } from '@env-cli/outbox';
 
-import { invalid } from '../../../calls/errors/refusal.ts';
-import { selectorOf } from '../../../calls/requests/selector.ts';
-import { isStoredName } from '../adoption.ts';
-import type { ProposedMirror } from './proposed-mirror.ts';
+import { invalid } from '../../calls/errors/refusal.ts';
+import { selectorOf } from '../../calls/requests/selector.ts';
+import { isStoredName } from '../mirrors/adoption.ts';
+import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { omitsEnvironments, withBestLayout, type WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
 

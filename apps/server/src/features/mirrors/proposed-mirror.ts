@@ -3,14 +3,13 @@ import { type MirrorDefinition, type MirrorRow, readMirror, readMirrors, targets
 import type { ProviderSettings } from '@env-cli/provider-registry';
 import type { Mirror } from '@env-cli/wire';
 
-import { invalid, Refused } from '../../../calls/errors/refusal.ts';
-import type { Snapshot } from '../../../calls/reads/snapshot.ts';
-import { namePrefix, namespaceOf } from '../../../calls/requests/requested-names.ts';
-import { definitionOf } from '../definition.ts';
-import { requireControl, requireDefinition } from '../mirror-rights.ts';
-import { requireFollowedPlacement } from '../region-policy.ts';
-import { targetAdapters } from '../target-adapters.ts';
-import { requirePlace } from './place.ts';
+import { invalid, Refused } from '../../calls/errors/refusal.ts';
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { namePrefix, namespaceOf } from '../../calls/requests/requested-names.ts';
+import { definitionOf } from './definition.ts';
+import { requireControl, requireDefinition, requirePlace } from './mirror-rights.ts';
+import { requireFollowedPlacement } from './region-policy.ts';
+import { targetAdapters } from './target-adapters.ts';
 
 /** A mirror that is to adopt a store. */
 export interface ProposedMirror {

@@ -1,7 +1,7 @@
 import { defaultLimits, validateVariableName } from '@env-cli/environments';
 import type { StoredObject } from '@env-cli/outbox';
 
-import { Refused } from '../../../calls/errors/refusal.ts';
+import { Refused } from '../../calls/errors/refusal.ts';
 
 /** A variable of a store. */
 export interface StoredVariable {
