@@ -53,7 +53,7 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
       : { ownerlessKeys: await ownerlessKeysOf(context, writer, observed.keys) }),
   };
   const needsHistory = observed.keys.some((found) => !wantedNames.has(found.key) && originOf(found, claim) !== 'created');
-  const recentKeys = new Set(needsHistory ? await recentKeysOf(context, environment, 'unbroken') : []);
+  const recentKeys = new Set(needsHistory ? await recentKeysOf(context, environment, revision) : []);
   const adopted = new Map(
     observed.keys.flatMap((found) => (originOf(found, claim) === 'adopted' ? [[found.key, found] as const] : [])),
   );
@@ -87,9 +87,9 @@ async function wantedKeysOf(
 async function recentKeysOf(
   { provider, source, mirror }: DeliveryContext,
   environment: string,
-  part?: 'unbroken',
+  leadingTo?: number,
 ): Promise<readonly string[]> {
-  const names = await source.recentNames(mirror.id, environment, part).catch(unavailable);
+  const names = await source.recentNames(mirror.id, environment, leadingTo).catch(unavailable);
   if (names === null) return [];
   // The name of a key does not depend on the value. A key whose name the store refuses was never written, and cannot be read.
   const variables = names.map((name) => ({ name, value: Uint8Array.of(0x30), secret: false }));

@@ -30,9 +30,10 @@ export interface OutboxSource {
   /**
    * The names of all variables that an environment has had since its last complete delivery, or else since the creation of the mirror,
    * as far as the history has them. Null: it has no state of the environment.
-   * `unbroken` omits the states before the last restore, fill or move, so that a client has removed each name that is missing now.
+   * With `leadingTo`, only the states between the last restore, fill or move and this revision count. A client has then removed each
+   * name that the revision lacks.
    */
-  recentNames(mirror: number, environment: string, part?: 'unbroken'): Promise<readonly string[] | null>;
+  recentNames(mirror: number, environment: string, leadingTo?: number): Promise<readonly string[] | null>;
   /** The time of the last complete delivery of an environment, in milliseconds since 1970. Null: there was none. */
   deliveredMs(mirror: number, environment: string): Promise<number | null>;
   /** Whether another mirror of the same namespace has delivered the newest revision of an environment. */

@@ -110,3 +110,10 @@ test('a scan that outlives its abandoned mirror may change no key', async () => 
   await client.call(Mirrors, 'delete', { name: 'one', abandon: true });
   expect(await source.snapshots(1, ['shop'])).toMatchObject([{ content: null }]);
 });
+
+test('a variable that is newer than a delivery does not count as removed', async () => {
+  await write('shop', { A: '1' });
+  const { revision } = await write('shop', { A: '2' });
+  await write('shop', { LATER: '1' });
+  expect(await source.recentNames(1, 'shop', Number(revision))).toEqual(['A']);
+});

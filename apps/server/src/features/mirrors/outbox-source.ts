@@ -181,12 +181,13 @@ export class MemberOutboxSource implements OutboxSource {
     });
   }
 
-  recentNames(mirror: number, environment: string, part?: 'unbroken'): Promise<readonly string[] | null> {
+  recentNames(mirror: number, environment: string, leadingTo?: number): Promise<readonly string[] | null> {
     return this.#read((tables) => {
       const row = this.#rows(tables).find(({ id }) => id === mirror);
       if (row === undefined) return null;
-      const first = part === 'unbroken' ? unbrokenSince(tables, this.#federation.read(tables), row, environment) : 0;
-      return recentNamesOf(tables, row, environment, first);
+      if (leadingTo === undefined) return recentNamesOf(tables, row, environment);
+      const first = unbrokenSince(tables, this.#federation.read(tables), row, environment);
+      return recentNamesOf(tables, row, environment, { first, last: leadingTo - 1 });
     });
   }
 

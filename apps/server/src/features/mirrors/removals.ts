@@ -46,17 +46,18 @@ export function unbrokenSince(tables: ReadTables, federation: Federation | null,
   return since;
 }
 
-/** See `OutboxSource.recentNames`. Ignores the states before `firstRevision`. */
+/** See `OutboxSource.recentNames`. Reads only the states at the revisions from `first` to `last`. */
 export function recentNamesOf(
   tables: ReadTables,
   mirror: MirrorRow,
   name: string,
-  firstRevision: number,
+  { first = 0, last = Infinity } = {},
 ): readonly string[] | null {
   const row = rowOf(tables, mirror, name);
   if (row === null) return null;
   const delivered = readDelivery(tables, mirror.id, name)?.delivered?.revision ?? 0;
-  const since = Math.max(firstRevision, delivered, mirror.createRevision, readProgress(tables).floor);
+  const since = Math.max(first, delivered, mirror.createRevision, readProgress(tables).floor);
+  if (since > last) return null;
   const names = new Set<string>();
   const collect = (revision: number): EnvironmentReader | null => {
     const state = stateAt(tables, mirror, name, revision);
@@ -64,7 +65,7 @@ export function recentNamesOf(
     return state;
   };
   let hasState = collect(since) !== null;
-  let revision = row.live?.modifyRevision ?? row.tombstone!.deleteRevision - 1;
+  let revision = Math.min(last, row.live?.modifyRevision ?? row.tombstone!.deleteRevision - 1);
   for (let count = 0; revision > since && count < recentStatesMax; count++) {
     const state = collect(revision);
     if (state === null) break;
