@@ -37,7 +37,8 @@ function hook(): void {
       const [parent, name] = context.parentURL?.split(mark) ?? [];
       if (name === undefined) return next(specifier, context);
       const resolved = next(specifier, { ...context, parentURL: parent });
-      return resolved.url.includes('/libs/') ? { ...resolved, url: resolved.url + mark + name } : resolved;
+      const isOwn = resolved.url.startsWith('file:') && !resolved.url.includes('/node_modules/');
+      return isOwn ? { ...resolved, url: resolved.url + mark + name } : resolved;
     },
     load: (url, context, next) => {
       const [file, name] = url.split(mark);

@@ -1,0 +1,10 @@
+/** Plants the bug whose name is the argument, and prints the first failure as JSON. Jest does not use the hooks that plant it. */
+import { importPlanted } from '../../../libs/simulation/src/mutant-loader.ts';
+import { plantedBugs } from './planted-bugs.ts';
+import type * as Seeds from './seeds.ts';
+
+const seedsMax = 300;
+
+const { name, edit } = plantedBugs.find((bug) => bug.name === process.argv[2])!;
+const { firstFailure } = (await importPlanted({ name, edits: [edit] }, import.meta.resolve('./seeds.ts'))) as typeof Seeds;
+process.stdout.write(JSON.stringify(await firstFailure(1, seedsMax)));

@@ -1,0 +1,81 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import { expect, jest, test } from '@jest/globals';
+
+import { locateEdit } from '../../../libs/simulation/src/source-edit.ts';
+import { isFullRun } from '../../support/full-run.ts';
+import { plantedBugs } from './planted-bugs.ts';
+import { brokenRuleOf, firstFailure } from './seeds.ts';
+
+jest.setTimeout(1_800_000);
+
+const seedCount = isFullRun ? 1_000 : 20;
+const situations = [
+  ...['mark', 'write', 'release', 'delete'].map((step) => `${step} of an older object`),
+  ...['move', 'force', 'rejoin', 'copies'].map((request) => `${request}: done`),
+  ...['deleted', ...(isFullRun ? ['released', 'abandoned', 'unstamped'] : [])].map((fate) => `checked: ${fate}`),
+  'release of an older object without origin',
+  'delete of a created object',
+  'copy to dropping',
+];
+
+test(`in ${seedCount} sequences, no object of a store in use is deleted or changed unless its variable was`, async () => {
+  const reached = new Set<string>();
+  expect(await firstFailure(1, seedCount, reached)).toBeNull();
+  expect(situations.filter((situation) => !reached.has(situation))).toEqual([]);
+});
+
+test.each([
+  [
+    'an adopted object stays if a forced move loses its variable',
+    'object eu pay/a A; set eu pay/a B 1; create eu eu copies; settle; cut; set eu pay/a A old; wait 1000; force us',
+  ],
+  [
+    'an adopted object stays if the home returns without its variable',
+    'object both pay/a A; set eu pay/a B 1; create eu both; settle; cut; set eu pay/a A old; wait 1000; force us; settle; move eu',
+  ],
+  [
+    'a new home does not repeat a removal from before the adoption',
+    'object both pay/a A; create eu both; create us both; set eu pay/a A x; wait 1000; unset eu pay/a A; settle; cut; set eu pay/a A old; wait 1000; force us',
+  ],
+  [
+    'a restored cluster does not repeat a removal from before the adoption',
+    'object eu own/a A; create eu eu; set eu own/a A x; unset eu own/a A; backup eu; settle; set eu own/a A old; settle; restore eu',
+  ],
+  [
+    'an adopted object stays if a local environment gets the name of a dropped copy',
+    'object us pay/b A; set eu pay/b A old; create us us; move us; wait 1000; move eu; unplace; settle; compact us; set us pay/b C 1',
+  ],
+  [
+    'a removal after a restore deletes an adopted object',
+    'object eu own/a A; set eu own/a A old; create eu eu; settle; backup eu; restore eu; settle; unset eu own/a A',
+  ],
+  [
+    'a removal after a move deletes an adopted object',
+    'object both pay/a A; set eu pay/a A old; create eu both; create us both; settle; move us; settle; unset us pay/a A',
+  ],
+  [
+    'a compacted removal deletes an adopted object of a local environment',
+    'object eu own/a A; set eu own/a A old; create eu eu; settle; unset eu own/a A; compact eu',
+  ],
+  [
+    'a release right after a write deletes nothing',
+    'set eu pay/b A old; create eu both; settle; set eu pay/a A old; wait 2; end eu both release',
+  ],
+])('%s', async (_rule, steps) => {
+  expect(await brokenRuleOf(steps.split('; '))).toBeNull();
+});
+
+test('every planted bug of mirrors has exactly one place in the sources', () => {
+  for (const { edit } of plantedBugs) expect(() => locateEdit(edit)).not.toThrow();
+});
+
+test.each(plantedBugs.slice(0, isFullRun ? undefined : 1))(
+  'the sequences find the planted bug: $name',
+  async ({ name, rule }) => {
+    const args = ['--conditions=@env-cli/source', 'test/mirrors/sequences/planted-child.ts', name];
+    const { stdout } = await promisify(execFile)(process.execPath, args);
+    expect(JSON.parse(stdout)).toMatchObject({ rule });
+  },
+);
