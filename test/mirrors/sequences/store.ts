@@ -91,8 +91,7 @@ export class Store {
 
   #execute(step: Step): void {
     const existing = this.objects.get(step.key);
-    if (existing?.version.toString() !== step.found?.version)
-      throw new TargetError({ class: 'conflict', message: 'the object has changed', retryAfterMs: null });
+    if (existing?.version.toString() !== step.found?.version) throw new TargetError('conflict', 'the object has changed');
     this.#beforeStep(step);
     if (step.kind === 'delete') return void this.objects.delete(step.key);
     const object = existing ?? { value: '', stamp: null, version: 0, createdMs: this.#wallMs(), listedMs: 0 };

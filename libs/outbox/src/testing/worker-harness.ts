@@ -30,7 +30,7 @@ function reachedUntil(cluster: FakeCluster, cut: AbortSignal): OutboxSource & Re
     due: (...query) => reach(() => cluster.due(...query)),
     held: (...query) => reach(() => cluster.held(...query)),
     snapshots: (...query) => reach(() => cluster.snapshots(...query)),
-    recentNames: (...query) => reach(() => cluster.recentNames(...query)),
+    recentNames: (mirror, environment) => reach(() => cluster.recentNames(mirror, environment)),
     earlier: (...query) => reach(() => cluster.earlier(...query)),
     deliveredMs: (...query) => reach(() => cluster.deliveredMs(...query)),
     deliveryOf: (...query) => reach(() => cluster.deliveryOf(...query)),
