@@ -94,7 +94,8 @@ export class RateProgress {
     if (nowMs - this.#shownAtMs < (isTerminal ? drawIntervalMs : lineIntervalMs)) return;
     this.#shownAtMs = nowMs;
     this.#isDrawn = isTerminal;
-    const rate = `${formatCount(count, this.#unit)}, ${Math.round(count / this.seconds).toLocaleString('en')} per second`;
+    const perSecond = count / this.seconds;
+    const rate = `${formatCount(count, this.#unit)}, ${perSecond.toLocaleString('en', { maximumFractionDigits: perSecond < 1 ? 2 : 0 })} per second`;
     const share = this.#inputBytes === null || readBytes === 0 ? null : Math.min(1, readBytes / this.#inputBytes);
     const rest = share === null ? '' : `, ${formatDuration(this.seconds * (1 / share - 1))} left`;
     if (isTerminal) this.#sink.write(`\r\u001B[2K${share === null ? '' : `${formatBar(share)}  `}${rate}${rest}`, ignored);

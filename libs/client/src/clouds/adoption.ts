@@ -81,6 +81,9 @@ interface Found {
 }
 
 interface Survey {
+  /** The mirror as the cluster would show it. */
+  readonly proposed: Mirror;
+  /** The same for requests, in which an empty prefix of the target would select the default of the members. */
   readonly mirror: Mirror;
   readonly current: Mirror | null;
   readonly found: readonly Found[];
@@ -100,18 +103,19 @@ export async function adopt(
 ): Promise<CloudAdoption> {
   const { mirrors } = services;
   const survey = await surveyOf(services, requested, options);
-  const { mirror, current } = survey;
+  const { proposed, mirror, current } = survey;
   const plan = await visit(services, survey, 'plan', options);
   const hasWork = plan.environments.length > 0;
   const test = hasWork && options.probe !== false ? await mirrors.test(mirror, options) : null;
   const problems = [...plan.problems, ...problemsOfTest(test)];
-  if (options.apply !== true || !hasWork || problems.length > 0) return { mirror, applied: false, ...plan, problems, test };
+  if (options.apply !== true || !hasWork || problems.length > 0)
+    return { mirror: proposed, applied: false, ...plan, problems, test };
   // An existing mirror must know the spelling of an environment before it selects it. A new one must only see the imported values.
   if (current !== null && hasNewAdoption(mirror, current)) await mirrors.update(mirror, options);
   const result = await visit(services, survey, 'import', options);
   if (current === null) await mirrors.create(mirror, options);
   else if (current.failedCount > 0) await mirrors.retry(mirror.name, options);
-  return { mirror, applied: true, ...result, test };
+  return { mirror: proposed, applied: true, ...result, test };
 }
 
 function hasNewAdoption({ adoption }: Mirror, { adoption: before }: Mirror): boolean {
@@ -155,12 +159,12 @@ async function surveyOf(
     skipped.push(...each.keys.filter(isExcluded).map((key) => ({ key, reason: 'is excluded' })));
     return { environment: each.environment, name: each.name, keys: each.keys.filter((key) => !isExcluded(key)) };
   });
-  if (response.current !== undefined) return { mirror, current: mirrorOf(response.current), found, skipped };
+  if (response.current !== undefined) return { proposed, mirror, current: mirrorOf(response.current), found, skipped };
   // An environment can have the label from an earlier mirror with this name. The new one would write it to the store.
   const labelled = environments.list({ ...options, prefix: mirror.prefix, selector: mirror.selector, namesOnly: true });
   for await (const each of labelled)
     if (!found.some(({ environment }) => environment === each.name)) found.push({ environment: each.name, name: '', keys: [] });
-  return { mirror, current: null, found: found.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)), skipped };
+  return { proposed, mirror, current: null, found: found.toSorted((a, b) => (a.environment < b.environment ? -1 : 1)), skipped };
 }
 
 /** Plans or imports the environments, one after the other. */
