@@ -58,6 +58,25 @@ test('the question of mirror delete has the numbers, and a no deletes nothing', 
   expect(await cli('mirror delete m --yes', terminal)).toEqual(await cli('mirror delete m'));
 });
 
+test('mirror delete does not promise that an earlier member keeps adopted objects', async () => {
+  expect((await cli('mirror delete m --dry-run')).stderr).toContain('also deletes adopted objects');
+});
+
+test('no forecast delays the release of a mirror that is deleting its objects', async () => {
+  member.handlers['Mirrors.List'] = () => ({ mirrors: [{ ...stored, deleting: true }] });
+  expect((await cli('mirror delete m --release')).stderr).toBe('Mirror m is deleted.\n');
+  expect(methods()).not.toContain('Mirrors.Forecast');
+});
+
+test('mirror update keeps a change that another client makes during the forecast', async () => {
+  member.handlers['Mirrors.Forecast'] = () => {
+    member.handlers['Mirrors.List'] = () => ({ mirrors: [{ ...stored, prefix: 'new/' }] });
+    return { run: { done: true } };
+  };
+  await cli('mirror update m --drift report');
+  expect(member.calls.at(-1)!.request).toHaveProperty('mirror.prefix', 'new/');
+});
+
 test('mirror update turns a switch off, and keeps the other parts of the adoption', async () => {
   await cli('mirror update m --no-high-throughput --encrypt-adopted');
   const { request } = member.calls.at(-1)!;

@@ -135,7 +135,7 @@ export function addMirrorVerbs(program: Command, state: ProgramState): void {
   addExamples(
     addYesOption(addDryRunOption(remove)),
     ['env-cli mirror delete files', 'env-cli mirror delete files --release', 'env-cli mirror delete files --abandon'],
-    'Adopted objects always stay. Without --release, the command waits for 5 s or for --timeout, and exits with 0 even if work remains.',
+    'Without --release, the command waits for 5 s or for --timeout, and exits with 0 even if work remains.',
   );
   setAction<DeletionFlags>(remove, state, async (invocation, { one }, flags) => {
     const deletion = await import('./mirror-deletion.ts');

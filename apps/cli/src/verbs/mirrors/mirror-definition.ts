@@ -34,7 +34,7 @@ export async function create(invocation: Invocation, name: string, flags: Mirror
   const changes = changesOf(flags);
   const target = await targetWithDefault(invocation, flags);
   const change = { kind: 'create', definition: { ...changes, name, target } } as const;
-  await withClient(invocation, (client) => (flags.dryRun ? preview : store)(invocation, client, change));
+  await withClient(invocation, (client) => (flags.dryRun ? preview : store)(invocation, client, () => Promise.resolve(change)));
 }
 
 /** `env-cli mirror update NAME`. Changes only the properties that have a flag. */
@@ -43,7 +43,7 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
   if (Object.keys(changes).length === 0 && !changesTarget(flags) && flags.own !== true) {
     throw usageError('there is nothing to change. Use at least one option, such as --prefix, --selector, --drift or --own');
   }
-  await withClient(invocation, async (client) => {
+  const changeOf = async (client: Client): Promise<DefinitionChange> => {
     const { mirrors } = await client.mirrors.list({ consistency: 'strong' });
     const found = mirrors.find((mirror) => mirror.name === name);
     if (found === undefined) {
@@ -51,13 +51,16 @@ export async function update(invocation: Invocation, name: string, flags: Mirror
     }
     const adoption = changes.adoption && { adoption: { ...found.adoption, ...changes.adoption } };
     const definition = { ...found, ...changes, ...adoption, target: updatedTargetOf(found, flags) };
-    await (flags.dryRun ? preview : store)(invocation, client, { kind: 'update', definition });
-  });
+    return { kind: 'update', definition };
+  };
+  await withClient(invocation, (client) => (flags.dryRun ? preview : store)(invocation, client, () => changeOf(client)));
 }
 
 /** The forecast comes first, because the mirror starts to deliver at once. */
-async function store(invocation: Invocation, client: Client, change: DefinitionChange): Promise<void> {
-  const { forecast } = await readForecast(invocation, client, change, 'change');
+async function store(invocation: Invocation, client: Client, changeOf: () => Promise<DefinitionChange>): Promise<void> {
+  const { forecast } = await readForecast(invocation, client, await changeOf(), 'change');
+  // An update replaces the whole definition, which another client can have changed during the forecast.
+  const change = await changeOf();
   const response = await client.mirrors[change.kind](change.definition);
   if (await printAsData(invocation, { ...response, forecast })) return;
   const { mirror } = response;
@@ -74,7 +77,8 @@ async function store(invocation: Invocation, client: Client, change: DefinitionC
   await printMessage(invocation.io, lines.join('\n'));
 }
 
-async function preview(invocation: Invocation, client: Client, change: DefinitionChange): Promise<void> {
+async function preview(invocation: Invocation, client: Client, changeOf: () => Promise<DefinitionChange>): Promise<void> {
+  const change = await changeOf();
   const { forecast, error } = await readForecast(invocation, client, change, 'dry-run');
   if (error !== null && error.code !== 'UNIMPLEMENTED') throw error;
   const { mirror, current } = await client.mirrors.preview(change.definition);

@@ -30,12 +30,13 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
   const forecast = abandon
     ? null
     : await withClient(invocation, async (client) => {
-        if (leavesData(await visibleMirror(client, name), flags)) return null;
+        const mirror = await visibleMirror(client, name);
+        // A running deletion would go on deleting objects during the forecast of its release.
+        if (leavesData(mirror, flags) || (release && mirror.deleting)) return null;
         return (await readForecast(invocation, client, { kind: 'delete', name, release }, asks ? 'question' : 'change')).forecast;
       });
   if (asks && forecast !== null) await printMessage(io, formatForecast(forecast));
-  const data =
-    forecast === null || release ? '. Its data stays at the target' : ', and its data at the target, except for adopted objects';
+  const data = forecast === null || release ? '. Its data stays at the target' : `, and ${lostData(forecast)}`;
   await confirmDeletion(invocation, flags, `the mirror ${withNamespace(invocation, name)}${data}`);
   const { response, rest } = await withClient(invocation, async (client) => ({
     response: await client.mirrors.delete(name, { abandon, release }),
@@ -44,7 +45,7 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
   const isData = await printAsData(invocation, { ...response, deleted: rest === null, ...(forecast && { forecast }) });
   if (!isData && !asks && forecast !== null) await printMessage(io, formatForecast(forecast));
   if (rest !== null && release) throw new CliError(rest.exitCode, `mirror ${name} ${rest.text}`);
-  const remains = forecast === null ? ` Its data remains at the target.\n${tagsStay}` : '';
+  const remains = forecast === null && !release ? ` Its data remains at the target.\n${tagsStay}` : '';
   if (!isData) await printMessage(io, `Mirror ${name} ${rest?.text ?? 'is deleted.'}${remains}`);
 }
 
@@ -59,13 +60,20 @@ export async function previewDeletion(invocation: Invocation, name: string, flag
   });
   const deletesData = forecast !== null && !release;
   if (await printAsData(invocation, { dryRun: true, name, deletesData, ...(forecast && { forecast }) })) return;
-  const data = deletesData ? 'its data at the target, except for adopted objects' : 'leave its data at the target';
+  const data = deletesData ? lostData(forecast) : 'leave its data at the target';
   const unchecked = forecast?.done ? '' : ' A dry run does not check your right to delete.';
   const details = forecast === null ? tagsStay : formatForecast(forecast);
   await printMessage(
     invocation.io,
     `This would delete the mirror ${name}, and ${data}.\n${details}\nNothing was changed.${unchecked}`,
   );
+}
+
+/** Only a forecast shows that the leader keeps adopted objects. */
+function lostData({ done, environmentCount }: MirrorForecast): string {
+  const adopted =
+    done || environmentCount > 0 ? ', except for adopted objects' : '. A leader before 0.6.0 also deletes adopted objects';
+  return `its data at the target${adopted}`;
 }
 
 async function visibleMirror(client: Client, name: string): Promise<Mirror> {
