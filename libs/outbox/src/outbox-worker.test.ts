@@ -2,7 +2,7 @@ import { BrokenInvariant } from '@env-cli/support';
 import { afterEach, describe, expect, test } from '@jest/globals';
 
 import { recordCallTimes } from './testing/fake-cloud.ts';
-import { Harness } from './testing/worker-harness.ts';
+import { Harness, type Process } from './testing/worker-harness.ts';
 import { runPendingTasks } from './testing/fake-host.ts';
 import { defaultOutboxLimits } from './outbox-limits.ts';
 import { TargetError } from './provider.ts';

@@ -148,6 +148,8 @@ describe('repairs', () => {
 
 test('a worker does not serve the outbox rows of a newer definition with its old policy', async () => {
   await deliver({ deleteShareMaxPercent: 100 });
+  const definitions = harness.cluster.mirrors.bind(harness.cluster);
+  harness.cluster.mirrors = () => new Promise((resolve) => harness.host.after(250, () => resolve(definitions())));
   harness.cluster.define(1, { prefix: 'b', onLeave: 'leave' });
   await harness.settled();
   expect(Object.keys(harness.cloud.values())).toHaveLength(3);

@@ -7,11 +7,12 @@ import {
 } from '@env-cli/wire/messages';
 
 import { capitalized, enumName, formatNumber } from '../base/wording.ts';
-import type { Tone } from '../controls/labels.tsx';
+
+const urgency = ['bad', 'warn', 'accent', 'neutral', 'good'] as const;
 
 /** The properties of a `Light`. */
 export interface Health {
-  readonly tone: Tone;
+  readonly tone: (typeof urgency)[number];
   readonly children: string;
 }
 
@@ -22,7 +23,6 @@ export const failedStates = [
   DeliveryState.INTERNAL_ERROR,
 ];
 
-const urgency: readonly Tone[] = ['bad', 'warn', 'accent', 'neutral', 'good'];
 export const byUrgency = (one: Health, other: Health): number => urgency.indexOf(one.tone) - urgency.indexOf(other.tone);
 
 export function mirrorHealth(mirror: Mirror): Health {
