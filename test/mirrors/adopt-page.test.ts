@@ -92,8 +92,15 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
       ...before,
       ...changed('/acme/Billing/Prod/ApiKey', 'second-key'),
       ...changed('/acme/shop/prod/PORT', '2'),
-      '/acme/shop/staging/PORT': { Value: '8080', Version: 1, Type: 'SecureString', TagList: [] },
+      '/acme/shop/staging/PORT': { Value: '8080', Version: 1, Type: 'String', TagList: [] },
     });
     expect(account.proxy.denials).toEqual([]);
   }, 300_000);
+
+  test('a protected environment is a problem of the plan, so that nothing is adopted', async () => {
+    await new EmulatedStore(account.emulator).putParameter('/acme/guarded/A', '1', 'String');
+    await shell('env-cli create acme/guarded A=1 && env-cli protect acme/guarded --self-approval', 'admin');
+    await expect(shell(`${blocks[1]!.trim()} --yes`)).rejects.toThrow(/acme\/guarded: it is protected[^]*Nothing was adopted/);
+    expect((await world.admin.mirrors.list()).mirrors).toEqual([]);
+  }, 120_000);
 });

@@ -166,6 +166,7 @@ const testMsMax = 120_000;
       expect(await cli('cloud adopt m PLACE --into shop/prod --yes')).toContain(
         'has adopted 3 objects in 1 environment, and left 1',
       );
+      expect(await cli('move shop/prod shop/live', 1)).toContain('would lose all adopted objects');
       await cli('set shop/prod PORT=81 --wait mirrored');
       await cli('unset shop/prod OLD --wait mirrored');
       await cli('mirror delete m');
@@ -197,6 +198,59 @@ const testMsMax = 120_000;
       await cli('mirror update m --encrypt-adopted');
       await cli('mirror wait m');
       expect(Object.values(await inspect())).toMatchObject([{ Type: 'SecureString', Version: 2, Value: '80' }]);
+    },
+    testMsMax,
+  );
+
+  test(
+    'drift keeps no removed secret, and a pull brings no old value back',
+    async () => {
+      await seed({ 'shop/PORT': '80', 'shop/OLD_KEY': 'a', 'shop/NEXT_KEY': 'b', 'shop/KEY': 'c', 'shop/HOST': 'h' });
+      await cli('cloud adopt m PLACE --yes');
+      await store.putParameter(`/${namespace}/shop/PORT`, 'hidden', 'SecureString');
+      expect(await cli('unset shop OLD_KEY --wait mirrored', 1)).toContain(
+        'env-cli cloud sync pull shop --mirrors m --overwrite',
+      );
+      expect(await values()).not.toHaveProperty(['shop/OLD_KEY']);
+      await cli('mirror pause m');
+      await cli('unset shop NEXT_KEY');
+      await cli('set shop KEY=rotated');
+      expect(await cli('cloud sync pull shop --mirrors m --overwrite --yes')).toContain("lacks the cluster's change of KEY");
+      expect(await cli('export shop --reveal -o dotenv')).toBe('HOST=h\nKEY=rotated\nPORT=hidden\n');
+      expect(await cli('get shop')).not.toContain('hidden');
+      expect(await cli('mirror delete m --release --dry-run')).toContain('drops undelivered changes (1 pending');
+      for (const line of ['move shop mall', 'delete shop'])
+        expect(await cli(`${line} --dry-run`)).toMatch(/also adopted ones.*\s*.*the mirror m/);
+      await cli('mirror resume m');
+      await cli('mirror delete m --release');
+      expect(await values()).toEqual({ 'shop/PORT': 'hidden', 'shop/KEY': 'rotated', 'shop/HOST': 'h' });
+    },
+    testMsMax,
+  );
+
+  test(
+    'a repetition refuses other choices, and adopts only what its prefix selects',
+    async () => {
+      await seed({ 'a/PORT': '1', 'b/PORT': '2', 'c/PORT': '3' });
+      account.proxy.policy = [everything, denial('ssm:PutParameter')];
+      await cli('cloud adopt m PLACE --prefix a --no-probe --yes');
+      for (const flags of ['--into other', '--layout blob', '--prefix b'])
+        expect((await attempt(`cloud adopt m PLACE ${flags} --dry-run`)).stderr).toMatch(
+          /differs from the existing mirror|mirror update m --prefix/,
+        );
+      await cli('mirror update m --no-prefix');
+      expect(await cli('cloud adopt m PLACE --prefix b --dry-run')).toContain('would adopt 1 object');
+    },
+    testMsMax,
+  );
+
+  test(
+    'the probe of an adoption passes at Secrets Manager',
+    async () => {
+      await store.call('secretsmanager', 'secretsmanager.CreateSecret', { Name: `${namespace}/db`, SecretString: '{"port":1}' });
+      expect(await cli(`cloud adopt m --aws-secrets-manager --target-prefix ${namespace}/ --yes`)).toContain(
+        'has adopted 1 object',
+      );
     },
     testMsMax,
   );

@@ -20,7 +20,15 @@ export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';
 export { compareLinkedRow } from './linked-comparison.ts';
-export { listNote, type MatchFinders, notesOfMatches, notesOfRotations, notesOfWriters } from './move-notes.ts';
+export {
+  listNote,
+  type MatchFinders,
+  mirrorProblemOfMove,
+  notesOfMatches,
+  notesOfRotations,
+  notesOfWithdrawal,
+  notesOfWriters,
+} from './move-notes.ts';
 export { copiedLabels, expiryLabel, isDeclaredByOperator, setLabel } from './owner-labels.ts';
 export {
   contentOf,

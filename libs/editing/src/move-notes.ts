@@ -1,3 +1,5 @@
+import { shellWord } from '@env-cli/support';
+
 import { isDeclaredByOperator, type Labelled, setLabel } from './owner-labels.ts';
 import { type StateEnvironment, stateIn } from './rotation-state.ts';
 
@@ -55,4 +57,25 @@ export function notesOfRotations(
   return states
     .filter((each) => stateIn(each)?.environment === name)
     .map((each) => `The rotation with the state ${each.name} writes to ${name}. ${advice}.`);
+}
+
+/** The note about mirrors that delete the objects of an environment together with it. */
+export function notesOfWithdrawal(name: string, mirrors: readonly { readonly name: string }[]): string[] {
+  return listNote(
+    `These delete the objects of ${name} at their targets, also adopted ones`,
+    mirrors.map((mirror) => `the mirror ${mirror.name}`),
+  );
+}
+
+/** Why an environment must keep its name, given the mirrors that select it; null if it can move. */
+export function mirrorProblemOfMove(
+  { from, to }: { readonly from: string; readonly to: string },
+  mirrors: readonly { readonly name: string; readonly adoption?: { readonly omittedPrefix: string } | undefined }[],
+): string | null {
+  const bound = mirrors.find(({ adoption }) => adoption?.omittedPrefix === from);
+  if (bound === undefined) return null;
+  return (
+    `${from} is the only environment of the store of mirror ${bound.name}, which would lose all adopted objects. ` +
+    `Run 'env-cli mirror delete ${shellWord(bound.name)} --release', move it, and adopt the store again with --into ${shellWord(to)}.`
+  );
 }

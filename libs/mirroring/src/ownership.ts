@@ -9,6 +9,8 @@ export interface Claim {
   readonly followsHome?: true;
   /** Whether a value of an earlier home can be below a stamp of this one, after an interrupted write. Defaults to false. */
   readonly isInherited?: boolean;
+  /** Keys of an earlier home with a value that the environment has not had recently. Their difference is drift. */
+  readonly driftedKeys?: ReadonlySet<string>;
   /** Keys whose stamp names no existing mirror of this cluster. They can be adopted like keys without a stamp. */
   readonly ownerlessKeys?: ReadonlySet<string>;
   /** Keys whose stamp has no origin, but which the mirror has created according to the store. */
@@ -32,14 +34,17 @@ export type Ownership =
   /** The key has the stamp of another mirror, or of another environment of this mirror. */
   | 'others';
 
-export function ownershipOf(found: ObservedKey | null, { writer, followsHome, isInherited, ownerlessKeys }: Claim): Ownership {
+export function ownershipOf(
+  found: ObservedKey | null,
+  { writer, followsHome, isInherited, ownerlessKeys, driftedKeys }: Claim,
+): Ownership {
   const newest = found?.stamps.at(-1);
   if (found === null || newest === undefined) return found === null || found.valueHash === null ? 'absent' : 'unmarked';
   if (!isOwnFor(found.stamps.at(-1), writer, writer.environment))
     return found.valueHash !== null && ownerlessKeys?.has(found.key) ? 'unmarked' : 'others';
   if (found.stamps.some((stamp) => isOwn(stamp, writer) && stamp.valueHash === found.valueHash)) return 'ours';
   // Some providers derive `landed` from the hashes, so it says nothing here either.
-  if (followsHome && (isInherited || newest.epoch < writer.epoch)) return 'inherited';
+  if (followsHome && (isInherited || newest.epoch < writer.epoch)) return driftedKeys?.has(found.key) ? 'changed' : 'inherited';
   if (found.landed) return 'changed';
   // A write was started, but the target does not contain the new value.
   return found.valueHash === null ? 'absent' : 'unmarked';

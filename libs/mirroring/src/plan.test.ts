@@ -240,7 +240,6 @@ describe('a key that the mirror did not create', () => {
   const { origin: _origin, ...ofReleasedVersion } = mine;
   const adopted = stamp(9, 'old', { origin: 'adopted' });
   const deleted = { kind: 'left', isDeleted: true } as const;
-  const rotation = { name: 'a rotation', writesValue: true };
   const [recent, delivered] = [{ recentKeys: new Set(['K']) }, { hasDelivered: true }];
 
   test.each<readonly [string, string, Partial<PlanRequest>]>([
@@ -269,6 +268,7 @@ describe('a key that the mirror did not create', () => {
   });
 
   test('a rotated key is not adopted, repaired or deleted, unless the mirror adopts managed keys', () => {
+    const rotation = { name: 'a rotation', writesValue: true };
     const steps = (adoptsManaged: boolean) =>
       [
         planned([wanted('new')], [{ ...there('new', []), manager: rotation }], { adoptsManaged }),

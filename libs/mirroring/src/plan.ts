@@ -111,7 +111,8 @@ export function plan(request: PlanRequest): Plan {
   const found = new Map(observed.keys.map((key) => [key.key, key]));
   const wanted = source.kind === 'wanted' ? withoutCollisions(source.keys) : [];
   const items = wanted.map((key) => planWanted(request, key, found.get(key.key) ?? null));
-  const complete = items.every((item) => item.hold === null || item.hold.skipped);
+  // Reported drift can last for weeks, and must not keep a removed secret at the target.
+  const complete = items.every(({ hold }) => hold === null || hold.skipped || hold.state === 'UNSYNCED');
   const wantedKeys = new Set(wanted.map((key) => key.key));
   for (const key of observed.keys) {
     if (wantedKeys.has(key.key) || !isOwnFor(key.stamps.at(-1), writer, writer.environment)) continue;

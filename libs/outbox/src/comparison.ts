@@ -60,7 +60,22 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   const secrets = new Set(job.variables?.flatMap((variable) => (variable.secret ? variable.name : [])));
   const rules = { hash, secrets, adoptsOtherForms: !job.isBelowAdoptionLevel, encrypts: adoption?.encrypt ?? false };
   const keys = wanted.map((key) => inStoredForm(key, adopted.get(key.key), rules));
-  return { ...policy, ...claim, observed, recentKeys, source: source.kind === 'wanted' ? { kind: 'wanted', keys } : source };
+  const driftedKeys = await driftedKeysOf(
+    context,
+    environment,
+    job,
+    keys.flatMap(
+      ({ key, content }) => (content.kind === 'value' && content.hash !== adopted.get(key)?.valueHash && adopted.get(key)) || [],
+    ),
+  );
+  return {
+    ...policy,
+    ...claim,
+    observed,
+    recentKeys,
+    driftedKeys,
+    source: source.kind === 'wanted' ? { kind: 'wanted', keys } : source,
+  };
 }
 
 /** Also renders the keys that can only be written in part. */
@@ -94,6 +109,24 @@ async function recentKeysOf(
   // The name of a key does not depend on the value. A key whose name the store refuses was never written, and cannot be read.
   const variables = names.map((name) => ({ name, value: Uint8Array.of(0x30), secret: false }));
   return provider.render(environment, variables).flatMap(({ key, content }) => (content.kind === 'value' ? key : []));
+}
+
+/** A new home cannot check the hashes of an earlier one. It recognises a pending change by the old value in the history instead. */
+async function driftedKeysOf(
+  { source, mirror, provider, hash }: DeliveryContext,
+  environment: string,
+  { isInherited, earlierRevisions }: Job,
+  different: readonly ObservedKey[],
+): Promise<ReadonlySet<string>> {
+  if (!isInherited || earlierRevisions === undefined) return new Set();
+  const unknown = new Map(different.map(({ key, form, valueHash }) => [key, form?.variablesHash ?? valueHash]));
+  for (const revision of earlierRevisions) {
+    if (unknown.size === 0) break;
+    const variables = await source.earlier(mirror.id, environment, revision).catch(unavailable);
+    for (const { key, content } of provider.render(environment, variables ?? []))
+      if (content.kind === 'value' && unknown.get(key) === hash(content.bytes)) unknown.delete(key);
+  }
+  return new Set(unknown.keys());
 }
 
 /** The keys that a deleted mirror of this cluster has left, or that a user wrote. A later epoch can have mirrors that this one lacks. */

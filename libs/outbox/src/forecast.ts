@@ -64,8 +64,8 @@ export class Forecaster {
   async run(environments: ReadonlySet<string>): Promise<void> {
     const { mirror, provider } = this.#context;
     await this.#addAll([...environments]);
-    // A deleted mirror has no further scan, and no delete brake.
-    if (mirror.deleting || this.#failures > 0) return;
+    // A deleted mirror has no delete brake, and only a release scans its target again.
+    if ((mirror.deleting && mirror.definition.onLeave !== 'release') || this.#failures > 0) return;
     const leftovers: string[] = [];
     for await (const name of provider.ownedEnvironments(this.#calls)) if (!environments.has(name)) leftovers.push(name);
     await this.#addAll(leftovers);

@@ -58,6 +58,7 @@ export interface Job {
   readonly hasSecrets: boolean;
   /** See `EnvironmentContent`. */
   readonly isBelowAdoptionLevel?: boolean | undefined;
+  readonly earlierRevisions?: readonly number[] | undefined;
   /** See `EnvironmentContent`. */
   readonly secretOrigins?: readonly string[] | undefined;
 }
@@ -183,6 +184,7 @@ function delivery({ provider, hash }: DeliveryContext, environment: string, cont
         modifyRevision: content.modifyRevision,
         valueBytes,
         hasSecrets,
+        earlierRevisions: content.earlierRevisions,
         isBelowAdoptionLevel: content.isBelowAdoptionLevel,
         secretOrigins: content.secretOrigins,
       };

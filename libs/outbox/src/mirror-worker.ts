@@ -104,6 +104,8 @@ export class MirrorWorker {
   #open: boolean;
   #stopped: DeliveryStatus | null = null;
   #lastAlarm = '';
+  /** While this is set, outbox rows wait, because the mirror disappears with its last one. */
+  #releasesLeftovers = false;
   readonly #cancels = new Set<() => void>();
   readonly #requests = new Set<Promise<void>>();
   #onIdle: (() => void)[] = [];
@@ -139,6 +141,7 @@ export class MirrorWorker {
       onError: reportError('scanning the target'),
     });
     this.#open = !takeover;
+    if (mirror.definition.onLeave === 'release') void this.#serve(this.#releaseLeftovers());
     if (!takeover) return;
     // A call of the previous leader can still be running. It must not replace a value that this worker writes.
     this.#after(provider.limits.callMsMax, () => {
@@ -173,7 +176,7 @@ export class MirrorWorker {
       if (active === undefined) return environment;
       active.seenIndex = Infinity;
     }
-    if (this.#retries.size >= limits.waitingMax) return null;
+    if (this.#releasesLeftovers || this.#retries.size >= limits.waitingMax) return null;
     return this.#due.next((row) => this.#canStart(row))?.environment ?? null;
   }
 
@@ -261,6 +264,19 @@ export class MirrorWorker {
 
   get scanStatus(): ScanStatus {
     return { repairingCount: this.#repairing.size, failure: this.#scan.failure };
+  }
+
+  /** Releases the keys of environments without a row, which a restore or the policy `leave` has left. The scan reports its failure. */
+  async #releaseLeftovers(): Promise<void> {
+    const options = this.#options;
+    const compare = async (environment: string): Promise<void> => {
+      const [read] = await Promise.allSettled([snapshotOf(options, environment)]);
+      if (read.status === 'rejected' || (read.value.due ?? read.value.held) === null) await this.#compare(environment, false);
+    };
+    this.#releasesLeftovers = true;
+    await Promise.allSettled([this.#scan.now(null, { compare, stopSignal: this.#stopSignal })]);
+    this.#releasesLeftovers = false;
+    options.schedule();
   }
 
   /** Keeps the provider open until the request of a user has ended. */

@@ -199,3 +199,11 @@ describe('forecasts', () => {
     expect(harness.cloud.calls.length).toBeLessThan(50);
   });
 });
+
+test('a release also removes the stamps of an environment that the cluster has lost', async () => {
+  await deliver();
+  harness.cluster.forget(1, 'a');
+  harness.cluster.undefine(1, 'release');
+  await harness.settled();
+  expect([...harness.cloud.secrets.values()].map(({ stamp }) => stamp)).toEqual([null, null, null]);
+});

@@ -1,4 +1,13 @@
-import { expiryLabel, listNote, notesOfMatches, notesOfWriters, planMove } from '@env-cli/editing';
+import {
+  expiryLabel,
+  listNote,
+  mirrorProblemOfMove,
+  notesOfMatches,
+  notesOfWithdrawal,
+  notesOfWriters,
+  planMove,
+} from '@env-cli/editing';
+import { WithdrawalPolicy } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
 import type { Shown } from '../api/environments.ts';
@@ -42,6 +51,7 @@ export async function planOfMove(seen: Shown, to: string, missing: RightCheck): 
     notes: [
       ...listNote('These get the new name in their links', updated),
       ...(await notesOfRules(seen, to, missing)),
+      ...(await notesOfMirrors(seen, to)),
       ...notesOfWriters(
         moved,
         requests.map(({ number }) => String(number)),
@@ -83,6 +93,18 @@ async function readSources(moved: Definition, missing: RightCheck): Promise<Defi
 }
 
 const ifListed = (find: (name: string) => Promise<string[]>) => (name: string) => find(name).catch(() => null);
+
+/** Throws if the move would empty a store. */
+async function notesOfMirrors(seen: Shown, to: string): Promise<string[]> {
+  const mirrors = await api.mirrors.list({ namespace }).then(
+    (response) => response.mirrors,
+    () => [],
+  );
+  const deleting = mirrors.filter((mirror) => selects(mirror, seen) && mirror.withdrawal !== WithdrawalPolicy.LEAVE);
+  const problem = mirrorProblemOfMove({ from: seen.name, to }, deleting);
+  if (problem !== null) throw new Error(problem);
+  return notesOfWithdrawal(seen.name, deleting);
+}
 
 function notesOfRules(seen: Shown, to: string, missing: RightCheck): Promise<string[]> {
   return notesOfMatches(

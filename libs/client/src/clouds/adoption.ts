@@ -210,10 +210,7 @@ async function visit(
       problems.push(...response.conflicts.map((conflict) => `${environment}: ${conflict}.`));
     } catch (error) {
       if (!(error instanceof EnvCliError) || !environmentCodes.includes(error.code)) throw error;
-      const label = `mirror/${survey.mirror.name}=true`;
-      const next =
-        error.reason === 'PROTECTED' ? ` Request the label ${label} and the store's values for it first, or exclude it.` : '';
-      problems.push(`${environment}: ${error.message}.${next}`);
+      problems.push(`${environment}: ${error.message.replace(/\.?$/, '.')}`);
     }
     done += keys.length;
     options.onProgress?.({ stage, done, total });

@@ -109,14 +109,16 @@ function isEditOfLevel4(edit: AccessEdit): boolean {
 
 /** A member at a lower level cannot list a mirror with an unknown file format or location, and would ignore the locations of replicas. */
 function levelOfMirror({ provider, options, regions, adoption }: MirrorDefinition): number {
-  const isOfLevel6 = ({ key, value }: MirrorOption): boolean =>
-    key === 'validity_ms' || (key === 'name_template' && value.includes('{variable:colon}'));
   if (adoption !== undefined || options.some(isOfLevel6)) return adoptionLevel;
   if (regions !== undefined) return regionsLevel;
   const isMultiRegion = ({ key, value }: MirrorOption): boolean =>
     provider === 'gcp-secret-manager' && key === 'location' && /^[a-z]{2}$/.test(value);
   if (options.some((option) => option.key === 'replica_locations' || isMultiRegion(option))) return 4;
   return options.some(({ key, value }) => key === 'format' && value === 'env-file') ? 3 : 1;
+}
+
+function isOfLevel6({ key, value }: MirrorOption): boolean {
+  return key === 'validity_ms' || (key === 'name_template' && value.includes('{variable:colon}'));
 }
 
 function levelOfWrite({ conditions, operations, options }: WriteBody): number {

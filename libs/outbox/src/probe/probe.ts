@@ -143,7 +143,8 @@ export class Probe {
       // A mirror restores such a key if its variable is set again.
       await steps.run('restore', async () => {
         try {
-          await this.#change(probe, probe.first);
+          // The return to an earlier value makes a call that an adoption does not need.
+          await this.#change(probe, releases ? probe.second : probe.first);
         } finally {
           await this.#remove(probe);
         }

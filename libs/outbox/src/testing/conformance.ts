@@ -4,16 +4,7 @@ import { decodeUtf8 } from '@env-cli/support';
 
 import { TargetError } from '../provider.ts';
 import { StopSignal } from '../stop-signal.ts';
-import {
-  clusterId,
-  type ConformanceCase,
-  finished,
-  hiddenRule,
-  type Rule,
-  rule,
-  scanMs,
-  shownRule,
-} from './conformance-harness.ts';
+import { type ConformanceCase, finished, hiddenRule, type Rule, rule, scanMs, shownRule } from './conformance-harness.ts';
 
 /** A secret value. It must not appear outside of the target. */
 const secret = 's3cret-of-the-conformance-suite';

@@ -6,7 +6,7 @@ import {
   type SecretValueEntry,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager';
-import { contentHash, type KeyedHash, type ReadCalls, type WriteCalls } from '@env-cli/outbox';
+import { contentHash, type KeyedHash, type ReadCalls, TargetDenial, type WriteCalls } from '@env-cli/outbox';
 import { changedMeanwhile, type StepOf } from '@env-cli/provider-common';
 import { decodeUtf8, encodeUtf8 } from '@env-cli/support';
 
@@ -40,8 +40,13 @@ export class SecretVersions {
     const ids = [token, versionWith(previous, secret)].filter((id) => id !== currentVersionOf(secret));
     const existing = await this.#existingVersion(key, ids, { valueHash: stamp.valueHash, isBinary }, calls);
     if (existing !== null) {
-      await this.#moveCurrent(key, { to: existing, from: currentVersionOf(secret) }, calls);
-      return existing;
+      try {
+        await this.#moveCurrent(key, { to: existing, from: currentVersionOf(secret) }, calls);
+        return existing;
+      } catch (error) {
+        // The return to the previous version only saves a new one.
+        if (!(error instanceof TargetDenial) || existing === token) throw error;
+      }
     }
     const command = new PutSecretValueCommand({
       SecretId: key,

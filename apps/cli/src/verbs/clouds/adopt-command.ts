@@ -14,6 +14,7 @@ export function addAdoptVerb(cloud: Command, state: ProgramState): void {
   addTargetOptions(addOutputOption(adopt))
     .option('--yes', 'make the changes; without it, the command only lists them')
     .option('--dry-run', 'show the plan, but do not check the permissions with a temporary object')
+    .option('--no-probe', 'adopt without that check, for example if the members may not create objects')
     .option('--into <name>', 'folder for the environments; or the only environment, if the names of the objects contain none')
     .option('--prefix <prefix>', 'only environments whose names in the cluster start with this prefix')
     .option(

@@ -21,7 +21,7 @@ export interface AdoptFlags
   extends
     TargetFlags,
     ConfirmFlags,
-    Pick<CloudAdoptOptions, 'into' | 'prefix' | 'exclude' | 'overwrite' | 'merge' | 'followHome' | 'reason'> {
+    Pick<CloudAdoptOptions, 'into' | 'prefix' | 'exclude' | 'overwrite' | 'merge' | 'followHome' | 'probe' | 'reason'> {
   readonly adoptManaged?: boolean;
 }
 
@@ -82,7 +82,7 @@ async function adoptWithProgress(
       followHome,
       managed,
       apply: isConfirmed(flags),
-      probe: flags.dryRun !== true,
+      probe: flags.dryRun !== true && flags.probe !== false,
       ...(reason !== undefined && { reason }),
       ...(settings.origins.timeout.from !== 'default' && { timeoutMs: settings.timeoutMs }),
       onProgress: ({ stage, done, total }) => {
@@ -128,10 +128,12 @@ function noteOf({ ownedCount, createdCount, replacedVariables, otherMirrors }: A
   ].join('; ');
 }
 
-function requireNoProblem({ problems, applied, environments, skipped }: CloudAdoption): void {
+function requireNoProblem({ problems, applied, environments, skipped, test }: CloudAdoption): void {
   if (problems.length > 0) {
     const state = applied ? 'The other environments were imported' : 'Nothing was adopted';
-    throw refusedError(`found ${formatCount(problems.length, 'problem')}. ${state}. Repeat the command after the correction.`);
+    throw refusedError(
+      `found ${formatCount(problems.length, 'problem')}. ${state}. Repeat the command after the correction${test?.passed === false ? ', or skip the check of permissions with --no-probe' : ''}.`,
+    );
   }
   if (environments.length > 0) return;
   if (skipped.length > 0)
@@ -174,7 +176,12 @@ function summaryOf({ mirror, applied, environments, skipped, test }: CloudAdopti
   }
   const command = (verb: string, flag: string): string => `'env-cli mirror ${verb} ${shellWord(name)} ${flag}'`;
   return [
-    `Mirror ${name} has adopted ${scope}, and left ${skipped.length} alone.`,
+    mirror.standby
+      ? `Mirror ${name} is ready for ${scope}. Nothing was imported, because this region is not their home.`
+      : `Mirror ${name} has adopted ${scope}, and left ${skipped.length} alone.`,
+    ...(mirror.regions === 'follow-home'
+      ? ["Run the same command in each region that can become the home, so that its mirror knows the store's names."]
+      : []),
     ...(effect === undefined ? [] : [effect]),
     ...(selector === `mirror/${name}` ? [`It delivers the environments with the label ${selector}.`] : []),
     `To leave and keep all objects, run ${command('delete', '--release')}.`,

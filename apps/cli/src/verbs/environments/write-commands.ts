@@ -188,7 +188,9 @@ export function addDeleteVerb(program: Command, state: ProgramState): void {
   setAction<WriteFlags & ConfirmFlags & { expired?: boolean }>(remove, state, async (invocation, { one }, flags) => {
     if (flags.expired === true)
       return await (await import('../lifecycle/delete-expired.ts')).deleteExpired(invocation, one(0), flags);
-    const loss = `the environment ${withNamespace(invocation, one(0))}. A rollback can restore it until the history is compacted`;
+    const loss =
+      `the environment ${withNamespace(invocation, one(0))}. A rollback can restore it until the history is compacted. ` +
+      'Mirrors withdraw its objects, also adopted ones';
     await confirmDeletion(invocation, flags, loss);
     await (await import('./write.ts')).remove(invocation, one(0), flags);
   });

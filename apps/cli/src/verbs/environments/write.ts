@@ -157,7 +157,13 @@ export async function create(
 /** `env-cli delete ENVIRONMENT`. */
 export async function remove(invocation: Invocation, environment: string, flags: WriteFlags): Promise<void> {
   invocation.attempt = { environment, ifRevision: flags.ifRevision };
-  const response = await withClient(invocation, (client) => client.environments.delete(environment, setOptions(flags)));
+  const response = await withClient(invocation, async (client) => {
+    const result = await client.environments.delete(environment, setOptions(flags));
+    const notes =
+      flags.dryRun === true ? await (await import('../lifecycle/name-notes.ts')).notesOfRemoval(client, environment) : [];
+    for (const note of notes) await printMessage(invocation.io, note);
+    return result;
+  });
   await confirm(
     invocation,
     response,

@@ -1,15 +1,28 @@
-import type { Client, EnvCliError, Environment, Use } from '@env-cli/client';
-import { coversName, listNote, notesOfMatches, notesOfRotations, notesOfWriters, stateLabel } from '@env-cli/editing';
+import type { Client, EnvCliError, Environment, Mirror, Use } from '@env-cli/client';
+import {
+  coversName,
+  listNote,
+  mirrorProblemOfMove,
+  notesOfMatches,
+  notesOfRotations,
+  notesOfWithdrawal,
+  notesOfWriters,
+  stateLabel,
+} from '@env-cli/editing';
 
+import { refusedError } from '../../errors/cli-error.ts';
 import type { Invocation } from '../../invocation.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 
 /** An earlier version has no rules of a kind that it does not know. */
 const ifListed = (error: EnvCliError): [] | null => (error.reason === 'EARLIER_VERSION' ? [] : null);
 
-/** The rules and targets that select only one of the two names of a moved environment. */
+/** The rules and targets that select only one of the two names of a moved environment. Throws if the move would empty a store. */
 export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
   const { name: from } = moved;
+  const deleting = await deletingMirrors(client, from);
+  const problem = mirrorProblemOfMove({ from, to }, deleting);
+  if (problem !== null) throw refusedError(problem);
   const inNamespace = ({ namespace }: { readonly namespace: string }): boolean => [settings.namespace, '*'].includes(namespace);
   const finders: Readonly<Record<string, (environment: string) => Promise<readonly string[]>>> = {
     grants: async (name) =>
@@ -19,13 +32,7 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
     schemas: async (environment) => (await allOf(client.schemas.list({ environment }))).map(({ name }) => `the schema ${name}`),
     protections: async (environment) =>
       (await allOf(client.protections.list({ environment }))).map(({ scope }) => `the protection of ${formatLinkScope(scope)}`),
-    mirrors: async (name) => {
-      const selecting = [];
-      for (const mirror of (await client.mirrors.list()).mirrors)
-        if (name.startsWith(mirror.prefix) && (await hasLabels(client, from, mirror.selector)))
-          selecting.push(`the mirror ${mirror.name}`);
-      return selecting;
-    },
+    mirrors: async (name) => (await selectingMirrors(client, name, from)).map((mirror) => `the mirror ${mirror.name}`),
     placements: async (name) =>
       (await client.regions.list()).regions.length === 0
         ? []
@@ -36,9 +43,27 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
   const guarded = Object.entries(finders).map(([kind, find]) => [kind, (name: string) => find(name).catch(ifListed)] as const);
   return [
     ...(await notesOfMatches({ from, to }, Object.fromEntries(guarded))),
+    ...notesOfWithdrawal(from, deleting),
     ...(await notesOfOldName(client, moved)),
     ...(await notesOfRotation(client, from, `Set its field environment to ${to}`)),
   ];
+}
+
+export async function notesOfRemoval(client: Client, name: string): Promise<string[]> {
+  return notesOfWithdrawal(name, await deletingMirrors(client, name));
+}
+
+/** The mirrors that delete the objects of an environment together with it. Empty if they cannot be listed. */
+async function deletingMirrors(client: Client, name: string): Promise<Mirror[]> {
+  return (await selectingMirrors(client, name, name).catch(() => [])).filter(({ withdrawal }) => withdrawal === 'delete');
+}
+
+/** The mirrors that select a name with the labels of the environment `labelled`. */
+async function selectingMirrors(client: Client, name: string, labelled: string): Promise<Mirror[]> {
+  const selecting = [];
+  for (const mirror of (await client.mirrors.list()).mirrors)
+    if (name.startsWith(mirror.prefix) && (await hasLabels(client, labelled, mirror.selector))) selecting.push(mirror);
+  return selecting;
 }
 
 /** The schemas and mirrors that know a renamed variable by its name. */

@@ -5,7 +5,7 @@ import { confirmDeletion, type ConfirmFlags, hasUser, withNamespace } from '../.
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { printMessage } from '../../output/io.ts';
+import { type Io, printMessage } from '../../output/io.ts';
 import { formatCount, oneLine } from '../../output/text.ts';
 import { formatForecast, readForecast } from './forecast.ts';
 import { awaitPendingWork, type WaitLimits } from './pending-work.ts';
@@ -15,12 +15,14 @@ export interface DeletionFlags extends ConfirmFlags {
   readonly release?: boolean;
 }
 
+const deliveryWait: WaitLimits = { totalMsMax: 30_000 };
 const briefWait: WaitLimits = { totalMsMax: 5_000 };
 /** Large environments share the rate limit of a store, so minutes can pass before one of them is done. */
 const releaseWait: WaitLimits = { stalledMsMax: 300_000 };
 
 const tagsStay =
-  'The tags of env-cli stay too. A later mirror of this cluster, with any name, adopts the objects whose values are equal.';
+  'The tags of env-cli stay too. A later mirror of this cluster, with any name, adopts the objects whose values are equal.' +
+  ' With --follow-home or before 0.6.0, it needs the same name.';
 
 /** `env-cli mirror delete NAME`. Only with `--release` is an unfinished deletion an error, because scripts rely on the exit code 0. */
 export async function remove(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
@@ -31,6 +33,10 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
     ? null
     : await withClient(invocation, async (client) => {
         const mirror = await visibleMirror(client, name);
+        if (mirror.regions === 'follow-home') await printMessage(io, 'Run the same command in each region that has this mirror.');
+        // The programs keep reading a released store, so it first gets the pending changes.
+        const isAwaited = release && !mirror.deleting && mirror.pendingCount > 0;
+        await warnOfUndelivered(io, isAwaited ? (await awaitPendingWork(io, client, name, deliveryWait))?.mirror : mirror);
         // A running deletion would go on deleting objects during the forecast of its release.
         if (leavesData(mirror, flags) || (release && mirror.deleting)) return null;
         return (await readForecast(invocation, client, { kind: 'delete', name, release }, asks ? 'question' : 'change')).forecast;
@@ -53,7 +59,9 @@ export async function remove(invocation: Invocation, name: string, flags: Deleti
 export async function previewDeletion(invocation: Invocation, name: string, flags: DeletionFlags): Promise<void> {
   const { release = false } = flags;
   const forecast = await withClient(invocation, async (client): Promise<MirrorForecast | null> => {
-    if (leavesData(await visibleMirror(client, name), flags)) return null;
+    const mirror = await visibleMirror(client, name);
+    await warnOfUndelivered(invocation.io, mirror);
+    if (leavesData(mirror, flags)) return null;
     const read = await readForecast(invocation, client, { kind: 'delete', name, release }, 'dry-run');
     if (release && read.error !== null) throw read.error;
     return read.forecast;
@@ -66,6 +74,15 @@ export async function previewDeletion(invocation: Invocation, name: string, flag
   await printMessage(
     invocation.io,
     `This would delete the mirror ${name}, and ${data}.\n${details}\nNothing was changed.${unchecked}`,
+  );
+}
+
+async function warnOfUndelivered(io: Io, mirror: Mirror | undefined): Promise<void> {
+  if (mirror === undefined || mirror.deleting || mirror.pendingCount + mirror.failedCount === 0) return;
+  const counts = `${mirror.pendingCount} pending and ${mirror.failedCount} failed`;
+  await printMessage(
+    io,
+    `Warning: the deletion drops undelivered changes (${counts}). Objects that stay keep their values, also those of removed variables.`,
   );
 }
 
@@ -121,6 +138,6 @@ async function awaitDeletion({ io, settings }: Invocation, client: Client, name:
       text: `is not deleted yet: ${pending}. To see the progress and errors, run ${command('status')}.`,
     };
   }
-  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.`;
+  const next = `Fix the errors that ${command('status')} shows, and run ${command('retry')}.\nTo leave the remaining objects, run ${command('delete', ' --abandon')}.${release ? '' : ' In a store, --release also removes their tags.'}`;
   return { exitCode: exitCodes.refused, text: `is not deleted yet: ${formatCount(failedCount, 'environment')} failed. ${next}` };
 }

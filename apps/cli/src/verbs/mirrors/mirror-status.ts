@@ -53,11 +53,13 @@ export async function status(
   const { failedCount, paused, missingRight, scanFailure } = totals!;
   if (scanFailure)
     await printMessage(invocation.io, `The last scan failed at ${formatTime(scanFailure.time)}: ${cell(scanFailure.error)}`);
-  if (drifted > 0) {
+  // A withdrawal would delete the changed objects.
+  if (drifted > 0 && !totals!.deleting) {
     const push = `env-cli cloud sync push --mirrors ${shellWord(name)} --overwrite`;
     await printMessage(
       invocation.io,
-      `Another program has changed ${formatCount(drifted, 'environment')} at the target. To undo that, run '${push}'.`,
+      `Another program has changed ${formatCount(drifted, 'environment')} at the target. To undo that, run '${push}'.\n` +
+        `To review an import instead, run 'env-cli cloud sync pull --mirrors ${shellWord(name)}'.`,
     );
   }
   if (failedCount > drifted) {

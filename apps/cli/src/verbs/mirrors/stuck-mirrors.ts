@@ -30,6 +30,8 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
       if (environment === '') {
         return `Mirror ${mirror} could not deliver an environment. Run 'env-cli mirror status ${shellWord(mirror)} --state dead-letter', fix the error, then run ${retry}.`;
       }
+      if (state === 'unsynced')
+        return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. ${driftAdvice(mirror, environment)}`;
       return `Mirror ${mirror} could not deliver ${environment} (${state}): ${cell(error)}. Fix the error, then run ${retry}.`;
     }
     case 'owner-lacks-right':
@@ -45,4 +47,9 @@ function formatStuckMirror({ mirror, reason, environment, state, error }: StuckM
     default:
       return `Mirror ${mirror} needs an operator. To see the reason, run 'env-cli mirror status ${shellWord(mirror)}'.`;
   }
+}
+
+function driftAdvice(mirror: string, environment: string): string {
+  const words = `${shellWord(environment)} --mirrors ${shellWord(mirror)} --overwrite`;
+  return `To undo that change, run 'env-cli cloud sync push ${words}'. To review its import, run 'env-cli cloud sync pull ${words}'.`;
 }

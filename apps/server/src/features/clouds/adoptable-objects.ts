@@ -3,7 +3,7 @@ import type { CloudProvider, StoredObject } from '@env-cli/outbox';
 import { forEachConcurrently } from '@env-cli/provider-common';
 
 import { misfitOf } from './store-layout.ts';
-import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
+import type { SkippedObject } from './stored-content.ts';
 
 /** The objects of one environment, by what a mirror does with them. */
 export interface SortedObjects {
@@ -35,7 +35,10 @@ export async function sortObjects(
   await forEachConcurrently(objects, async (object) => {
     const stamps = await object.stamps();
     const stamp = stamps.at(-1);
-    if (stamp !== undefined && isOwn(stamp, adopter.owner)) return void sorted.owned.push(object);
+    if (stamp !== undefined && isOwn(stamp, adopter.owner)) {
+      sorted.owned.push(object);
+      return;
+    }
     const reason =
       stamp === undefined || adopter.isOwnerless(stamp) ? await obstacleOf(object, adopter) : 'belongs to another mirror';
     if (reason === null) sorted.adoptable.push({ ...object, stamps: () => Promise.resolve(stamps) });
@@ -49,22 +52,4 @@ async function obstacleOf(object: StoredObject, { provider, environment, adoptsM
   if (obstacle !== null && 'problem' in obstacle) return obstacle.problem;
   if (obstacle !== null && !adoptsManaged) return `is managed by ${obstacle.manager.name}`;
   return misfitOf(provider, environment, object);
-}
-
-/**
- * Removes the objects that an adoption has left alone, so that they are neither differences nor imported. `names` are the variables of
- * the cluster. Only the other objects need a call for their stamps.
- */
-export async function withoutLeftAlone(
-  { objects }: StoredContent,
-  names: ReadonlySet<string>,
-): Promise<{ readonly content: StoredContent; readonly leftAlone: readonly SkippedObject[] }> {
-  const unstamped = new Set<StoredObject>();
-  await forEachConcurrently(objects, async (object) => {
-    if (!object.variables?.some(({ name }) => names.has(name)) && (await object.stamps()).length === 0) unstamped.add(object);
-  });
-  return {
-    content: contentOf(objects.filter((object) => !unstamped.has(object))),
-    leftAlone: objects.flatMap((object) => (unstamped.has(object) ? { key: object.key, reason: 'is not adopted' } : [])),
-  };
 }

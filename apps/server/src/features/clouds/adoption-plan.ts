@@ -40,10 +40,12 @@ export function planAdoption(
   const isDelivered = isSelected && current !== null;
   // The cluster decides about objects that the mirror delivers. Otherwise their stamps are from a deleted mirror with the same name.
   const { objects, variables } = contentOf(isDelivered ? store.adoptable : [...store.adoptable, ...store.owned]);
-  if (objects.length === 0 && (isDelivered || !isSelected))
-    return { write: null, createdCount: 0n, replacedVariables: [], conflicts: [], otherMirrors: [] };
+  const nothing = { write: null, createdCount: 0n, replacedVariables: [], conflicts: [], otherMirrors: [] };
+  if (objects.length === 0 && (isDelivered || !isSelected)) return nothing;
   const federation = new FederationReader().read(snapshot.tables);
   const elsewhere = federation && refusalOfHome(federation, namespace, environment);
+  // The home imports the values. This region only needs the same mirror.
+  if (elsewhere !== null && definition.regions === 'follow-home') return nothing;
   if (elsewhere !== null) throw new Refused(elsewhere);
 
   const differences = differencesOf(comparable(variables), found, snapshot);
@@ -80,6 +82,7 @@ export function planAdoption(
     variables,
     differences,
     reason,
+    marksSecrets: true,
     labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
   });
   const isImported = write.operations.some(({ action }) => action.case !== 'label');

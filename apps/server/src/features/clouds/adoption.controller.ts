@@ -1,6 +1,8 @@
+import { protectedAmong } from '@env-cli/environments';
 import { adoptionLevel } from '@env-cli/mirroring';
 import type { ProviderSettings } from '@env-cli/provider-registry';
-import { hexOf } from '@env-cli/support';
+import { FederationReader } from '@env-cli/regions';
+import { hexOf, shellWord } from '@env-cli/support';
 import {
   type CloudsAdoptRequest,
   CloudsAdoptRequestSchema,
@@ -30,10 +32,11 @@ import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
 import { unsaved } from '../mirrors/preview.ts';
 import { sortObjects } from './adoptable-objects.ts';
 import { planAdoption } from './adoption-plan.ts';
-import { federationIdOfPlace, requireOwners, stampNamesOf } from './place.ts';
+import { requireOwners, stampNamesOf } from './place.ts';
 import { proposedMirrorOf, requestedMirrorOf, requireProposal } from '../mirrors/proposed-mirror.ts';
+import { requireSameChoices } from './repeated-adoption.ts';
 import { objectsMax, withStore } from './store-session.ts';
-import { surveyStore } from './survey.ts';
+import { adoptionLabelOf, surveyStore } from './survey.ts';
 
 const service = 'envcli.v1.Clouds';
 
@@ -61,6 +64,7 @@ export class AdoptionController {
     // A leader of an earlier version would delete the adopted objects.
     const level = this.member.view().featureLevel;
     if (level < adoptionLevel) throw new Refused({ code: 'level-too-low', needed: adoptionLevel, level });
+    requireSameChoices(requested, request);
     const { namespace, current } = requested;
     const { definition, ...found } = await surveyStore(requested, request, (each, work) =>
       withStore(this.mirrorWorker, context, each, work),
@@ -86,8 +90,23 @@ export class AdoptionController {
     const { write, header, ...result } = await this.#plan(request, context);
     if (write === null || result.conflicts.length > 0) return responseOf(CloudsAdoptResponseSchema, header, result);
     if (!request.apply) {
-      await this.previews.run(context, write, (preview) => this.#read(context, (snapshot) => void preview(snapshot, false)));
-      return responseOf(CloudsAdoptResponseSchema, header, result);
+      const guarded = await this.previews.run(context, write, (preview) =>
+        this.#read(context, (snapshot) =>
+          protectedAmong(
+            snapshot.tables,
+            write.namespace,
+            snapshot.rights.identity.principal,
+            preview(snapshot, false).body.operations,
+          ),
+        ),
+      );
+      const label = adoptionLabelOf(request.mirror!.name);
+      const conflicts = guarded.map(
+        (name) =>
+          `it is protected. Give it the label ${label} and the store's values with 'env-cli edit ${shellWord(name)} --format yaml --request', ` +
+          'or leave it out with --exclude',
+      );
+      return responseOf(CloudsAdoptResponseSchema, header, { ...result, conflicts });
     }
     const done = await this.writes.write(context, write);
     return responseOf(CloudsAdoptResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), result);
@@ -97,7 +116,8 @@ export class AdoptionController {
     const { access } = this;
     const { mirror, clusterId, existing } = await this.#read(context, (snapshot) => {
       const proposed = proposedMirrorOf(snapshot, request.mirror, this.providerSettings);
-      const id = federationIdOfPlace(snapshot, proposed.definition) ?? hexOf(this.member.identity.clusterId);
+      const federation = proposed.definition.regions === 'follow-home' ? new FederationReader().read(snapshot.tables) : null;
+      const id = federation?.id ?? hexOf(this.member.identity.clusterId);
       return { mirror: proposed, clusterId: id, existing: stampNamesOf(snapshot) };
     });
     const { namespace, definition } = mirror;

@@ -59,7 +59,7 @@ import { MEMBER, type Member } from '../../member/member.ts';
 import { OUTBOX, type OutboxView } from '../mirrors/outbox-view.ts';
 import { mirrorOf } from '../mirrors/status.ts';
 import { targetAdapters } from '../mirrors/target-adapters.ts';
-import { withoutLeftAlone } from './adoptable-objects.ts';
+import { adoptedContentOf, type AdoptedState, adoptedStateOf, hasAdoptedStore } from './adopted-content.ts';
 import { comparable, comparableContentOf } from './comparable-content.ts';
 import { clusterEnvironmentOf, differencesOf, requireOwnValues } from './differences.ts';
 import { importWriteOf } from './import-write.ts';
@@ -69,7 +69,6 @@ import { type ReadObjects, withStore } from './store-session.ts';
 import { type ChangeableStore, createStored, deleteStored, updateStored, versionOf } from './stored-change.ts';
 import { assertImportable, type StoredContent, storedContentOf, withoutReferences, withoutUnfit } from './stored-content.ts';
 import { storedPageOf, wireEnvironmentOf } from './stored-environments.ts';
-import { adoptionLabelOf } from './survey.ts';
 
 const service = 'envcli.v1.Clouds';
 const listSize = { default: 100, max: 1_000 } as const;
@@ -177,7 +176,8 @@ export class CloudsController {
       () =>
         withStore(this.mirrorWorker, context, definition, async (objects, store) => {
           const all = await this.#contentOf(context, { definition, clusterId }, name, objects);
-          const { content } = await this.#adoptedPart(context, { definition, namespace: namespaceOf(request), environment }, all);
+          const adopted = await this.#adoptedState(context, namespaceOf(request), definition, environment);
+          const content = adopted === null ? all : (await adoptedContentOf(all, adopted, 'comparison')).content;
           return comparableContentOf(content, store.context);
         }),
     );
@@ -202,13 +202,12 @@ export class CloudsController {
     const namespace = namespaceOf(request);
     const stored = storedName(request.name, 'name');
     const { definition, clusterId } = await this.#placeOf(context, request);
-    const { content: all, leftAlone } = await withStore(this.mirrorWorker, context, definition, async (objects) =>
-      this.#adoptedPart(
-        context,
-        { definition, namespace, environment },
-        await this.#contentOf(context, { definition, clusterId }, stored, objects),
-      ),
-    );
+    // A delivery during the read of the store must not make an old value look like a change of another program.
+    const adopted = await this.#adoptedState(context, namespace, definition, environment);
+    const { content: all, skipped } = await withStore(this.mirrorWorker, context, definition, async (objects) => {
+      const read = await this.#contentOf(context, { definition, clusterId }, stored, objects);
+      return adopted === null ? { content: read, skipped: [] } : await adoptedContentOf(read, adopted, 'import');
+    });
     const { content: fit, unfitObjects } = request.skipUnfit ? withoutUnfit(all) : { content: all, unfitObjects: [] };
     const { content, skippedKeys } = withoutReferences(fit);
     assertImportable(content, stored);
@@ -220,13 +219,13 @@ export class CloudsController {
       const found = clusterEnvironmentOf(snapshot, namespace, environment);
       const compared = differencesOf(comparable(content.variables), found, snapshot);
       if (found !== null) requireOwnValues(compared, found);
-      return { differences: compared, modifyRevision: found?.modifyRevision ?? 0, header: snapshot.header };
+      return { differences: compared, modifyRevision: (adopted ?? found)?.modifyRevision ?? 0, header: snapshot.header };
     });
     const result = {
       variables: [...differences],
       created: modifyRevision === 0,
       skippedKeys: [...skippedKeys],
-      unfitObjects: [...leftAlone, ...unfitObjects],
+      unfitObjects: [...skipped, ...unfitObjects],
     };
     if (!request.apply) return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const changed = differences.filter(({ difference }) => difference === CloudDifference.CHANGED).map(({ name }) => name);
@@ -237,7 +236,15 @@ export class CloudsController {
     if (isEqual && (modifyRevision > 0 || fit.objects.length === 0))
       return responseOf(CloudsImportResponseSchema, header, { ...result, written: false });
     const { variables } = content;
-    const write = importWriteOf({ namespace, environment, modifyRevision, variables, differences, reason: request.reason });
+    const write = importWriteOf({
+      namespace,
+      environment,
+      modifyRevision,
+      variables,
+      differences,
+      reason: request.reason,
+      marksSecrets: adopted !== null,
+    });
     const done = await this.writes.write(context, write);
     return responseOf(CloudsImportResponseSchema, headerOf(this.member, done.appliedIndex, done.revision), {
       ...result,
@@ -332,23 +339,15 @@ export class CloudsController {
     return content;
   }
 
-  /** All of the content, unless the place is a mirror that has adopted its store. */
-  async #adoptedPart(
+  /** Null unless the place is a mirror that has adopted its store. */
+  async #adoptedState(
     context: CallContext,
-    {
-      definition,
-      namespace,
-      environment,
-    }: { readonly definition: MirrorDefinition; readonly namespace: string; readonly environment: string },
-    content: StoredContent,
-  ): ReturnType<typeof withoutLeftAlone> {
-    if (!definition.labels.some(({ key }) => key === adoptionLabelOf(definition.name))) return { content, leftAlone: [] };
-    const names = new Set<string>();
-    await this.#strongly(context, (snapshot) => {
-      for (const cursor = clusterEnvironmentOf(snapshot, namespace, environment)?.variables(); cursor?.next();)
-        names.add(cursor.name);
-    });
-    return await withoutLeftAlone(content, names);
+    namespace: string,
+    definition: MirrorDefinition,
+    environment: string,
+  ): Promise<AdoptedState | null> {
+    if (!hasAdoptedStore(definition)) return null;
+    return await this.#strongly(context, (snapshot) => adoptedStateOf(snapshot, namespace, definition, environment));
   }
 
   #placeOf(

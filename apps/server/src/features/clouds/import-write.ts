@@ -14,20 +14,23 @@ export interface ImportedContent {
   readonly variables: readonly StoredVariable[];
   readonly differences: readonly Difference[];
   readonly reason: string;
+  /** Whether an existing variable becomes a secret if it gets an encrypted value. */
+  readonly marksSecrets: boolean;
   /** Labels to add. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
 /**
  * Creates the write of an import. It contains only changed and new variables, and fails if the environment has changed since the
- * comparison. New variables become secrets, unless the store keeps them unencrypted. The others stay what they are.
+ * comparison. New variables become secrets, unless the store keeps them unencrypted.
  */
 export function importWriteOf(content: ImportedContent): WriteRequest {
   const { namespace, environment, modifyRevision, reason, labels = {} } = content;
   const byName = new Map(content.differences.map(({ name, difference }) => [name, difference]));
-  const variables = content.variables.flatMap(({ name, value, secret }) => {
+  const variables = content.variables.flatMap(({ name, value, secret }): { name: string; value: string; secret?: boolean }[] => {
     const difference = byName.get(name);
-    if (difference === CloudDifference.CHANGED) return [{ name, value: decodeUtf8(value) }];
+    if (difference === CloudDifference.CHANGED)
+      return [{ name, value: decodeUtf8(value), ...(secret && content.marksSecrets && { secret }) }];
     return difference === CloudDifference.ONLY_IN_STORE ? [{ name, value: decodeUtf8(value), secret }] : [];
   });
   const changes = [

@@ -33,7 +33,7 @@ export async function surveyStore(
 ): Promise<Survey> {
   const { adoption: given = noAdoption, ...plain } = current?.definition ?? requested;
   const laidOut = current === null ? await withBestLayout(plain, keepLayout, withStore) : plain;
-  const { keysByName, skipped, isUnnamed } = await listNames(laidOut, withStore);
+  const { keysByName, skipped, isUnnamed, hasPlain } = await listNames(laidOut, withStore);
   const { omittedPrefix, ...selection } =
     current === null ? selectionOf(requested, into, isUnnamed) : { omittedPrefix: given.omittedPrefix, prefix: plain.prefix };
 
@@ -45,7 +45,10 @@ export async function surveyStore(
     const environment = new StoredNames({ omittedPrefix, spellings: [name] }).inCluster(name) ?? '';
     const known = given.spellings.find((each) => clusterSpellingOf(each) === spelled);
     const rival = known === name ? undefined : (known ?? byEnvironment.get(spelled)!.find((each) => each !== name));
-    const reason = nameProblemOf({ name, environment, rival }, selection.prefix);
+    const reason = nameProblemOf(
+      { name, environment, rival },
+      requested.prefix.startsWith(selection.prefix) ? requested.prefix : selection.prefix,
+    );
     if (reason !== null) skipped.push(...keys.map((key) => ({ key, reason })));
     else {
       environments.push({ environment, name, keys: keys.toSorted() });
@@ -57,7 +60,7 @@ export async function surveyStore(
   const managed = given.managed || requested.adoption?.managed === true;
   return {
     definition: {
-      ...laidOut,
+      ...(current === null && hasPlain ? withPlainParameters(laidOut) : laidOut),
       ...selection,
       adoption: { ...given, managed, omittedPrefix, spellings: [...spellings].toSorted() },
     },
@@ -71,6 +74,7 @@ interface Listed {
   readonly keysByName: ReadonlyMap<string, readonly string[]>;
   readonly skipped: SkippedObject[];
   readonly isUnnamed: boolean;
+  readonly hasPlain: boolean;
 }
 
 function listNames(definition: MirrorDefinition, withStore: WithStore): Promise<Listed> {
@@ -79,8 +83,10 @@ function listNames(definition: MirrorDefinition, withStore: WithStore): Promise<
       keysByName: new Map<string, string[]>(),
       skipped: [] as SkippedObject[],
       isUnnamed: omitsEnvironments(provider),
+      hasPlain: false,
     };
-    for await (const { key, environment, problem } of objects(null, false)) {
+    for await (const { key, environment, problem, secret } of objects(null, false)) {
+      listed.hasPlain ||= !secret;
       const name = listed.isUnnamed ? unnamedEnvironment : environment;
       if (name === null) listed.skipped.push({ key, reason: problem ?? 'has no environment in its name' });
       else if (listed.keysByName.has(name)) listed.keysByName.get(name)!.push(key);
@@ -88,6 +94,13 @@ function listNames(definition: MirrorDefinition, withStore: WithStore): Promise<
     }
     return listed;
   });
+}
+
+/** Readers of a store with `String` parameters may not decrypt. A plain variable that is new or returns must have that type too. */
+function withPlainParameters(definition: MirrorDefinition): MirrorDefinition {
+  if (definition.provider !== 'aws-ssm') return definition;
+  const options = [...definition.options.filter(({ key }) => key !== 'encryption'), { key: 'encryption', value: 'secrets' }];
+  return { ...definition, options: options.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
 }
 
 /** The environments of a new mirror. */

@@ -45,7 +45,7 @@ import { Refused } from '../../calls/errors/refusal.ts';
 import { type Secrets, plaintextOf } from '../../calls/secrets/secrets.ts';
 import type { Member } from '../../member/member.ts';
 import { OwnerRights } from './owner-rights.ts';
-import { isDeletedByClient, recentNamesOf, unbrokenSince, wasEverPlaced } from './removals.ts';
+import { isDeletedByClient, recentNamesOf, revisionsBefore, unbrokenSince, wasEverPlaced } from './removals.ts';
 
 /** Time limit for reads of the outbox worker, in milliseconds. The worker repeats them. */
 const readTimeoutMs = 5_000;
@@ -150,15 +150,20 @@ export class MemberOutboxSource implements OutboxSource {
           canAbandon(row, environment) &&
           !isResponsible(row, federation, environment);
         const mayChange = mayChangeKeys(tables, federation, row, { environment, isTracked: due !== null || delivery !== null });
+        const content = mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null;
+        const isInherited = homeSinceMs !== undefined && (delivery?.delivered?.timeMs ?? -1) < homeSinceMs;
+        const needsHistory = isInherited && content?.kind === 'present' && row?.definition.onDrift === 'report';
         snapshots.push({
           revision,
           due: due === null ? null : { environment, ...due },
           held: delivery === null ? null : heldRowOf(environment, delivery),
           hasDelivered: row !== null && delivery?.delivered != null && !wasEverPlaced(federation, row, environment),
-          content: mayChange ? contentOf(tables, row, environment, isRestored ? null : delivery, this.#secrets) : null,
+          content: needsHistory
+            ? { ...content, earlierRevisions: revisionsBefore(tables, row, environment, content.modifyRevision) }
+            : content,
           ...(row && { definition: row.definition }),
           ...(isUnrecorded && { isUnrecorded }),
-          ...(homeSinceMs !== undefined && { isInherited: (delivery?.delivered?.timeMs ?? -1) < homeSinceMs }),
+          ...(homeSinceMs !== undefined && { isInherited }),
         });
         if (performance.now() > untilMs) break;
       }

@@ -75,6 +75,17 @@ export function recentNamesOf(
   return hasState ? [...names] : null;
 }
 
+/** The revisions of the states before one, newest first, as far as the history has them. */
+export function revisionsBefore(tables: ReadTables, mirror: MirrorRow, name: string, revision: number): readonly number[] {
+  const revisions: number[] = [];
+  while (revisions.length < recentStatesMax) {
+    const state = stateAt(tables, mirror, name, (revisions.at(-1) ?? revision) - 1);
+    if (state === null) break;
+    revisions.push(state.modifyRevision);
+  }
+  return revisions;
+}
+
 function rowOf(tables: ReadTables, { namespace }: MirrorRow, name: string): EnvironmentRow | null {
   const bytes = tables.get('environments', environmentKeyBytes(namespace, name));
   return bytes === undefined ? null : new EnvironmentRow(namespace, name, bytes);

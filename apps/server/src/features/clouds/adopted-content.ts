@@ -1,0 +1,99 @@
+import { type ChangedVariable, deliveredVariablesOf, type MirrorDefinition, readDelivery, readMirror } from '@env-cli/mirroring';
+import type { StoredObject } from '@env-cli/outbox';
+import { forEachConcurrently } from '@env-cli/provider-common';
+
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { recentNamesOf } from '../mirrors/removals.ts';
+import { clusterEnvironmentOf } from './differences.ts';
+import { contentOf, type SkippedObject, type StoredContent } from './stored-content.ts';
+import { adoptionLabelOf } from './survey.ts';
+
+/** What a mirror that has adopted its store knows about one environment. */
+export interface AdoptedState {
+  /** 0 if the environment does not exist. */
+  readonly modifyRevision: number;
+  readonly variables: ReadonlyMap<string, ChangedVariable>;
+  /** The revision of the last complete delivery, or 0. */
+  readonly deliveredRevision: number;
+  /** The variables that a report names as written, or as drift. */
+  readonly reported: ReadonlySet<string>;
+  /** The variables since the last complete delivery, also removed ones. */
+  readonly recent: ReadonlySet<string>;
+}
+
+export interface AdoptedContent {
+  readonly content: StoredContent;
+  readonly skipped: readonly SkippedObject[];
+}
+
+/** Whether `cloud adopt` has created a mirror. */
+export function hasAdoptedStore({ labels, name }: MirrorDefinition): boolean {
+  return labels.some(({ key }) => key === adoptionLabelOf(name));
+}
+
+export function adoptedStateOf(
+  snapshot: Snapshot,
+  namespace: string,
+  { name }: MirrorDefinition,
+  environment: string,
+): AdoptedState {
+  const { tables } = snapshot;
+  const mirror = readMirror(tables, namespace, name);
+  const row = mirror && readDelivery(tables, mirror.id, environment);
+  const found = clusterEnvironmentOf(snapshot, namespace, environment);
+  const variables = new Map<string, ChangedVariable>();
+  for (const cursor = found?.variables(); cursor?.next();)
+    variables.set(cursor.name, { name: cursor.name, changedRevision: cursor.changedRevision });
+  return {
+    modifyRevision: found?.modifyRevision ?? 0,
+    variables,
+    deliveredRevision: row?.delivered?.revision ?? 0,
+    reported: deliveredVariablesOf(row, [...variables.values()]),
+    recent: new Set(mirror && recentNamesOf(tables, mirror, environment, {})),
+  };
+}
+
+/**
+ * Removes the objects that the adoption has left alone, so that they are no differences. For an import, it also removes the values that
+ * the mirror has yet to replace or delete, because they would bring an old secret back.
+ */
+export async function adoptedContentOf(
+  { objects }: StoredContent,
+  state: AdoptedState,
+  purpose: 'comparison' | 'import',
+): Promise<AdoptedContent> {
+  const [kept, skipped]: [StoredObject[], SkippedObject[]] = [[], []];
+  await forEachConcurrently(objects, async (object) => {
+    const { key, variables } = object;
+    const isKnown = variables?.some(({ name }) => state.variables.has(name)) === true;
+    const isDoubtful = purpose === 'import' && variables?.some(({ name }) => isUndelivered(name, state, 0)) === true;
+    // Some stores need a call for each stamp.
+    const stamp = isKnown && !isDoubtful ? undefined : (await object.stamps()).at(-1);
+    if (!isKnown && stamp === undefined) skipped.push({ key, reason: 'is not adopted (see env-cli cloud adopt)' });
+    else if (!isDoubtful || stamp === undefined) kept.push(object);
+    else {
+      const { current = [], old = [] } = Object.groupBy(variables, ({ name }) =>
+        isUndelivered(name, state, stamp.revision) ? 'old' : 'current',
+      );
+      if (old.length > 0)
+        skipped.push({ key, reason: `lacks the cluster's change of ${old.map(({ name }) => name).join(', ')}` });
+      if (current.length > 0) kept.push({ ...object, variables: current });
+    }
+  });
+  return { content: contentOf(kept.toSorted(byKey)), skipped: skipped.toSorted(byKey) };
+}
+
+/** A stamp can be written before its value, so a report must confirm it. */
+function isUndelivered(
+  name: string,
+  { variables, deliveredRevision, reported, recent }: AdoptedState,
+  stampRevision: number,
+): boolean {
+  const changedRevision = variables.get(name)?.changedRevision;
+  if (changedRevision === undefined) return recent.has(name);
+  return changedRevision > deliveredRevision && (changedRevision > stampRevision || !reported.has(name));
+}
+
+function byKey(a: { readonly key: string }, b: { readonly key: string }): number {
+  return a.key < b.key ? -1 : 1;
+}

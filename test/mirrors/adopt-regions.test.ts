@@ -1,0 +1,57 @@
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { LocalFederation } from '../regions/federation.ts';
+import { emulatorOrSkip, RunningEmulator } from '../support/aws-emulators.ts';
+import { EmulatedStore } from '../support/aws-store.ts';
+
+const moto = emulatorOrSkip('moto');
+
+(moto === null ? describe.skip : describe)('the adoption of Parameter Store (moto) by two regions', () => {
+  let aws: RunningEmulator;
+  let federation: LocalFederation;
+
+  async function cli(region: string, line: string): Promise<string> {
+    const { exitCode, stdout, stderr } = await run([
+      ...line.split(' '),
+      '-e',
+      federation.cluster(region).addresses,
+      '--timeout',
+      '2m',
+    ]);
+    if (exitCode !== 0) throw new Error(`${line}: ${stdout}${stderr}`);
+    return stderr;
+  }
+
+  beforeAll(async () => {
+    aws = await RunningEmulator.start(moto!);
+    federation = await LocalFederation.start({
+      regions: ['eu', 'us'],
+      cluster: () => ({ env: { ...aws.clientEnv, AWS_EC2_METADATA_DISABLED: 'true' } }),
+    });
+    await federation.client('eu').regions.setPlacement('team/');
+    await federation.settled('team/', 'eu');
+  }, 600_000);
+  afterAll(async () => {
+    await federation.close();
+    await aws.stop();
+  });
+
+  test('after the same adoption in each region, a new home writes the adopted parameters, keeps drift, and releases them', async () => {
+    const store = new EmulatedStore(aws);
+    await store.putParameter('/acme/App/Prod/KEY', 'first', 'String');
+    await store.putParameter('/acme/other/KEY', 'first', 'String');
+    const adopt = `cloud adopt m --aws-ssm --account ${aws.account} --region eu-west-1 --target-prefix /acme/ --into team --follow-home --yes`;
+    expect(await cli('eu', adopt)).toContain('Run the same command in each region');
+    expect(await cli('us', adopt)).toContain('Nothing was imported');
+    await store.putParameter('/acme/other/KEY', 'of the pipeline', 'String');
+    await federation.client('eu').regions.movePlacement('team/', 'us');
+    await cli('us', 'set team/app/prod KEY=second --wait mirrored');
+    await expect(cli('us', 'cloud sync push team/other')).rejects.toThrow('KEY changed');
+    expect(await cli('us', 'mirror delete m')).toContain('in each region');
+    expect(await store.inspect('/acme')).toEqual({
+      '/acme/App/Prod/KEY': { Value: 'second', Version: 2, Type: 'String', TagList: [] },
+      '/acme/other/KEY': { Value: 'of the pipeline', Version: 2, Type: 'String', TagList: [] },
+    });
+  }, 600_000);
+});
