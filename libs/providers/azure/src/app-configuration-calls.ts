@@ -51,6 +51,8 @@ export class AppConfigurationCalls implements StoreCalls {
   readonly #vaults: RenewedClient<SecretClient> | null;
   /** The number of keys with the stamp of this mirror, and when they were counted on the clock of `performance.now`. */
   #counted: { keys: number; readonly atMs: number } | null = null;
+  /** The key-values behind the results of `read`. A write is conditional on their ETag, so it needs no second read. */
+  readonly #listed = new WeakMap<ObservedKey, ConfigurationSetting>();
 
   constructor(
     target: AppConfigurationTarget,
@@ -76,7 +78,7 @@ export class AppConfigurationCalls implements StoreCalls {
         const isOurs = isOwnFor(stamp, owner, environment);
         if (!isOurs && !wanted.has(key)) continue;
         const manager = managerOfTags(setting.tags);
-        observed.push({
+        const found: ObservedKey = {
           key,
           stamps: stamp === null ? [] : [stamp],
           landed: true,
@@ -85,7 +87,9 @@ export class AppConfigurationCalls implements StoreCalls {
           ...(manager && { manager }),
           ...(setting.contentType !== referenceType && formOf(this.#target, hash, encodeUtf8(setting.value ?? ''))),
           ...(setting.isReadOnly ? { remark: 'it is read-only' } : {}),
-        });
+        };
+        this.#listed.set(found, setting);
+        observed.push(found);
       }
     }
     return { keys: observed };
@@ -204,8 +208,8 @@ export class AppConfigurationCalls implements StoreCalls {
     return this.#set(key, before, { tags }, calls);
   }
 
-  async #release({ key }: StepOf<'release'>, calls: WriteCalls): Promise<string> {
-    const before = await this.#store.get(key, calls);
+  async #release({ key, found }: StepOf<'release'>, calls: WriteCalls): Promise<string> {
+    const before = this.#listed.get(found) ?? (await this.#store.get(key, calls));
     if (before === null || !marks(before.tags, this.#context.owner)) return before?.etag ?? '';
     return this.#set(key, before, { tags: foreignTagsOf(before.tags) }, calls);
   }
@@ -245,7 +249,7 @@ export class AppConfigurationCalls implements StoreCalls {
 
   /** The key-value that a step replaces. Its tags of other programs must survive. */
   async #unchanged(name: string, found: ObservedKey, calls: ReadCalls): Promise<ConfigurationSetting> {
-    const setting = await this.#store.get(name, calls);
+    const setting = this.#listed.get(found) ?? (await this.#store.get(name, calls));
     if (setting === null || setting.etag !== found.version) throw changedMeanwhile(name);
     return setting;
   }

@@ -53,6 +53,29 @@ describe('existing key-values', () => {
     expect([store.values(label), store.values('Test')]).toEqual([{ 'App:Color': 'blue' }, { 'App:Color': 'red' }]);
   });
 
+  test('an adoption and a release each need one call for a key-value, beside the list of its label', async () => {
+    under.store.put('shop', 'A', '1');
+    await start();
+    await write({ A: '1' });
+    await leave();
+    expect(fake.calls.filter(({ path }) => path === '/kv/A').map(({ method }) => method)).toEqual(['PUT', 'PUT']);
+  });
+
+  test('a release keeps a value that another program writes after the list', async () => {
+    const { store } = under;
+    store.put('shop', 'A', '1');
+    await start();
+    await write({ A: '1' });
+    fake.fate = ({ method }) => {
+      if (method !== 'PUT') return null;
+      fake.fate = () => null;
+      store.put('shop', 'A', '2');
+      return null;
+    };
+    await leave();
+    expect([store.setting('shop', 'A')?.value, store.setting('shop', 'A')?.tags]).toEqual(['2', {}]);
+  });
+
   test('a null value counts as empty, and stays null through an adoption and a release', async () => {
     const { store } = under;
     store.put('shop', 'A', null);
