@@ -1,12 +1,14 @@
 import { type MirrorDefinition, type MirrorLayout, unnamedEnvironment } from '@env-cli/mirroring';
 import type { CloudProvider, StoredObject } from '@env-cli/outbox';
-import { optionOf } from '@env-cli/provider-common';
+import { forEachConcurrently, optionOf } from '@env-cli/provider-common';
 
 import type { OpenStore, ReadObjects } from './store-session.ts';
 import { unfitReasonOf } from './stored-content.ts';
 
 /** Number of objects whose values decide the layout. */
 const sampleObjectsMax = 200;
+/** A sample ends earlier if its values reach this size, because a request can read only 8 MiB. */
+const sampleBytesMax = 4 * 1024 * 1024;
 
 /** `weight` prefers a layout that finds more structure: almost any object fits a template without an environment. */
 interface Candidate {
@@ -25,7 +27,7 @@ const candidatesOf: Readonly<Record<string, readonly Candidate[]>> = {
   'aws-ssm': [usual, blobs, unnamed],
   'aws-secrets-manager': [usual, blobs, unnamed],
   'azure-key-vault': [usual, blobs, { ...unnamed, template: '{variable:kebab}' }],
-  'azure-app-configuration': [usual, { ...usual, template: '{variable:colon}' }],
+  'azure-app-configuration': [{ ...usual, template: '{variable:colon}' }, usual],
   'gcp-secret-manager': [usual, blobs, unnamed],
   'consul-kv': [usual, blobs],
 };
@@ -39,28 +41,40 @@ export type WithStore = <T>(
 /** Chooses the layout and the name template that fit the objects of a store best. */
 export async function withBestLayout(
   requested: MirrorDefinition,
-  keepsLayout: boolean,
+  { keepsLayout, adoptsManaged }: { readonly keepsLayout: boolean; readonly adoptsManaged: boolean },
   withStore: WithStore,
 ): Promise<MirrorDefinition> {
   const candidates = (candidatesOf[requested.provider] ?? []).filter(({ layout }) => !keepsLayout || layout === requested.layout);
   if (candidates.length < 2 || optionOf(requested)('name_template') !== '') return requested;
-  let best = { definition: requested, score: 0 };
+  const samples: { readonly definition: MirrorDefinition; readonly weight: number; readonly keys: readonly string[] }[] = [];
+  const leftAlone = new Set<string>();
   for (const { layout, template, weight } of candidates) {
     const options = template === '' ? requested.options : [...requested.options, { key: 'name_template', value: template }];
     const definition = { ...requested, layout, options: options.toSorted((a, b) => (a.key < b.key ? -1 : 1)) };
-    const score = weight * (await withStore(definition, (objects, { provider }) => countFitting(objects, provider)));
-    if (score > best.score) best = { definition, score };
+    await withStore(definition, async (objects, { provider }) => {
+      const fitting = await fittingSample(objects, provider);
+      samples.push({ definition, weight, keys: fitting.map(({ key }) => key) });
+      // Services keep their credentials as JSON, which must not decide the layout of the other objects. Each check can cost a call.
+      if (layout !== 'blob' || adoptsManaged) return;
+      await forEachConcurrently(fitting, async (object) => {
+        if (await object.obstacle?.()) leftAlone.add(object.key);
+      });
+    });
   }
-  return best.definition;
+  const scores = samples.map(({ weight, keys }) => weight * keys.filter((key) => !leftAlone.has(key)).length);
+  return samples[scores.indexOf(Math.max(...scores))]!.definition;
 }
 
-async function countFitting(objects: ReadObjects, provider: CloudProvider): Promise<number> {
+/** Those of the first objects that a mirror would write back. */
+async function fittingSample(objects: ReadObjects, provider: CloudProvider): Promise<readonly StoredObject[]> {
   const isUnnamed = omitsEnvironments(provider);
-  let [seen, fitting] = [0, 0];
+  const fitting: StoredObject[] = [];
+  let [seen, valueBytes] = [0, 0];
   for await (const object of objects(null, true)) {
     const environment = isUnnamed ? unnamedEnvironment : object.environment;
-    if (environment !== null && misfitOf(provider, environment, object) === null) fitting++;
-    if (++seen === sampleObjectsMax) break;
+    if (environment !== null && misfitOf(provider, environment, object) === null) fitting.push(object);
+    for (const { value } of object.variables ?? []) valueBytes += value.length;
+    if (++seen === sampleObjectsMax || valueBytes >= sampleBytesMax) break;
   }
   return fitting;
 }

@@ -4,7 +4,7 @@ import { isProbeEnvironment } from '@env-cli/outbox';
 
 import { invalid } from '../../calls/errors/refusal.ts';
 import { selectorOf } from '../../calls/requests/selector.ts';
-import { isStoredName } from '../mirrors/adoption.ts';
+import { isSpelling } from '../mirrors/adoption.ts';
 import type { ProposedMirror } from '../mirrors/proposed-mirror.ts';
 import { omitsEnvironments, withBestLayout, type WithStore } from './store-layout.ts';
 import type { SkippedObject } from './stored-content.ts';
@@ -31,8 +31,13 @@ export async function surveyStore(
   { into, keepLayout }: { readonly into: string; readonly keepLayout: boolean },
   withStore: WithStore,
 ): Promise<Survey> {
+  // The cluster accepts no target key that ends with an empty part.
+  if (requested.provider === 'consul-kv' && requested.targetKey.endsWith('/'))
+    throw invalid('mirror.target', 'must name its datacenter to cover all keys of Consul: add --datacenter, or use a prefix');
   const { adoption: given = noAdoption, ...plain } = current?.definition ?? requested;
-  const laidOut = current === null ? await withBestLayout(plain, keepLayout, withStore) : plain;
+  const managed = given.managed || requested.adoption?.managed === true;
+  const laidOut =
+    current === null ? await withBestLayout(plain, { keepsLayout: keepLayout, adoptsManaged: managed }, withStore) : plain;
   const { keysByName, skipped, isUnnamed, hasPlain } = await listNames(laidOut, withStore);
   const { omittedPrefix, ...selection } =
     current === null ? selectionOf(requested, into, isUnnamed) : { omittedPrefix: given.omittedPrefix, prefix: plain.prefix };
@@ -57,7 +62,6 @@ export async function surveyStore(
   }
   if (JSON.stringify([environments, skipped]).length > surveyBytesMax)
     throw invalid('mirror.target', `has names of more than ${surveyBytesMax} bytes: use a longer prefix`);
-  const managed = given.managed || requested.adoption?.managed === true;
   return {
     definition: {
       ...(current === null && hasPlain ? withPlainParameters(laidOut) : laidOut),
@@ -126,7 +130,7 @@ function nameProblemOf(
   prefix: string,
 ): string | null {
   if (isProbeEnvironment(name)) return 'is the probe of an interrupted test';
-  if (!isStoredName(name) || validateEnvironmentName(environment, defaultLimits) !== null)
+  if (!isSpelling(name) || validateEnvironmentName(environment, defaultLimits) !== null)
     return 'has no valid name for an environment';
   if (!environment.startsWith(prefix)) return `is outside of the prefix ${prefix}`;
   return rival === undefined ? null : `collides: ${name} and ${rival} would both become ${environment}`;

@@ -14,6 +14,11 @@ export function isStoredName(name: string): boolean {
   return name.length <= nameLengthMax && /^[A-Za-z0-9_-][A-Za-z0-9_.-]*(?:\/[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$/.test(name);
 }
 
+/** A mirror can also remember names such as `West Europe` or `config/shop,prod`. */
+export function isSpelling(name: string): boolean {
+  return isStoredName(name.replaceAll(/(?<=[^/])[ @+=,]/g, '-'));
+}
+
 /**
  * Converts the adoption of a request. Without one, a mirror keeps its own, because earlier clients do not know the field. It always keeps
  * its names, because it would not find its keys under others.
@@ -28,7 +33,8 @@ export function adoptionOf(mirror: Mirror, current: MirrorDefinition | null): Pi
   if (!mirror.prefix.startsWith(omittedPrefix))
     throw invalid('mirror.prefix', `must start with ${omittedPrefix}, which the names in the store omit`);
   const spellings = [...new Set([...(current?.adoption?.spellings ?? []), ...requested.spellings])].toSorted();
-  if (!spellings.every(isStoredName)) throw invalid('mirror.adoption.spellings', storedNameRule);
+  if (!spellings.every(isSpelling))
+    throw invalid('mirror.adoption.spellings', `${storedNameRule}; after its first character, it can also have spaces and @+=,`);
   if (new Set(spellings.map(clusterSpellingOf)).size < spellings.length)
     throw invalid('mirror.adoption.spellings', 'must not contain two spellings of one environment');
   const isDefault = !managed && !encrypt && omittedPrefix === '' && spellings.length === 0;
