@@ -100,8 +100,12 @@ export abstract class FakeGoogle {
 }
 
 /** One page. The server decides about its size. A small one tests that readers ask for all pages. */
-export function pageOf<T>(all: readonly T[], { pageSize, pageToken }: Request): { entries: readonly T[]; nextPageToken: string } {
-  const size = Math.min(pageSize === 0 ? 5 : pageSize, 5);
+export function pageOf<T>(
+  all: readonly T[],
+  { pageSize, pageToken }: Request,
+  sizeMax = 5,
+): { entries: readonly T[]; nextPageToken: string } {
+  const size = Math.min(pageSize === 0 ? sizeMax : pageSize, sizeMax);
   const start = Number(pageToken || '0');
   return { entries: all.slice(start, start + size), nextPageToken: start + size < all.length ? String(start + size) : '' };
 }

@@ -35,6 +35,8 @@ export class FakeSecretManager extends FakeGoogle {
   allowedLocations: readonly string[] | null = null;
   /** Whether Secret Manager can use the KMS keys of the secrets. */
   areKeysUsable = true;
+  /** Google allows 25,000 [proto]. */
+  pageSizeMax = 5;
   /** Lists omit the secrets that are created after this count [consistency]. */
   #listedMax = Infinity;
   readonly #secrets = new Map<string, Secret>();
@@ -117,7 +119,7 @@ export class FakeSecretManager extends FakeGoogle {
       .filter((secret) => secret.createdAt <= this.#listedMax && matches(secret, filter))
       // Newest first [proto].
       .toSorted((a, b) => b.createdAt - a.createdAt);
-    const { entries, nextPageToken } = pageOf(all, page);
+    const { entries, nextPageToken } = pageOf(all, page, this.pageSizeMax);
     return { secrets: entries.map(metadataOf), nextPageToken, totalSize: filter === '' ? all.length : 0 };
   }
 
