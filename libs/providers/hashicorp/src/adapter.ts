@@ -1,5 +1,5 @@
 import { TargetError } from '@env-cli/outbox';
-import { cloudAdapter, InvalidTarget } from '@env-cli/provider-common';
+import { cloudAdapter, InvalidTarget, type ProviderAdapter } from '@env-cli/provider-common';
 import { ConsulKvTargetSchema, NomadVariablesTargetSchema } from '@env-cli/wire';
 
 import { openConsulTarget, openNomadTarget } from './hashicorp-provider.ts';
@@ -16,29 +16,44 @@ export interface HashicorpProviderSettings {
   };
 }
 
-export const consulAdapter = cloudAdapter({
-  schema: ConsulKvTargetSchema,
-  options: consulOptions,
-  sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-  definitionOf({ layout, values }, { env }, isUpdate) {
-    assertKnown('consul', values['server']!, env);
-    if (!isUpdate) assertTokenProtected('consul', values['server']!, env);
-    return consulDefinition(layout, values);
-  },
-  open: (definition, context, { env }) => openConsulTarget(definition, context, env),
-});
+export const consulAdapter = withRootPrefix(
+  cloudAdapter({
+    schema: ConsulKvTargetSchema,
+    options: consulOptions,
+    sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
+    definitionOf({ layout, values }, { env }, isUpdate) {
+      assertKnown('consul', values['server']!, env);
+      if (!isUpdate) assertTokenProtected('consul', values['server']!, env);
+      return consulDefinition(layout, values);
+    },
+    open: (definition, context, { env }) => openConsulTarget(definition, context, env),
+  }),
+);
 
-export const nomadAdapter = cloudAdapter({
-  schema: NomadVariablesTargetSchema,
-  options: nomadOptions,
-  sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
-  definitionOf({ values }, { env }, isUpdate) {
-    assertKnown('nomad', values['server']!, env);
-    if (!isUpdate) assertTokenProtected('nomad', values['server']!, env);
-    return nomadDefinition(values);
-  },
-  open: (definition, context, { env }) => openNomadTarget(definition, context, env),
-});
+export const nomadAdapter = withRootPrefix(
+  cloudAdapter({
+    schema: NomadVariablesTargetSchema,
+    options: nomadOptions,
+    sectionOf: ({ hashicorp }: HashicorpProviderSettings) => hashicorp,
+    definitionOf({ values }, { env }, isUpdate) {
+      assertKnown('nomad', values['server']!, env);
+      if (!isUpdate) assertTokenProtected('nomad', values['server']!, env);
+      return nomadDefinition(values);
+    },
+    open: (definition, context, { env }) => openNomadTarget(definition, context, env),
+  }),
+);
+
+/** Returns the prefix of a whole store as `/`. In a message, an empty prefix means the default. */
+function withRootPrefix<Message, Init, Settings>(adapter: ProviderAdapter<Message, Init, Settings>): typeof adapter {
+  return {
+    ...adapter,
+    targetOf(definition) {
+      const options = definition.options.map(({ key, value }) => ({ key, value: key === 'prefix' ? value || '/' : value }));
+      return adapter.targetOf({ ...definition, options });
+    },
+  };
+}
 
 /** This member must know the name of the server, so that a mistyped name is found at once. */
 function assertKnown(program: 'consul' | 'nomad', server: string, env: MemberEnvironment): void {
