@@ -58,7 +58,7 @@ export async function startClouds(emulator: Extract<Emulator, { python: string }
     intercept(listener: (call: StoreCall) => Promise<void>): void {
       aws.proxy.fate = ({ service, operation, body }) => {
         if (operation === 'STS') return { kind: 'pass' };
-        const value = String(body['Value'] ?? body['SecretString'] ?? '');
+        const value = [body['Value'], body['SecretString']].find((field) => typeof field === 'string') ?? '';
         return {
           kind: 'delay',
           until: listener({ service: service === 'ssm' ? 'Parameter Store' : 'Secrets Manager', operation, value }),

@@ -13,6 +13,7 @@ import type { SeenObject, VendorStore } from './vendor-store.ts';
 
 const ministack = emulatorOrSkip('ministack');
 const testMsMax = 300_000;
+const anyVersions = expect.anything();
 
 type Objects = Readonly<Record<string, SeenObject>>;
 
@@ -22,7 +23,7 @@ const newTextOf = ({ name }: TeamStore) => `new-${name}`;
 
 /** The objects as they were, except for these fields of the adopted ones, and for versions that the plan has announced. */
 function expected(team: TeamStore, before: Objects, change: (value: string) => object = () => ({})): Record<string, object> {
-  const announced = team.stampEffect === undefined ? {} : { versions: expect.anything() };
+  const announced = team.stampEffect === undefined ? {} : { versions: anyVersions };
   const adopted = team.adopted.map(([key, value]) => [key, { ...before[key], ...announced, ...change(value) }]);
   return { ...before, ...Object.fromEntries(adopted) };
 }
@@ -147,6 +148,8 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
         }
         for (const { name } of teamStores) await command(`mirror wait ${name}`);
         await command(`cloud sync check --mirrors ${teamStores.map(({ name }) => name).join()}`);
+        for (const [team, { store }] of opened)
+          for (const [key] of changedOf(team)) expect(await store.read(key)).toContain(newTextOf(team));
       },
       testMsMax,
     );
@@ -159,7 +162,7 @@ function expected(team: TeamStore, before: Objects, change: (value: string) => o
           await command(`mirror delete ${team.name} --release`);
           const after = await store.inspect();
           const change = (value: string) =>
-            value.includes('old') ? { value: value.replace('old', newTextOf(team)), versions: expect.anything() } : {};
+            value.includes('old') ? { value: value.replace('old', newTextOf(team)), versions: anyVersions } : {};
           expect(after).toEqual(expected(team, before, change));
           expect(JSON.stringify(after)).not.toContain('env-cli');
           await program.stop();
