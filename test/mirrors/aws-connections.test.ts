@@ -54,7 +54,8 @@ describe('connections to AWS through a proxy', () => {
   test('HTTPS_PROXY is used for TLS endpoints, also with a certificate of a CA in NODE_EXTRA_CA_CERTS', async () => {
     const env = { HTTPS_PROXY: proxyUrl, NODE_EXTRA_CA_CERTS: ca.caFile };
     expect(await failureAt(`https://${host}:${endpointPort}`, env)).toContain('AccessDenied');
-    expect(reached).toEqual([`${host}:${endpointPort}`]);
+    // A denied read of parameters is repeated once without decryption.
+    expect(reached).toEqual([`${host}:${endpointPort}`, `${host}:${endpointPort}`]);
   }, 60_000);
 
   test('an untrusted certificate is reported with a solution', async () => {
@@ -65,7 +66,7 @@ describe('connections to AWS through a proxy', () => {
 
   test('HTTP_PROXY is used for endpoints without TLS', async () => {
     expect(await failureAt(`http://${host}`, { HTTP_PROXY: proxyUrl })).toContain('AccessDenied');
-    expect(reached).toEqual([`http://${host}/`]);
+    expect(reached).toEqual([`http://${host}/`, `http://${host}/`]);
   }, 60_000);
 
   test('the ranges in NO_PROXY are reached without a proxy', async () => {

@@ -50,6 +50,7 @@ const patterns = {
     'test/machines/*',
     'test/metrics/metrics',
     'test/mirrors/{aws,aws-workloads,azure,clouds,docker,google,hashicorp,kubernetes,store-changes}',
+    'test/mirrors/adopted-stores/scale',
     'test/observability/otlp',
     'test/platforms/orchestrators',
     'test/sdks/{bad-input,uwsgi}',

@@ -27,11 +27,13 @@ const listedRowsMax = 50;
 export function definitionOf(mirror: Mirror, current: MirrorDefinition | null, settings: ProviderSettings): MirrorDefinition {
   const brake = mirror.deleteBrakePercent ?? deleteBrakePercentDefault;
   if (brake < 0 || brake > 100) throw invalid('mirror.delete_brake_percent', 'must be 0 to 100');
+  const target = targetDefinitionFor(mirror.target, current && targetDefinitionOf(current), settings);
+  if ((mirror.adoption ?? current?.adoption) === undefined) requireEnvironmentInNames(target);
   return {
     name: mirror.name,
     prefix: mirror.prefix,
     labels: selectorOf(mirror.selector, 'mirror.selector'),
-    ...targetDefinitionFor(mirror.target, current && targetDefinitionOf(current), settings),
+    ...target,
     onLeave: leavePolicyOf(mirror.withdrawal),
     onDrift: driftPolicyOf(mirror.drift),
     deleteShareMaxPercent: brake,
@@ -145,6 +147,16 @@ function withUnchangedNames(target: TargetDefinition, current: TargetDefinition 
     throw invalid('mirror.target', 'must keep its layout: delete the mirror and create another');
   if (templateOf(current) === templateOf(target)) return target;
   throw invalid('mirror.target', 'must keep its name_template: delete the mirror and create another');
+}
+
+/** In a store with folders, only an adoption says which environment a template without one holds. */
+function requireEnvironmentInNames(target: TargetDefinition): void {
+  const { provider } = target;
+  if (templateOf(target) !== '{variable}' || !['aws-ssm', 'aws-secrets-manager', 'consul-kv'].includes(provider)) return;
+  throw invalid(
+    `mirror.target.${provider.replaceAll('-', '_')}`,
+    'is not a valid target: the name template {variable} is not valid without an adoption. Use {environment}/{variable}',
+  );
 }
 
 function templateOf({ options }: TargetDefinition): string {
