@@ -83,7 +83,7 @@ export interface PlanRequest extends Claim {
   readonly drift: DriftPolicy;
   /** Variables that the mirror has delivered and that did not change since. Another program deleted their missing keys. Defaults to none. */
   readonly delivered?: ReadonlySet<string>;
-  /** What happens to the keys of an environment that left the mirror. Keys of removed variables are always deleted. */
+  /** What happens to the keys of an environment that left the mirror. It does not apply to keys of removed variables. */
   readonly onLeave: LeavePolicy;
   /** Whether the mirror adopts and writes keys that another system manages. Defaults to false. */
   readonly adoptsManaged?: boolean;
