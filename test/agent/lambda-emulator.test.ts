@@ -70,7 +70,9 @@ describeWhere("the Lambda layer in AWS's runtime interface emulator", rootMissin
     aws = await RunningEmulator.start(installed);
     await world.start(aws.clientEnv);
     consumer = await world.consumerOf('shop/web');
-    const zip = execFileSync(process.execPath, ['tools/pack-lambda.mjs', '--out', world.folder], { encoding: 'utf8' }).trim();
+    const zip = execFileSync(process.execPath, ['tools/packages/pack-lambda.mjs', '--out', world.folder], {
+      encoding: 'utf8',
+    }).trim();
     execFileSync('unzip', ['-q', zip, '-d', join(world.folder, 'opt')]);
   });
   afterAll(async () => {

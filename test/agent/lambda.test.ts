@@ -54,7 +54,7 @@ describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () =
     world = new GuardedCluster();
     await world.start();
     const flags = ['--no-zip', '--out', world.folder, '--ca', join(world.folder, 'ca.pem')];
-    layer = execFileSync(process.execPath, ['tools/pack-lambda.mjs', ...flags], { encoding: 'utf8' }).trim();
+    layer = execFileSync(process.execPath, ['tools/packages/pack-lambda.mjs', ...flags], { encoding: 'utf8' }).trim();
   });
   beforeEach(() => {
     lambda = new FakeLambda();

@@ -45,9 +45,13 @@ function install(name: string, others: readonly string[] = []): string {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-package-'));
-  const packed = spawnSync('flock', ['tools/pack-client.mjs', process.execPath, 'tools/pack-client.mjs', folder], {
-    encoding: 'utf8',
-  });
+  const packed = spawnSync(
+    'flock',
+    ['tools/packages/pack-client.mjs', process.execPath, 'tools/packages/pack-client.mjs', folder],
+    {
+      encoding: 'utf8',
+    },
+  );
   if (packed.status !== 0) throw new Error(packed.stderr);
   tarball = packed.stdout.trim();
   install('user');

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -25,10 +25,14 @@ describeWhere('the script prepare with a build of one file', missingOf('git'), (
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'env-cli-link-'));
     clone = realpathSync(mkdtempSync(join(folder, 'clone-')));
-    for (const path of ['tools/prepare.mjs', 'tools/global-link.mjs']) cpSync(path, join(clone, path));
+    for (const path of ['tools/setup/prepare.mjs', 'tools/setup/global-link.mjs']) cpSync(path, join(clone, path));
     writeFileSync(join(clone, 'package.json'), JSON.stringify({ name, version, scripts }));
-    writeFileSync(join(clone, 'tools/setup.mjs'), '');
-    writeFileSync(join(clone, 'tools/bundle-package.mjs'), "(await import('node:fs')).writeFileSync('built', 'program');");
+    writeFileSync(join(clone, 'tools/setup/setup.mjs'), '');
+    mkdirSync(join(clone, 'tools/packages'));
+    writeFileSync(
+      join(clone, 'tools/packages/bundle-package.mjs'),
+      "(await import('node:fs')).writeFileSync('built', 'program');",
+    );
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -45,6 +45,9 @@ test('only one job of the workflows can write, and it does not check out the rep
 });
 
 test.each(['', 'v0.0.1', 'main'])("a release is refused for the tag '%s', which is not the version", (tag) => {
-  const { status, stderr } = spawnSync(process.execPath, ['tools/release.mjs', tag], { encoding: 'utf8', env: { PATH: '' } });
+  const { status, stderr } = spawnSync(process.execPath, ['tools/packages/release.mjs', tag], {
+    encoding: 'utf8',
+    env: { PATH: '' },
+  });
   expect([status, stderr]).toEqual([2, expect.stringContaining(`the tag '${tag}' does not match the version`)]);
 });

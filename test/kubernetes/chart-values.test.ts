@@ -30,8 +30,8 @@ async function storeOf(values: object): Promise<unknown> {
   return JSON.parse(dataOf(await renderChart(values), 'env-cli-store')!['store.json']!);
 }
 
-test('values.schema.json matches the CRD of Store (run `node tools/chart-schema.mjs`)', () => {
-  const printed = execFileSync(process.execPath, ['tools/chart-schema.mjs', '--print'], { encoding: 'utf8' });
+test('values.schema.json matches the CRD of Store (run `node tools/packages/chart-schema.mjs`)', () => {
+  const printed = execFileSync(process.execPath, ['tools/packages/chart-schema.mjs', '--print'], { encoding: 'utf8' });
   expect(yamlOf('deploy/chart/values.schema.json')).toEqual(JSON.parse(printed));
 });
 

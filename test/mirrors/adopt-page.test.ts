@@ -44,7 +44,7 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'env-cli-adopt-page-'));
-    sh(`flock tools/pack.mjs '${process.execPath}' tools/pack.mjs '${folder}'`, '.', process.env);
+    sh(`flock tools/packages/pack.mjs '${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
     account = await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' }));
     await world.start({ ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' });
     installed = new GlobalPrefix(folder, userEnv(process.execPath));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 /** Writes the files of an image like that of deploy/Containerfile, without a registry: the package, this Node.js and BusyBox. */
 export function writeImageFiles(root: string, busybox: string): void {
   const copy = (from: string, to: string): void => cpSync(from, join(root, to), { recursive: true, dereference: true });
-  execFileSync(process.execPath, ['tools/bundle-package.mjs']);
+  execFileSync(process.execPath, ['tools/packages/bundle-package.mjs']);
   for (const path of [
     'package.json',
     'apps/cli/bin',

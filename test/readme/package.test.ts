@@ -73,7 +73,7 @@ function userOf(installation: Installation): string {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-  sh(`flock tools/pack.mjs "${process.execPath}" tools/pack.mjs "${folder}"`, resolve(), process.env);
+  sh(`flock tools/packages/pack.mjs "${process.execPath}" tools/packages/pack.mjs "${folder}"`, resolve(), process.env);
 }, installMsMax);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -168,7 +168,7 @@ describe.each(Object.entries(installations).filter(([, { node }]) => node !== nu
 
     test('this Node.js can bundle the console, as the first start of a clone does', () => {
       const code =
-        "const { bundleConsole } = await import('./tools/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
+        "const { bundleConsole } = await import('./tools/build/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
       expect(execFileSync(packed.node!, ['--input-type=module', '--eval', code], { encoding: 'utf8' })).toBe('true\n');
     });
 

@@ -12,7 +12,7 @@ function runModule(code: string): { readonly stdout: string; readonly stderr: st
 
 test('a step of verify that fails is named with its output, and the other steps still run', () => {
   const { stdout, stderr } = runModule(`
-    import { runSteps } from './tools/steps.mjs';
+    import { runSteps } from './tools/build/steps.mjs';
     const steps = {
       types: [[process.execPath, '-e', 'console.log(6 * 7); process.exit(1)'], [process.execPath, '-p', '"never"']],
       missing: [['no-such-program']],
@@ -29,7 +29,7 @@ test('a step of the build runs again after a change of its inputs, and after a f
   const folder = mkdtempSync(join(tmpdir(), 'env-cli-stamp-'));
   const { stdout } = runModule(`
     import { createHash } from 'node:crypto';
-    import { once } from './tools/stamps.mjs';
+    import { once } from './tools/setup/stamps.mjs';
     for (const input of ['a', 'a', 'b', 'broken', 'b']) {
       await once(${JSON.stringify(join(folder, 'stamp'))}, createHash('sha256').update(input), () => {
         console.log(input);

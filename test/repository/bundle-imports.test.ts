@@ -7,7 +7,7 @@ import { expect, test } from '@jest/globals';
 
 const bundler = `
   import { build } from 'esbuild';
-  import { moduleOptions } from ${JSON.stringify(resolve('tools/bundling.mjs'))};
+  import { moduleOptions } from ${JSON.stringify(resolve('tools/build/bundling.mjs'))};
   const folder = process.argv[1];
   await build({ ...moduleOptions, absWorkingDir: folder, entryPoints: ['main.mjs'], outdir: 'out', outExtension: { '.js': '.mjs' } });
   await import(folder + '/out/main.mjs');
@@ -49,7 +49,7 @@ test('the build fails if a chunk would lose its named exports', () => {
 });
 
 test('every script that calls esbuild uses the shared options, and keeps their plugins', () => {
-  const scripts = globSync('tools/{,*/}*.mjs').map((name) => ({ name, text: readFileSync(name, 'utf8') }));
+  const scripts = globSync('tools/*/*.mjs').map((name) => ({ name, text: readFileSync(name, 'utf8') }));
   const bundlers = scripts.filter(({ text }) => text.includes("from 'esbuild'"));
   const careless = bundlers.filter(
     ({ text }) =>

@@ -22,6 +22,6 @@ test.each([
   const paths = [join(folder, 'first.json'), join(folder, `${name}.json`)] as const;
   writeFileSync(paths[0], JSON.stringify(passing));
   if (results !== null) writeFileSync(paths[1], JSON.stringify(results));
-  const { status, stdout } = spawnSync(process.execPath, ['tools/count.mjs', ...paths], { encoding: 'utf8' });
+  const { status, stdout } = spawnSync(process.execPath, ['tools/tests/count.mjs', ...paths], { encoding: 'utf8' });
   expect([stdout.trimEnd().split('\n').at(-1), status]).toEqual([line, code]);
 });

@@ -25,7 +25,7 @@ describe('the lock file installs on every machine', () => {
     expect(addressed.map(([path]) => path)).toEqual([]);
   });
 
-  test('the lock file contains the packages of all platforms, as npm ci requires (to fix it, run node tools/complete-lock.mjs)', () => {
+  test('the lock file contains the packages of all platforms, as npm ci requires (to fix it, run node tools/setup/complete-lock.mjs)', () => {
     const missing = Object.entries(lock.packages).flatMap(([path, entry]) =>
       Object.keys(entry.optionalDependencies ?? {})
         .filter((name) => !isHeld(name, path))

@@ -14,7 +14,7 @@ const filesOf = (tier: string | null): string[] => files.filter((file) => tiers.
 
 /** The files that `npm test` would run with these arguments. */
 function listed(...args: readonly string[]): string[] {
-  const { stdout } = spawnSync(process.execPath, ['tools/test.mjs', '--listTests', ...args], { encoding: 'utf8' });
+  const { stdout } = spawnSync(process.execPath, ['tools/tests/test.mjs', '--listTests', ...args], { encoding: 'utf8' });
   return (stdout.match(/.+/g) ?? []).map((path) => relative('.', path)).toSorted();
 }
 

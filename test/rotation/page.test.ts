@@ -23,7 +23,7 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
   let server: PostgresServer;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'env-cli-rotation-page-'));
-    sh(`'${process.execPath}' tools/pack.mjs '${folder}'`, '.', process.env);
+    sh(`'${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
   }, installMsMax);
   beforeEach(async () => {
     [world, server] = [new GuardedCluster(), new PostgresServer()];

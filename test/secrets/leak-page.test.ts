@@ -58,7 +58,7 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
 
   beforeAll(async () => {
     httpPort = (await freePorts(1))[0]!;
-    sh(`'${process.execPath}' tools/pack.mjs '${folder}'`, '.', process.env);
+    sh(`'${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
     await Promise.all([world.start({ ENV_CLI_HTTP_LISTEN: `127.0.0.1:${httpPort}` }), server.start(15)]);
     user = new GlobalPrefix(folder, userEnv(process.execPath));
     user.install(join(folder, `env-cli-${version}.tgz`));

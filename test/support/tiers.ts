@@ -6,6 +6,8 @@ import { matchesGlob } from 'node:path';
  */
 const patterns = {
   long: [
+    // The slow tests of a subject whose other tests run each time.
+    '**/*.long',
     // Members and the command line as processes.
     'apps/cli/src/verbs/completion/completion',
     'apps/server/src/{local-cluster,older-disk,random-requests}',

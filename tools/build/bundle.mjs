@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
-import { bundledStamp, bundlePrograms } from '../bundle-programs.mjs';
-import { filesUnder, once } from '../stamps.mjs';
+import { bundledStamp, bundlePrograms } from './bundle-programs.mjs';
+import { filesUnder, once } from '../setup/stamps.mjs';
 
 const sources = ['apps', 'libs', 'tools']
   .flatMap((folder) => filesUnder(folder, ['dist', 'node_modules']))

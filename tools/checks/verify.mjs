@@ -1,6 +1,6 @@
 /** `npm run verify`: all static checks. Changes no tracked file. With names of steps as arguments, it runs only these steps. */
-import { tsc } from '../bundling.mjs';
-import { runSteps } from '../steps.mjs';
+import { tsc } from '../build/bundling.mjs';
+import { runSteps } from '../build/steps.mjs';
 
 const node = process.execPath;
 const steps = {
@@ -30,9 +30,9 @@ const steps = {
   unused: [['knip']],
   bundles: [
     [node, 'tools/build/bundle.mjs'],
-    [node, 'tools/bundle-cli.mjs'],
+    [node, 'tools/build/bundle-cli.mjs'],
   ],
-  wording: [[node, 'tools/check-wording.mjs']],
+  wording: [[node, 'tools/checks/check-wording.mjs']],
   proto: [
     ['buf', 'lint'],
     ['buf', 'format', '--diff', '--exit-code', '--exclude-path', 'proto/grpc', '--exclude-path', 'proto/google'],

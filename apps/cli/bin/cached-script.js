@@ -1,4 +1,4 @@
-// Runs a script of tools/bundle-start.mjs with the byte code of an earlier run. The compile cache of Node.js lacks the functions that V8 compiles at their
+// Runs a script of tools/build/bundle-start.mjs with the byte code of an earlier run. The compile cache of Node.js lacks the functions that V8 compiles at their
 // first call, which are most. Byte code contains constants of the source, and no values of the program.
 'use strict';
 

@@ -5,7 +5,7 @@
 const { existsSync } = require('node:fs');
 const paths = require('node:path');
 
-/** Programs wait for these verbs. tools/bundle-start.mjs bundles them separately. */
+/** Programs wait for these verbs. tools/build/bundle-start.mjs bundles them separately. */
 const startVerbs = ['get', 'export', 'run'];
 
 const [major] = process.versions.node.split('.').map(Number);

@@ -31,7 +31,7 @@ async function errorOf(call: () => unknown): Promise<unknown> {
 }
 
 test('the shapes match the types of the SDK', () => {
-  const { status, stderr } = spawnSync(process.execPath, ['tools/argument-shapes.mjs', '--check'], { encoding: 'utf8' });
+  const { status, stderr } = spawnSync(process.execPath, ['tools/setup/argument-shapes.mjs', '--check'], { encoding: 'utf8' });
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
 }, 180_000);
 

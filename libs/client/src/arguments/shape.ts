@@ -1,4 +1,4 @@
-/** The type of a value at run time. tools/argument-shapes.mjs derives shapes from the types of the SDK. */
+/** The type of a value at run time. tools/setup/argument-shapes.mjs derives shapes from the types of the SDK. */
 export type Shape =
   | keyof typeof simpleShapes
   | { readonly values: readonly (string | number | boolean)[] }

@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 
 import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
-import { bundlePrograms } from './bundle-programs.mjs';
-import { licencesOf, packageFoldersOf } from './bundling.mjs';
+import { bundlePrograms } from '../build/bundle-programs.mjs';
+import { licencesOf, packageFoldersOf } from '../build/bundling.mjs';
 
 const { inputs, consoleInputs } = await bundlePrograms([billOfMaterials()]);
 completeBillOfMaterials(

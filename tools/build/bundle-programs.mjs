@@ -12,9 +12,9 @@ import { build, transform } from 'esbuild';
 import { bundleConsole, consoleFolder } from './bundle-console.mjs';
 import { bundleStart } from './bundle-start.mjs';
 import { absentPackages, moduleOptions, packageFoldersOf, packagesOfTools } from './bundling.mjs';
-import { filesUnder } from './stamps.mjs';
+import { filesUnder } from '../setup/stamps.mjs';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 const read = (path) => JSON.parse(readFileSync(path, 'utf8'));
 
 /** Packages that read .proto files next to their code, with the folder of those files. The package has them in `dist/lib/files`. */

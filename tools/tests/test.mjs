@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 
 import { buildArgv, run } from 'jest';
 
-import { tierNames } from '../test/support/tiers.ts';
+import { tierNames } from '../../test/support/tiers.ts';
 
 const given = process.argv.slice(2);
 const args = given.filter((arg) => !/^--(full$|tier\b)/.test(arg));
@@ -23,4 +23,4 @@ if (given.includes('--full') || chosen === 'long') process.env.ENV_CLI_TEST_FULL
 process.env.NODE_COMPILE_CACHE ??= resolve('.cache', 'compiled');
 process.env.NODE_ENV ??= 'test';
 process.env.ENV_CLI_TEST_TIERS = chosen;
-await run([...args, ...(chosen === 'all' ? [] : ['--filter=<rootDir>/tools/tier-filter.cjs'])]);
+await run([...args, ...(chosen === 'all' ? [] : ['--filter=<rootDir>/tools/tests/tier-filter.cjs'])]);

@@ -31,7 +31,7 @@ async function pack({ fileName, fields, copied, addFiles }) {
   }
 }
 
-run(process.execPath, ['tools/bundle-package.mjs']);
+run(process.execPath, ['tools/packages/bundle-package.mjs']);
 mkdirSync(target, { recursive: true });
 await pack({ fileName: `${name}-${version}.tgz`, fields: { description, bin, files, dependencies }, copied: files });
 await pack({

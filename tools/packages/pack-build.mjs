@@ -13,7 +13,7 @@ import { brotliCompressSync, constants } from 'node:zlib';
 
 import { build } from 'esbuild';
 
-import { absentPackages, licencesOf, moduleOptions } from './bundling.mjs';
+import { absentPackages, licencesOf, moduleOptions } from '../build/bundling.mjs';
 
 /**
  * Packages that are not bundled: `lmdb` is a binary, `reflect-metadata` changes global state, and the others read files from
@@ -34,7 +34,7 @@ function git(...args) {
   return status === 0 ? stdout.trim() : null;
 }
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const [name, clone = root] = process.argv.slice(2);
 if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) {
   fail('the name of the build is missing: its feature level and a short name, for example level-2-quota');

@@ -5,10 +5,17 @@ import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 
 import { billOfMaterials, completeBillOfMaterials } from './bill-of-materials.mjs';
-import { bundleConsole } from './bundle-console.mjs';
-import { compactOptions } from './bundle-programs.mjs';
-import { bundleStart } from './bundle-start.mjs';
-import { licencesOf, moduleOptions, packageFoldersOf, packagesOfTools, unusedByClients, withoutAdapters } from './bundling.mjs';
+import { bundleConsole } from '../build/bundle-console.mjs';
+import { compactOptions } from '../build/bundle-programs.mjs';
+import { bundleStart } from '../build/bundle-start.mjs';
+import {
+  licencesOf,
+  moduleOptions,
+  packageFoldersOf,
+  packagesOfTools,
+  unusedByClients,
+  withoutAdapters,
+} from '../build/bundling.mjs';
 
 function write(path, content) {
   mkdirSync(dirname(path), { recursive: true });

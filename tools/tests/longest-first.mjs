@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 
 import Sequencer from '@jest/test-sequencer';
 
-import { longestFirst } from '../test/support/longest-suites.ts';
+import { longestFirst } from '../../test/support/longest-suites.ts';
 
 /** Runs the longest suites first. The other suites keep jest's order: failed, slow and large suites first. */
 export default class LongestFirst extends Sequencer {

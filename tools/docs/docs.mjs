@@ -7,12 +7,12 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 import { mirrorProviders, withOptionsTables } from '@env-cli/provider-registry';
 
-import { cliPage } from '../apps/cli/src/help/manual.ts';
-import { errorsPage } from '../apps/server/src/calls/errors/errors-page.ts';
-import { dashboardFiles } from '../apps/server/src/base/observability/dashboards/dashboards.ts';
-import { metricsPage } from '../apps/server/src/base/observability/metrics-page.ts';
-import { configurationPage } from '../apps/server/src/base/options/manual.ts';
-import { writeRules } from '../test/support/raft-rules.ts';
+import { cliPage } from '../../apps/cli/src/help/manual.ts';
+import { errorsPage } from '../../apps/server/src/calls/errors/errors-page.ts';
+import { dashboardFiles } from '../../apps/server/src/base/observability/dashboards/dashboards.ts';
+import { metricsPage } from '../../apps/server/src/base/observability/metrics-page.ts';
+import { configurationPage } from '../../apps/server/src/base/options/manual.ts';
+import { writeRules } from '../../test/support/raft-rules.ts';
 
 for (const [name, text] of [
   ['configuration', configurationPage()],
@@ -20,15 +20,15 @@ for (const [name, text] of [
   ['metrics', metricsPage()],
   ['cli', cliPage()],
 ]) {
-  writeFileSync(new URL(`../docs/${name}.md`, import.meta.url), text);
+  writeFileSync(new URL(`../../docs/${name}.md`, import.meta.url), text);
 }
 writeRules();
 
-const dashboards = new URL('../deploy/chart/files/dashboards/', import.meta.url);
+const dashboards = new URL('../../deploy/chart/files/dashboards/', import.meta.url);
 mkdirSync(dashboards, { recursive: true });
 for (const [name, text] of dashboardFiles()) writeFileSync(new URL(name, dashboards), text);
 
-const docs = new URL('../docs/', import.meta.url);
+const docs = new URL('../../docs/', import.meta.url);
 for (const name of readdirSync(docs).filter((each) => /^mirrors.*\.md$/.test(each))) {
   const file = new URL(name, docs);
   writeFileSync(file, withOptionsTables(readFileSync(file, 'utf8'), Object.values(mirrorProviders)));

@@ -11,12 +11,12 @@ import { build } from 'esbuild';
 
 import { moduleOptions } from './bundling.mjs';
 
-const folder = fileURLToPath(new URL('../apps/cli/dist', import.meta.url));
+const folder = fileURLToPath(new URL('../../apps/cli/dist', import.meta.url));
 mkdirSync(folder, { recursive: true });
 const before = new Set(readdirSync(folder).filter((name) => /^bundle-.*\.js$/.test(name)));
 const { metafile } = await build({
   ...moduleOptions,
-  entryPoints: [{ in: fileURLToPath(new URL('../apps/cli/src/main.ts', import.meta.url)), out: 'bundle-main' }],
+  entryPoints: [{ in: fileURLToPath(new URL('../../apps/cli/src/main.ts', import.meta.url)), out: 'bundle-main' }],
   outdir: folder,
   chunkNames: 'bundle-[name]-[hash]',
   metafile: true,

@@ -14,7 +14,7 @@ if (given === undefined) {
     '--disable-warning=ExperimentalWarning',
     '--experimental-vm-modules',
     '--conditions=@env-cli/source',
-    'tools/test.mjs',
+    'tools/tests/test.mjs',
     '--full',
     '--json',
     `--outputFile=${path}`,

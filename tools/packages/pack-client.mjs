@@ -13,10 +13,10 @@ import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 
-import { tsc } from './bundling.mjs';
+import { tsc } from '../build/bundling.mjs';
 import { packFolder, run } from './npm-pack.mjs';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 const read = (path) => JSON.parse(readFileSync(path, 'utf8'));
 
 /** The oldest supported version of Node.js. */
@@ -68,7 +68,7 @@ function writeModule(names) {
   ];
   writeFileSync(`${target}/index.js`, `${lines.join('\n')}\n`);
   writeFileSync(`${target}/index.d.ts`, "export * from './index.cjs';\n");
-  copyFileSync('tools/pack-client-require.js', `${target}/require.js`);
+  copyFileSync('tools/packages/pack-client-require.js', `${target}/require.js`);
 }
 
 /** Returns a manifest with the dependencies that the bundle imports, at the tested version or a later compatible one. */

@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 
 import { filesUnder, isCurrent, once } from './stamps.mjs';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 
 /** For each purpose, the flags with which npm installs its packages, and the workspaces whose tools show that they are installed. */
 const purposes = {
@@ -41,7 +41,7 @@ const [major] = process.versions.node.split('.').map(Number);
 if (major < 20) fail(`Node.js ${process.versions.node} is too old`, 'install Node.js 20 or newer and try again');
 
 if (process.argv.includes('--installed')) {
-  // tools/prepare.mjs passes this flag after `npm ci` and `npm install`.
+  // tools/setup/prepare.mjs passes this flag after `npm ci` and `npm install`.
   writeFileSync(installedStamp, lock().digest('hex'));
   process.exit(0);
 }
@@ -66,7 +66,7 @@ await once(installedStamp, lock(), () => {
   // `error`: npm runs on the machine's Node.js here, and would warn about every tool that needs a newer one.
   const args = [...command, ...flags, '--include=dev', '--ignore-scripts', '--prefer-offline', '--loglevel=error'];
   const npm = process.env['npm_execpath'];
-  // This script may run while npm packs the repository (tools/prepare.mjs). The npm below must neither pack it again nor install
+  // This script may run while npm packs the repository (tools/setup/prepare.mjs). The npm below must neither pack it again nor install
   // globally, although `npm install --global <Git URL>` passes that setting on.
   const { npm_package_resolved: _packed, ...env } = process.env;
   const options = { stdio: ['ignore', 2, 2], env: { ...env, npm_config_global: 'false', npm_config_location: 'project' } };

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
-const ownFile = 'tools/check-wording.mjs';
+const ownFile = 'tools/checks/check-wording.mjs';
 
 /** Each term, with the words that it replaces. A final "s" is found too. */
 const refusedWords = {

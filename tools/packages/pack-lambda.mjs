@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 
 import { build } from 'esbuild';
 
-import { licencesOf, moduleOptions } from './bundling.mjs';
+import { licencesOf, moduleOptions } from '../build/bundling.mjs';
 
 function fail(message) {
   process.stderr.write(`pack:lambda: ${message}\n`);
@@ -37,7 +37,7 @@ if (ca && (!pem.includes('BEGIN CERTIFICATE') || pem.includes('PRIVATE KEY')))
 
 const layer = resolve(flags.out ?? 'dist', `env-cli-lambda-${architecture}`);
 const home = join(layer, 'env-cli');
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 // Lambda runs the layer as another user.
 process.umask(0o022);
 for (const path of [layer, `${layer}.zip`]) rmSync(path, { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /**
  * npm runs this in three situations, which differ in two variables that npm sets:
  *
- * - After an installation in a clone (no `npm_package_resolved`): tools/setup.mjs notes that the packages are installed.
+ * - After an installation in a clone (no `npm_package_resolved`): tools/setup/setup.mjs notes that the packages are installed.
  * - Before it packs the repository as a dependency from a Git URL (no `npm_package_dev`): the programs of the package are built.
  * - After it linked a clone into another directory, as `npx env-cli` in a clone does: nothing is installed or built.
  */
@@ -15,5 +15,5 @@ if (resolved === undefined) {
   removeGlobalLink();
   process.argv.push('package');
   await import('./setup.mjs');
-  await import('./bundle-package.mjs');
+  await import('../packages/bundle-package.mjs');
 }

@@ -46,7 +46,7 @@ export function completeBillOfMaterials(path, dependencies, consoleFolders = [])
 
 const isGenerated = (ref) => ref.startsWith('VirtualComponent ');
 
-/** The modules that tools/bundle-imports.mjs generates are no packages. What depends on one depends on the package behind it. */
+/** The modules that tools/build/bundle-imports.mjs generates are no packages. What depends on one depends on the package behind it. */
 function removeGeneratedModules(bill) {
   const behind = (ref) => (isGenerated(ref) ? (bill.dependencies.find((each) => each.ref === ref)?.dependsOn ?? []) : [ref]);
   bill.components = bill.components.filter((component) => !isGenerated(component['bom-ref']));

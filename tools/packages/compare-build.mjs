@@ -2,7 +2,7 @@
  * Shows that a file in `test/compat/builds` contains what its commit builds: `npm run compare:build -- NAME`. Builds the commit in
  * a temporary clone, packs it with the tools that packed the stored file, and compares all files. Needs the whole Git history.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
@@ -26,7 +26,8 @@ try {
   for (const script of ['setup', 'build']) run('npm', ['run', script], { cwd, shell: process.platform === 'win32' });
   run('git', ['checkout', '--quiet', packingCommit, '--', 'tools'], { cwd });
   rmSync(join(cwd, file), { force: true });
-  run(process.execPath, ['tools/pack-build.mjs', name], { cwd });
+  // The folder of the script differs between commits.
+  run(process.execPath, [globSync('tools/**/pack-build.mjs', { cwd }).toSorted().at(-1), name], { cwd });
   const { files } = read(cwd);
   const differing = Object.keys({ ...stored.files, ...files }).filter((path) => stored.files[path] !== files[path]);
   const result = differing.length === 0 ? 'all files equal' : `${differing.join(', ')} differ from`;

@@ -19,7 +19,7 @@ import { createGzip } from 'node:zlib';
 
 import { checksumLine, run } from './npm-pack.mjs';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 const folder = 'dist/release';
 
@@ -53,7 +53,7 @@ mkdirSync(folder, { recursive: true });
 try {
   packChart();
   await packImage();
-  for (const script of ['tools/pack.mjs', 'tools/pack-client.mjs']) run(process.execPath, [script, folder]);
+  for (const script of ['tools/packages/pack.mjs', 'tools/packages/pack-client.mjs']) run(process.execPath, [script, folder]);
 } catch (error) {
   rmSync(folder, { recursive: true });
   fail(
