@@ -1,0 +1,20 @@
+// Installs Node.js and the dependencies into the unpacked package that contains this file. See docs/manual-cluster.md.
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { addDependencies } from './dependencies.mjs';
+
+const root = resolve(fileURLToPath(import.meta.url), '../../..');
+
+try {
+  if (process.argv.length > 2) throw new Error(`this script takes no arguments. It installs into ${root}`);
+  if (existsSync(`${root}/tools`)) throw new Error(`${root} is a clone. Unpack the file of 'npm run pack', and run its script`);
+  // The member runs as another user.
+  process.umask(0o022);
+  await addDependencies(root);
+  console.log(`${root}/node_modules has the locked packages.`);
+} catch (error) {
+  console.error(`install-dependencies: ${/** @type {Error} */ (error).message}`);
+  process.exitCode = 1;
+}
