@@ -1,65 +1,27 @@
-import {
-  applyDeleteBrake,
-  type CustodyChange,
-  deletesOf,
-  type DeliveryStatus,
-  type Outcome,
-  type Plan,
-  statusOfAll,
-} from '@env-cli/mirroring';
-import { BrokenInvariant } from '@env-cli/support';
+import { applyDeleteBrake, deletesOf, type Plan } from '@env-cli/mirroring';
 
-import { attemptDelivery, type AttemptResult } from './attempt.ts';
-import { compareWithTarget } from './comparison.ts';
-import { type DeliveryContext, type Job, jobOf, snapshotOf, SourceUnavailable } from './job.ts';
-import { DeleteBrake } from './delete-brake.ts';
-import type { Budget } from './budget.ts';
+import { AttemptResults, type FinishedAttempt } from './attempt-results.ts';
+import { attemptDelivery } from './attempt.ts';
 import { ComparisonQueue } from './comparison-queue.ts';
+import { compareWithTarget } from './comparison.ts';
+import { DeleteBrake } from './delete-brake.ts';
 import { DueRows } from './due-rows.ts';
-import { StopSignal } from './stop-signal.ts';
+import { type DeliveryContext, type Job, jobOf, snapshotOf } from './job.ts';
 import type { KeyWriteLimiter } from './key-write-limiter.ts';
 import { givingWay, hangingStatus, type LiveStatus, type ScanStatus } from './live-status.ts';
-import type { OutboxLimits } from './outbox-limits.ts';
-import type { RateLimiters } from './rate-limiters.ts';
-import type { AttemptEvent, DueRow, Host, MirrorRecord, OutboxObserver } from './ports.ts';
-import { type JobSummary, reportOf, type ReportQueue } from './report-queue.ts';
+import type { MirrorWorkerOptions } from './mirror-worker-options.ts';
+import type { DueRow, MirrorRecord } from './ports.ts';
+import { type PendingRetry, RetryQueue } from './retry-queue.ts';
 import type { RunProgress } from './run-progress.ts';
 import { Scan } from './scan.ts';
-import { DeliveryAborted, nameOf, problemOfError, TargetCalls, type CallUsage } from './target-calls.ts';
-import { type PendingRetry, RetryQueue } from './retry-queue.ts';
-import type { WritePriority } from './write-priority.ts';
-
-/** Delay after a failed read of the replicated state or a failed report, in milliseconds. */
-const retryWaitMs = 1_000;
-
-/** Delay before withdrawals are checked again after the delete brake stopped them, in milliseconds. */
-const brakeHoldMs = 60_000;
-
-/** Maximum number of environments whose last failure is kept for the status. */
-const failuresMax = 1_000;
+import { StopSignal } from './stop-signal.ts';
+import { type CallUsage, DeliveryAborted, problemOfError, TargetCalls } from './target-calls.ts';
 
 export interface RepairRequest {
   /** Null: all. */
   readonly environments: readonly string[] | null;
   /** Whether to overwrite drift, whatever the policy of the mirror is. */
   readonly overwrite: boolean;
-}
-
-export interface MirrorWorkerOptions extends DeliveryContext {
-  readonly host: Host;
-  readonly limits: OutboxLimits;
-  readonly budget: Budget;
-  readonly priority: WritePriority;
-  readonly rateLimiters: RateLimiters;
-  readonly reports: ReportQueue;
-  /** See `ReportSink.record`. */
-  readonly record: (change: CustodyChange) => Promise<boolean>;
-  readonly observer: OutboxObserver;
-  /** Called when a delivery can start. */
-  readonly schedule: () => void;
-  readonly onBroken: (error: BrokenInvariant) => void;
-  /** Whether leadership changed, so that calls of the previous leader can still be running. */
-  readonly takeover: boolean;
 }
 
 /** A running delivery. Another one must follow if `seenIndex` is above `deliveredIndex`. */
@@ -70,14 +32,6 @@ interface ActiveDelivery {
   seenIndex: number;
   /** Whether a scan or a user has requested it. */
   readonly isComparison: boolean;
-}
-
-interface FinishedAttempt {
-  readonly job: JobSummary;
-  readonly attempted: AttemptResult;
-  /** Number of attempts at this revision, including this one. */
-  readonly attempts: number;
-  readonly elapsedMs: number;
 }
 
 /** Delivers the environments of one mirror during one term. Each environment has at most one running delivery. */
@@ -99,11 +53,9 @@ export class MirrorWorker {
   readonly #repairing = new Map<string, LiveStatus>();
   /** Environments whose drift a user wants overwritten, until their last attempt has ended. */
   readonly #overwrites = new Set<string>();
-  readonly #failures = new Map<string, DeliveryStatus>();
+  readonly #results: AttemptResults;
   /** Whether deliveries can start. False while calls of the previous leader can be running, and during a stop. */
   #open: boolean;
-  #stopped: DeliveryStatus | null = null;
-  #lastAlarm = '';
   /** While this is set, outbox rows wait, because the mirror disappears with its last one. */
   #releasesLeftovers = false;
   readonly #cancels = new Set<() => void>();
@@ -140,6 +92,16 @@ export class MirrorWorker {
       stopSignal,
       onError: reportError('scanning the target'),
     });
+    this.#results = new AttemptResults(options, {
+      scan: this.#scan,
+      comparisons: this.#comparisons,
+      retries: this.#retries,
+      brake: this.#brake,
+      due: this.#due,
+      stopSignal,
+      isOpen: () => this.#open,
+      after: (delayMs, callback) => this.#after(delayMs, callback),
+    });
     this.#open = !takeover;
     if (mirror.definition.onLeave === 'release') void this.#serve(this.#releaseLeftovers());
     if (!takeover) return;
@@ -168,7 +130,7 @@ export class MirrorWorker {
   /** The environment to deliver next; null if there is none. */
   next(): string | null {
     const { mirror, provider, limits } = this.#options;
-    if (!this.#open || this.#stopped !== null || mirror.definition.paused) return null;
+    if (!this.#open || this.#results.stopped !== null || mirror.definition.paused) return null;
     if (this.#active.size >= provider.limits.deliveriesMax) return null;
     for (const environment of this.#ready) {
       this.#ready.delete(environment);
@@ -191,9 +153,9 @@ export class MirrorWorker {
     budget.begin();
     try {
       const done = await this.#attempt(environment, earlier, active);
-      if (done !== null && !this.#stopSignal.stopped) await this.#handleResult(environment, done);
+      if (done !== null && !this.#stopSignal.stopped) await this.#results.handle(environment, done);
     } catch (error) {
-      this.#onError(environment, earlier, error);
+      this.#results.handleError(environment, earlier, error);
     }
     budget.end();
     this.#brake.settled(environment);
@@ -215,7 +177,7 @@ export class MirrorWorker {
    * outbox row, or null.
    */
   status(environment: string, due: DueRow['kind'] | null): LiveStatus | null {
-    if (this.#stopped !== null) return { status: this.#stopped, attempts: 0, nextAttemptInMs: null };
+    if (this.#results.stopped !== null) return { status: this.#results.stopped, attempts: 0, nextAttemptInMs: null };
     const hanging = this.#active.has(environment) ? this.#calls.hanging(environment) : null;
     if (hanging !== null) return hangingStatus(this.#options, hanging);
     const retry = this.#retries.find(environment);
@@ -224,7 +186,7 @@ export class MirrorWorker {
     const { holding } = this.#brake;
     if (due === 'withdraw' && holding !== null) return { status: holding, attempts: 1, nextAttemptInMs: null };
     if (due !== null && this.#options.priority.givesWay) return givingWay;
-    const failure = this.#failures.get(environment);
+    const failure = this.#results.failureOf(environment);
     return failure === undefined || due !== null ? null : { status: failure, attempts: 1, nextAttemptInMs: null };
   }
 
@@ -259,7 +221,7 @@ export class MirrorWorker {
     );
     stopListening();
     if (this.#stopSignal.stopped) throw new DeliveryAborted('the mirror worker ended during a repair');
-    if (this.#stopped !== null) progress.skipped(this.#stopped.reason);
+    if (this.#results.stopped !== null) progress.skipped(this.#results.stopped.reason);
   }
 
   get scanStatus(): ScanStatus {
@@ -366,106 +328,14 @@ export class MirrorWorker {
     }
   }
 
-  async #handleResult(environment: string, done: FinishedAttempt): Promise<void> {
-    this.#observe(environment, done);
-    const { mirror, observer, reports, hash } = this.#options;
-    const { job, attempted, attempts } = done;
-    const { outcome } = attempted;
-    const { revision } = job;
-    switch (outcome.kind) {
-      case 'done':
-        if (job.kind === 'deliver') this.#scan.delivered(environment);
-        // The cluster already has this result.
-        if (job.cause !== 'due' && !job.failedBefore) return;
-        break;
-      case 'retry':
-        // A delay because of the write rate or a rollout is not a failed attempt.
-        if (attempted.isDelayed) {
-          const waiting: PendingRetry = { revision, attempts: attempts - 1, status: outcome.status, delayed: true };
-          return this.#retryLater(environment, waiting, outcome.afterMs);
-        }
-        return this.#retryLater(environment, { revision, attempts, status: outcome.status }, outcome.afterMs);
-      case 'failed':
-        // The outbox row stays and counts as a pending withdrawal. If the operator allows the deletions, all withdrawals
-        // continue.
-        if (attempted.isBraked && job.kind === 'withdraw') return this.#pauseWithdrawals(outcome.status);
-        if (job.cause === 'leftover' || (job.cause === 'compare' && job.failedBefore)) return;
-        break;
-      case 'stop':
-        if (this.#stopped === null) void this.#recordFence(outcome.epoch);
-        this.#stopped = outcome.status;
-        this.#comparisons.clear();
-        return observer.alarm({ mirror, reason: outcome.status.reason });
-    }
-    const report = reportOf({ mirror: mirror.id, environment, job, attempted, hash });
-    if (await reports.add(report)) return;
-    // The next attempt finds the target up to date and sends the report again.
-    this.#retryLater(environment, { revision, attempts: attempts - 1, status: report.status }, retryWaitMs);
-  }
-
   /** Only a scan finds the objects that a move left below feature level 5. The next scan repeats a failed proposal. */
   async #recordIfAbandoned(environment: string): Promise<void> {
     const { isUnrecorded } = await snapshotOf(this.#options, environment);
     if (isUnrecorded) await this.#options.record({ kind: 'abandon', environment });
   }
 
-  async #recordFence(epoch: number): Promise<void> {
-    if ((await this.#options.record({ kind: 'fence', epoch })) || !this.#open) return;
-    this.#after(retryWaitMs, () => void this.#recordFence(epoch));
-  }
-
-  #observe(environment: string, { job, attempted, attempts, elapsedMs }: FinishedAttempt): void {
-    const { mirror, observer } = this.#options;
-    const { outcome, steps, drift } = attempted;
-    this.#failures.delete(environment);
-    if (outcome.kind === 'failed') {
-      this.#failures.set(environment, outcome.status);
-      if (this.#failures.size > failuresMax) this.#failures.delete(this.#failures.keys().next().value!);
-    }
-    // A comparison without differences is not reported.
-    if (job.cause !== 'due' && outcome.kind === 'done' && steps === 0 && !job.failedBefore) return;
-    const { status } = outcome;
-    const { revision, hasSecrets, secretOrigins } = job;
-    const result = { outcome: eventOf(outcome, job), status, attempts, steps, drift, hasSecrets, secretOrigins, elapsedMs };
-    observer.attempted({ mirror, environment, revision, ...result });
-  }
-
-  #onError(environment: string, earlier: PendingRetry | null, error: unknown): void {
-    const { mirror, observer, onBroken, limits } = this.#options;
-    if (error instanceof BrokenInvariant) return onBroken(error);
-    if (error instanceof DeliveryAborted || this.#stopSignal.stopped) return;
-    observer.transientError({ mirror, doing: `delivering ${environment}`, error });
-    const { revision, attempts } = earlier ?? { revision: 0, attempts: 0 };
-    if (error instanceof SourceUnavailable) {
-      const status = statusOfAll('PENDING', 'the replicated state could not be read');
-      return this.#retryLater(environment, { revision, attempts, status }, retryWaitMs);
-    }
-    // A fault in env-cli does not cause a dead letter, because a later version can fix it, and the delivery must then succeed
-    // without an operator.
-    const status = statusOfAll('INTERNAL_ERROR', `the delivery failed: ${nameOf(error)}`);
-    this.#retryLater(environment, { revision, attempts, status }, limits.retry.waitMaxMs);
-  }
-
-  #retryLater(environment: string, waiting: PendingRetry, delayMs: number): void {
-    if (!this.#stopSignal.stopped) this.#retries.add(environment, waiting, delayMs);
-  }
-
-  #pauseWithdrawals(status: DeliveryStatus): void {
-    const { mirror, observer, schedule } = this.#options;
-    if (this.#brake.holding !== null) return;
-    this.#brake.holding = status;
-    // The brake is checked every minute. An unchanged reason raises no second alarm.
-    if (status.reason !== this.#lastAlarm) observer.alarm({ mirror, reason: status.reason });
-    this.#lastAlarm = status.reason;
-    this.#after(brakeHoldMs, () => {
-      this.#brake.holding = null;
-      this.#due.changed();
-      schedule();
-    });
-  }
-
   async #compare(environment: string, overwrites: boolean): Promise<void> {
-    if (this.#stopSignal.stopped || this.#stopped !== null) return;
+    if (this.#stopSignal.stopped || this.#results.stopped !== null) return;
     const end = this.#comparisons.request(environment, overwrites);
     this.#makeReady(environment);
     await end;
@@ -488,9 +358,4 @@ export class MirrorWorker {
 function overwriting(context: DeliveryContext): DeliveryContext {
   const { mirror } = context;
   return { ...context, mirror: { ...mirror, definition: { ...mirror.definition, onDrift: 'overwrite' } } };
-}
-
-function eventOf(outcome: Outcome, job: JobSummary): AttemptEvent['outcome'] {
-  if (outcome.kind === 'done') return job.kind === 'deliver' ? 'delivered' : 'withdrawn';
-  return outcome.kind === 'stop' ? 'stopped' : outcome.kind;
 }

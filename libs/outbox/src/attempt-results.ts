@@ -1,0 +1,167 @@
+import { type DeliveryStatus, type Outcome, statusOfAll } from '@env-cli/mirroring';
+import { BrokenInvariant } from '@env-cli/support';
+
+import type { AttemptResult } from './attempt.ts';
+import type { ComparisonQueue } from './comparison-queue.ts';
+import type { DeleteBrake } from './delete-brake.ts';
+import type { DueRows } from './due-rows.ts';
+import { SourceUnavailable } from './job.ts';
+import type { MirrorWorkerOptions } from './mirror-worker-options.ts';
+import type { AttemptEvent } from './ports.ts';
+import { type JobSummary, reportOf } from './report-queue.ts';
+import type { PendingRetry, RetryQueue } from './retry-queue.ts';
+import type { Scan } from './scan.ts';
+import type { StopSignal } from './stop-signal.ts';
+import { DeliveryAborted, nameOf } from './target-calls.ts';
+
+/** Delay after a failed read of the replicated state or a failed report, in milliseconds. */
+const retryWaitMs = 1_000;
+
+/** Delay before withdrawals are checked again after the delete brake stopped them, in milliseconds. */
+const brakeHoldMs = 60_000;
+
+/** Maximum number of environments whose last failure is kept for the status. */
+const failuresMax = 1_000;
+
+export interface FinishedAttempt {
+  readonly job: JobSummary;
+  readonly attempted: AttemptResult;
+  /** Number of attempts at this revision, including this one. */
+  readonly attempts: number;
+  readonly elapsedMs: number;
+}
+
+/** The parts of a mirror worker that the result of an attempt can change. */
+interface WorkerParts {
+  readonly scan: Scan;
+  readonly comparisons: ComparisonQueue;
+  readonly retries: RetryQueue;
+  readonly brake: DeleteBrake;
+  readonly due: DueRows;
+  readonly stopSignal: StopSignal;
+  /** Whether deliveries can start. */
+  readonly isOpen: () => boolean;
+  /** Sets a timer that ends with the worker. */
+  readonly after: (delayMs: number, callback: () => void) => void;
+}
+
+/** Decides what follows each attempt of a mirror: a report to the cluster, a retry, a pause of withdrawals, or a stop. */
+export class AttemptResults {
+  readonly #options: MirrorWorkerOptions;
+  readonly #worker: WorkerParts;
+  readonly #failures = new Map<string, DeliveryStatus>();
+  #stopped: DeliveryStatus | null = null;
+  #lastAlarm = '';
+
+  constructor(options: MirrorWorkerOptions, worker: WorkerParts) {
+    this.#options = options;
+    this.#worker = worker;
+  }
+
+  /** The reason why the mirror must make no further call; null if it can go on. */
+  get stopped(): DeliveryStatus | null {
+    return this.#stopped;
+  }
+
+  /** The permanent failure of the last attempt, if it had one. */
+  failureOf(environment: string): DeliveryStatus | undefined {
+    return this.#failures.get(environment);
+  }
+
+  async handle(environment: string, done: FinishedAttempt): Promise<void> {
+    this.#observe(environment, done);
+    const { mirror, observer, reports, hash } = this.#options;
+    const { job, attempted, attempts } = done;
+    const { outcome } = attempted;
+    const { revision } = job;
+    switch (outcome.kind) {
+      case 'done':
+        if (job.kind === 'deliver') this.#worker.scan.delivered(environment);
+        // The cluster already has this result.
+        if (job.cause !== 'due' && !job.failedBefore) return;
+        break;
+      case 'retry':
+        // A delay because of the write rate or a rollout is not a failed attempt.
+        if (attempted.isDelayed) {
+          const waiting: PendingRetry = { revision, attempts: attempts - 1, status: outcome.status, delayed: true };
+          return this.#retryLater(environment, waiting, outcome.afterMs);
+        }
+        return this.#retryLater(environment, { revision, attempts, status: outcome.status }, outcome.afterMs);
+      case 'failed':
+        // The outbox row stays and counts as a pending withdrawal. If the operator allows the deletions, all withdrawals
+        // continue.
+        if (attempted.isBraked && job.kind === 'withdraw') return this.#pauseWithdrawals(outcome.status);
+        if (job.cause === 'leftover' || (job.cause === 'compare' && job.failedBefore)) return;
+        break;
+      case 'stop':
+        if (this.#stopped === null) void this.#recordFence(outcome.epoch);
+        this.#stopped = outcome.status;
+        this.#worker.comparisons.clear();
+        return observer.alarm({ mirror, reason: outcome.status.reason });
+    }
+    const report = reportOf({ mirror: mirror.id, environment, job, attempted, hash });
+    if (await reports.add(report)) return;
+    // The next attempt finds the target up to date and sends the report again.
+    this.#retryLater(environment, { revision, attempts: attempts - 1, status: report.status }, retryWaitMs);
+  }
+
+  handleError(environment: string, earlier: PendingRetry | null, error: unknown): void {
+    const { mirror, observer, onBroken, limits } = this.#options;
+    if (error instanceof BrokenInvariant) return onBroken(error);
+    if (error instanceof DeliveryAborted || this.#worker.stopSignal.stopped) return;
+    observer.transientError({ mirror, doing: `delivering ${environment}`, error });
+    const { revision, attempts } = earlier ?? { revision: 0, attempts: 0 };
+    if (error instanceof SourceUnavailable) {
+      const status = statusOfAll('PENDING', 'the replicated state could not be read');
+      return this.#retryLater(environment, { revision, attempts, status }, retryWaitMs);
+    }
+    // A fault in env-cli does not cause a dead letter, because a later version can fix it, and the delivery must then succeed
+    // without an operator.
+    const status = statusOfAll('INTERNAL_ERROR', `the delivery failed: ${nameOf(error)}`);
+    this.#retryLater(environment, { revision, attempts, status }, limits.retry.waitMaxMs);
+  }
+
+  async #recordFence(epoch: number): Promise<void> {
+    if ((await this.#options.record({ kind: 'fence', epoch })) || !this.#worker.isOpen()) return;
+    this.#worker.after(retryWaitMs, () => void this.#recordFence(epoch));
+  }
+
+  #observe(environment: string, { job, attempted, attempts, elapsedMs }: FinishedAttempt): void {
+    const { mirror, observer } = this.#options;
+    const { outcome, steps, drift } = attempted;
+    this.#failures.delete(environment);
+    if (outcome.kind === 'failed') {
+      this.#failures.set(environment, outcome.status);
+      if (this.#failures.size > failuresMax) this.#failures.delete(this.#failures.keys().next().value!);
+    }
+    // A comparison without differences is not reported.
+    if (job.cause !== 'due' && outcome.kind === 'done' && steps === 0 && !job.failedBefore) return;
+    const { status } = outcome;
+    const { revision, hasSecrets, secretOrigins } = job;
+    const result = { outcome: eventOf(outcome, job), status, attempts, steps, drift, hasSecrets, secretOrigins, elapsedMs };
+    observer.attempted({ mirror, environment, revision, ...result });
+  }
+
+  #retryLater(environment: string, waiting: PendingRetry, delayMs: number): void {
+    if (!this.#worker.stopSignal.stopped) this.#worker.retries.add(environment, waiting, delayMs);
+  }
+
+  #pauseWithdrawals(status: DeliveryStatus): void {
+    const { mirror, observer, schedule } = this.#options;
+    if (this.#worker.brake.holding !== null) return;
+    this.#worker.brake.holding = status;
+    // The brake is checked every minute. An unchanged reason raises no second alarm.
+    if (status.reason !== this.#lastAlarm) observer.alarm({ mirror, reason: status.reason });
+    this.#lastAlarm = status.reason;
+    this.#worker.after(brakeHoldMs, () => {
+      this.#worker.brake.holding = null;
+      this.#worker.due.changed();
+      schedule();
+    });
+  }
+}
+
+function eventOf(outcome: Outcome, job: JobSummary): AttemptEvent['outcome'] {
+  if (outcome.kind === 'done') return job.kind === 'deliver' ? 'delivered' : 'withdrawn';
+  return outcome.kind === 'stop' ? 'stopped' : outcome.kind;
+}
