@@ -205,6 +205,19 @@ describeWhere('the jobs for whole environments in the console', chromiumMissing,
     expect(await output(stage, 'history common/base')).toContain('moved from old/base');
   });
 
+  test('a move is refused if it would empty an adopted store', async () => {
+    const { environments, mirrors } = stage.admin;
+    await environments.create('sole/app', { variables: { PORT: '80' } });
+    const target = { provider: 'file', format: 'dotenv', directory: join(stage.site.cluster.directory, 'sole') } as const;
+    await mirrors.create({ name: 'sole', prefix: 'sole/app', target, adoption: { omittedPrefix: 'sole/app' } });
+    const visitor = await stage.person('/environments/sole/app');
+    await choose(visitor, 'Rename or move');
+    await visitor.fill('New name', 'sole/other');
+    await visitor.push('Review');
+    await visitor.sees('sole/app is the only environment of the store of mirror sole, which would lose all adopted objects.');
+    expect([await exists('sole/app'), await exists('sole/other')]).toEqual([true, false]);
+  });
+
   test('a move is refused with hidden dependents or a temporary value, and is a request under a protection', async () => {
     const { environments, protections } = stage.admin;
     await family('safe');
