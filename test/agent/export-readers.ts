@@ -1,9 +1,12 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseEnv } from 'node:util';
+
+import { pathOf, python } from '../clients/tools.ts';
+import { npmPackage } from '../support/npm-packages.ts';
 
 export type Variables = Readonly<Record<string, string | null | undefined>>;
 
@@ -17,28 +20,12 @@ export interface Reader {
 
 const outputBytesMax = 64 * 1024 * 1024;
 
-function run(file: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): string {
-  return execFileSync(file, args, {
-    encoding: 'utf8',
-    stdio: 'pipe',
-    maxBuffer: outputBytesMax,
-    env: { ...process.env, ...env },
-  });
+function run(file: string, args: readonly string[]): string {
+  return execFileSync(file, args, { encoding: 'utf8', stdio: 'pipe', maxBuffer: outputBytesMax });
 }
 
 const missingProgram = (name: string): string | null =>
   spawnSync(name, ['--version']).error === undefined ? null : `${name} is not installed`;
-
-/** Installs a package into `.cache/NAME` if it is missing. */
-function installed(name: string, install: (folder: string) => void): string {
-  const home = resolve('.cache', name);
-  if (existsSync(home)) return home;
-  mkdirSync('.cache', { recursive: true });
-  const aside = mkdtempSync(resolve('.cache', 'making-'));
-  install(aside);
-  renameSync(aside, home);
-  return home;
-}
 
 /** `parseEnv` is the parser of `node --env-file`. */
 export const node: Reader = { missing: null, read: (paths) => paths.map((path) => parseEnv(readFileSync(path, 'utf8'))) };
@@ -46,10 +33,8 @@ export const node: Reader = { missing: null, read: (paths) => paths.map((path) =
 export const npmDotenv: Reader = {
   missing: missingProgram('npm'),
   read: (paths) => {
-    const home = installed('npm-dotenv-18.0.10', (folder) =>
-      run('npm', ['install', '--ignore-scripts', '--no-audit', '--prefix', folder, 'dotenv@18.0.10']),
-    );
-    const { parse } = createRequire(join(home, 'package.json'))('dotenv') as { parse: (text: Buffer) => Variables };
+    const modules = npmPackage('dotenv@18.0.10');
+    const { parse } = createRequire(modules)('dotenv') as { parse: (text: Buffer) => Variables };
     return paths.map((path) => parse(readFileSync(path)));
   },
 };
@@ -57,11 +42,9 @@ export const npmDotenv: Reader = {
 export const pythonDotenv: Reader = {
   missing: missingProgram('python3'),
   read: (paths) => {
-    const home = installed('python-dotenv-1.2.4', (folder) =>
-      run('python3', ['-m', 'pip', 'install', '--quiet', '--target', folder, 'python-dotenv==1.2.4']),
-    );
+    const program = pathOf(python('python-dotenv', ['python-dotenv==1.2.4']))!;
     const script = 'import dotenv, json, sys; print(json.dumps([dotenv.dotenv_values(path) for path in sys.argv[1:]]))';
-    return JSON.parse(run('python3', ['-c', script, ...paths], { PYTHONPATH: home })) as Variables[];
+    return JSON.parse(run(program, ['-c', script, ...paths])) as Variables[];
   },
 };
 

@@ -62,7 +62,7 @@ describeWhere("the Lambda layer in AWS's runtime interface emulator", rootMissin
   beforeAll(async () => {
     world = new GuardedCluster();
     const packages = { rie: 'github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie' };
-    const built = await buildGo({ source, directory: resolve('.cache/lambda-emulator'), packages });
+    const built = await buildGo({ source, packages });
     if ('missing' in built) throw new Error(built.missing);
     program = built.rie;
     const installed = emulator('ministack');

@@ -10,7 +10,6 @@ import { buildGo } from '../support/go-build.ts';
 export async function buildCollector(): Promise<string> {
   const built = await buildGo({
     source: join(import.meta.dirname, 'collector'),
-    directory: join('.cache', 'collector'),
     packages: { collector: '.' },
     unoptimized: true,
     onBuild: () => process.stderr.write('building an OpenTelemetry Collector (some minutes, once)\n'),

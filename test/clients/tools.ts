@@ -1,12 +1,9 @@
-import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 
 import { condaPrograms } from '../support/conda-programs.ts';
-
-/** The directory for tools in other languages. They are installed once per clone, and Git ignores them. */
-const cache = resolve('.cache');
+import { goEnv } from '../support/go-checks.ts';
+import { cachedTool } from '../support/tool-cache.ts';
 
 /** Versions that were tested together. */
 const goPackages = {
@@ -35,39 +32,32 @@ export function grpcurl(): Tool {
 
 /** Builds a program of {@link goPackages} if it is missing. */
 export function goTool(name: keyof typeof goPackages): Tool {
-  const path = join(cache, 'go', 'bin', name);
-  if (existsSync(path)) return { path };
-  if (!has(goProgram)) return { missing: 'Go is not installed' };
-  const built = spawnSync(goProgram, ['install', goPackages[name]], {
-    env: { ...process.env, GOBIN: join(cache, 'go', 'bin'), CGO_ENABLED: '0' },
-    encoding: 'utf8',
-  });
-  return built.status === 0 ? { path } : { missing: `${name} could not be built: ${built.stderr}` };
+  try {
+    const bin = cachedTool(name, [goPackages[name]], (folder) => {
+      const env = { ...process.env, ...goEnv, GOBIN: folder };
+      execFileSync(goProgram, ['install', goPackages[name]], { env, stdio: 'pipe' });
+    });
+    return { path: join(bin, name) };
+  } catch (error) {
+    return { missing: `${name} could not be built with Go: ${(error as Error).message}` };
+  }
 }
 
 /** Returns a Python with packages, by default those that generate and run gRPC clients and parse metrics. */
 export function python(name = 'python', packages: readonly string[] = pythonPackages): Tool {
-  const home = join(cache, name);
-  const path = join(home, 'bin', 'python');
-  // The name contains a hash of the package list, so that a changed list is installed again.
-  const ready = join(home, `ready-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 12)}`);
-  if (existsSync(ready)) return { path };
-  if (!has('python3')) return { missing: 'Python is not installed' };
-  mkdirSync(cache, { recursive: true });
-  const steps = [
-    ['python3', ['-m', 'venv', home]],
-    [path, ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check', ...packages]],
-    [path, ['-c', `open(r'${ready}', 'w').close()`]],
-  ] as const;
-  for (const [command, args] of steps) {
-    const step = spawnSync(command, args, { encoding: 'utf8' });
-    if (step.status !== 0) return { missing: `the Python packages could not be installed: ${step.stderr}` };
+  const interpreter = spawnSync('python3', ['-Sc', 'import sys; print(sys.executable, sys.version)'], { encoding: 'utf8' });
+  if (interpreter.status !== 0) return { missing: 'Python is not installed' };
+  try {
+    // A virtual environment works only with the interpreter that created it.
+    const home = cachedTool(name, [interpreter.stdout, ...packages], (folder) => {
+      execFileSync('python3', ['-m', 'venv', folder], { stdio: 'pipe' });
+      const args = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check', ...packages];
+      execFileSync(join(folder, 'bin', 'python'), args, { stdio: 'pipe' });
+    });
+    return { path: join(home, 'bin', 'python') };
+  } catch (error) {
+    return { missing: `the Python packages could not be installed: ${(error as Error).message}` };
   }
-  return { path };
-}
-
-function has(command: string): boolean {
-  return spawnSync(command, ['--help'], { stdio: 'ignore' }).error === undefined;
 }
 
 /**

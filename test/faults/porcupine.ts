@@ -29,7 +29,6 @@ export interface Linearizability {
 export async function buildPorcupine(): Promise<string | { readonly missing: string }> {
   const built = await buildGo({
     source: join(import.meta.dirname, 'porcupine'),
-    directory: join('.cache', 'faults'),
     packages: { porcupine: '.' },
   });
   return 'missing' in built ? built : built.porcupine;

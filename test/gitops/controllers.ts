@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
@@ -117,7 +117,7 @@ function onLoopback(program: string, folder: string): string {
 }
 
 async function build<Name extends string>(name: string, packages: Record<Name, string>): Promise<Record<Name, string>> {
-  const built = await buildGo({ source: `test/gitops/${name}`, directory: resolve('.cache', name), packages, unoptimized: true });
+  const built = await buildGo({ source: `test/gitops/${name}`, packages, unoptimized: true });
   if ('missing' in built) throw new Error(built.missing);
   return built;
 }

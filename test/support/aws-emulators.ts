@@ -1,8 +1,7 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { type ChildProcess, spawn } from 'node:child_process';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
+import { python as pythonWith } from '../clients/tools.ts';
 
 /** An emulator of AWS, or the reason why it is not available on this machine. */
 export type Emulator = { readonly python: string; readonly name: EmulatorName } | { readonly missing: string };
@@ -35,36 +34,12 @@ const recipes: Readonly<Record<EmulatorName, Recipe>> = {
   },
 };
 
-/** The directory for tools in other languages. They are installed once per clone, and Git ignores them. */
-const cache = resolve('.cache');
 const startMsMax = 180_000;
 
-/** Installs an emulator if it is missing. Concurrent installations are harmless. */
+/** Installs an emulator if it is missing. */
 export function emulator(name: EmulatorName): Emulator {
-  const { requirement } = recipes[name];
-  const home = join(cache, 'aws-emulators', requirement.replaceAll(/[^a-z0-9.]+/g, '-'));
-  const python = join(home, 'bin', 'python');
-  if (existsSync(python)) return { python, name };
-  if (spawnSync('python3', ['--version'], { stdio: 'ignore' }).status !== 0) return { missing: 'there is no Python 3' };
-  mkdirSync(join(cache, 'aws-emulators'), { recursive: true });
-  // Install it in a temporary directory and rename that, so that an existing directory is always complete.
-  const aside = mkdtempSync(join(cache, 'aws-emulators', 'making-'));
-  try {
-    for (const [command, args] of [
-      ['python3', ['-m', 'venv', aside]],
-      [
-        join(aside, 'bin', 'python'),
-        ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check', requirement],
-      ],
-    ] as const) {
-      const step = spawnSync(command, args, { encoding: 'utf8' });
-      if (step.status !== 0) return { missing: `${requirement} could not be installed: ${step.stderr.slice(-300)}` };
-    }
-    if (!existsSync(home)) renameSync(aside, home);
-  } finally {
-    rmSync(aside, { recursive: true, force: true });
-  }
-  return { python, name };
+  const found = pythonWith(name, [recipes[name].requirement]);
+  return 'path' in found ? { python: found.path, name } : found;
 }
 
 /** A running emulator. */
@@ -100,7 +75,9 @@ export class RunningEmulator {
   static async start({ python, name }: Extract<Emulator, { python: string }>): Promise<RunningEmulator> {
     const [port] = await freePorts(1);
     const { args, env, healthPath } = recipes[name];
-    const child = spawn(python, args(port!), { env: { ...process.env, ...env(port!) }, stdio: 'ignore' });
+    // Without stored byte code, each start compiles the emulator again.
+    const variables = { ...process.env, ...env(port!), PYTHONDONTWRITEBYTECODE: '' };
+    const child = spawn(python, args(port!), { env: variables, stdio: 'ignore' });
     const running = new RunningEmulator(name, port!, child);
     const deadline = performance.now() + startMsMax;
     for (;;) {

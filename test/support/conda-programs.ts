@@ -1,31 +1,25 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 
-/** The directory for programs from conda-forge. They are installed once per clone, and Git ignores them. */
-const cache = resolve('.cache', 'conda');
+import { cachedTool } from './tool-cache.ts';
 
 /**
  * Installs a package of conda-forge if it is missing, such as `consul=1.7.3`. Returns the directory of its programs, or the reason why it is
- * not available on this machine. Concurrent installations are harmless.
+ * not available on this machine.
  */
 export function condaPrograms(...requirements: readonly string[]): { readonly bin: string } | { readonly missing: string } {
-  const requirement = requirements.join(' ');
-  const home = join(cache, requirement.replaceAll(/[^a-z0-9.]+/g, '-'));
-  if (existsSync(home)) return { bin: join(home, 'bin') };
-  if (spawnSync('micromamba', ['--version'], { stdio: 'ignore' }).status !== 0) return { missing: 'micromamba is not installed' };
-  mkdirSync(cache, { recursive: true });
-  // Install it in a temporary directory and rename that, so that an existing directory is always complete.
-  const aside = mkdtempSync(join(cache, 'making-'));
+  const name = requirements.join(' ');
   try {
-    execFileSync('micromamba', ['create', '--yes', '--quiet', '--prefix', aside, '--channel', 'conda-forge', ...requirements], {
-      stdio: 'pipe',
-    });
-    if (!existsSync(home)) renameSync(aside, home);
-    return { bin: join(home, 'bin') };
+    const prefix = cachedTool(name, ['conda'], (folder) => void installConda(folder, requirements));
+    return { bin: join(prefix, 'bin') };
   } catch (error) {
-    return { missing: `${requirement} could not be installed: ${(error as Error).message.slice(-300)}` };
-  } finally {
-    rmSync(aside, { recursive: true, force: true });
+    return { missing: `${name} could not be installed with micromamba: ${(error as Error).message.slice(-300)}` };
   }
+}
+
+/** Returns the directory of the programs. They contain the path `prefix`, so they cannot be moved. */
+export function installConda(prefix: string, requirements: readonly string[]): string {
+  const args = ['create', '--yes', '--quiet', '--prefix', prefix, '--channel', 'conda-forge', ...requirements];
+  execFileSync('micromamba', args, { stdio: 'pipe' });
+  return join(prefix, 'bin');
 }

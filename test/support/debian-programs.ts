@@ -1,38 +1,37 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 
-/** Unpacks packages of Debian into `.cache/NAME/root` if they are missing. Returns that directory, or why they are not available. */
+import { cachedTool } from './tool-cache.ts';
+
+const releaseFile = '/etc/debian_version';
+
+/** Unpacks packages of Debian if they are missing. Returns their root directory, or why they are not available. */
 export function debianPrograms(
   name: string,
   packages: readonly string[],
 ): { readonly root: string } | { readonly missing: string } {
-  const cache = resolve('.cache', name);
-  const root = join(cache, 'root');
-  if (existsSync(root)) return { root };
-  if (!existsSync('/etc/debian_version')) return { missing: `the programs of ${name} are packages of Debian` };
-  mkdirSync(cache, { recursive: true });
-  // Unpack in a temporary directory and rename that, so that an existing directory is always complete.
-  const aside = mkdtempSync(join(cache, 'making-'));
-  const unpacked = join(aside, 'root');
-  const apt = (...args: readonly string[]) => execFileSync('apt-get', args, { cwd: aside, stdio: 'pipe' });
+  if (!existsSync(releaseFile)) return { missing: `the programs of ${name} are packages of Debian` };
   try {
-    try {
-      apt('download', ...packages);
-    } catch {
-      // The system has no lists of packages, or old ones. Those of the system stay unchanged.
-      mkdirSync(join(aside, 'lists', 'partial'), { recursive: true });
-      const lists = ['-o', `Dir::State::Lists=${join(aside, 'lists')}`];
-      apt(...lists, 'update');
-      apt(...lists, 'download', ...packages);
-    }
-    for (const file of readdirSync(aside).filter((each) => each.endsWith('.deb')))
-      execFileSync('dpkg', ['-x', join(aside, file), unpacked], { stdio: 'pipe' });
-    if (!existsSync(root)) renameSync(unpacked, root);
-    return { root };
+    return { root: cachedTool(name, [readFileSync(releaseFile, 'utf8'), ...packages], (root) => unpack(root, packages)) };
   } catch (error) {
     return { missing: `${name} could not be unpacked: ${(error as Error).message.slice(-300)}` };
-  } finally {
-    rmSync(aside, { recursive: true, force: true });
   }
+}
+
+function unpack(root: string, packages: readonly string[]): undefined {
+  const downloads = join(root, 'downloads');
+  mkdirSync(join(downloads, 'lists', 'partial'), { recursive: true });
+  const apt = (...args: readonly string[]) => execFileSync('apt-get', args, { cwd: downloads, stdio: 'pipe' });
+  try {
+    apt('download', ...packages);
+  } catch {
+    // The system has no lists of packages, or old ones. Those of the system stay unchanged.
+    const lists = ['-o', `Dir::State::Lists=${join(downloads, 'lists')}`];
+    apt(...lists, 'update');
+    apt(...lists, 'download', ...packages);
+  }
+  for (const file of readdirSync(downloads).filter((each) => each.endsWith('.deb')))
+    execFileSync('dpkg', ['-x', join(downloads, file), root], { stdio: 'pipe' });
+  rmSync(downloads, { recursive: true });
 }

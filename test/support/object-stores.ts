@@ -1,8 +1,8 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 
 import { HttpClient, type HttpRequest } from '@env-cli/http';
@@ -13,6 +13,7 @@ import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { AzureFake } from './azure/azure-fake.ts';
 import { condaPrograms } from './conda-programs.ts';
 import { buildGo } from './go-build.ts';
+import { npmPackage } from './npm-packages.ts';
 
 const startMsMax = 90_000;
 
@@ -109,20 +110,21 @@ function seaweedPrograms() {
   return condaPrograms('seaweedfs=4.18');
 }
 
-const azuriteVersion = '3.37.0';
-const azuriteHome = resolve('.cache', `azurite-${azuriteVersion}`);
+function azuriteProgram(): string {
+  return join(npmPackage('azurite@3.37.0'), '.bin/azurite-blob');
+}
 
 /** Azurite with TLS. It checks the claims of the tokens of our fake of Microsoft Entra. */
 export class Azurite extends StoreServer {
   #azure: AzureFake | null = null;
 
   static missing(): string | null {
-    if (existsSync(azuriteHome)) return null;
-    const aside = `${azuriteHome}-${process.pid}`;
-    const args = ['install', '--prefix', aside, '--no-audit', '--no-fund', '--ignore-scripts', `azurite@${azuriteVersion}`];
-    if (spawnSync('npm', args).status === 0 && !existsSync(azuriteHome)) renameSync(aside, azuriteHome);
-    rmSync(aside, { recursive: true, force: true });
-    return existsSync(azuriteHome) ? null : 'Azurite could not be installed';
+    try {
+      azuriteProgram();
+      return null;
+    } catch {
+      return 'Azurite could not be installed';
+    }
   }
 
   static async start(): Promise<Azurite> {
@@ -146,7 +148,7 @@ export class Azurite extends StoreServer {
       NODE_EXTRA_CA_CERTS: join(server.folder, 'trusted.pem'),
     };
     const args = [
-      [join(azuriteHome, 'node_modules/.bin/azurite-blob'), '--silent', '--disableTelemetry', '--skipApiVersionCheck'],
+      [azuriteProgram(), '--silent', '--disableTelemetry', '--skipApiVersionCheck'],
       ['--blobHost', '127.0.0.1', '--blobPort', String(server.port), '--oauth', 'basic', '--cert', certFile, '--key', keyFile],
     ].flat();
     return server.run(process.execPath, args, {
@@ -204,7 +206,6 @@ export class FakeGcs extends StoreServer {
 function buildFakeGcs() {
   return buildGo({
     source: 'test/support/fake-gcs',
-    directory: resolve('.cache', 'fake-gcs'),
     packages: { server: 'github.com/fsouza/fake-gcs-server' },
     unoptimized: true,
   });

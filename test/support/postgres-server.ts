@@ -1,34 +1,29 @@
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 
 import { createAuthority, issue } from '@env-cli/certificates';
 import { until } from '@env-cli/support/testing';
 import { Client } from 'pg';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import { condaPrograms } from './conda-programs.ts';
+import { condaPrograms, installConda } from './conda-programs.ts';
 
 /** PostgreSQL refuses to run as root. */
 const account = process.geteuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : null;
 
 export type PostgresVersion = 15 | 18;
 
-/** The programs of Debian if they are installed, or else those of conda-forge. */
-function programsOf(version: PostgresVersion): { readonly bin: string } | { readonly missing: string } {
+/** The programs of Debian if they are installed, or else those of conda-forge. `folder` belongs to a server that will run them. */
+function programsOf(version: PostgresVersion, folder?: string): { readonly bin: string } | { readonly missing: string } {
   const bin = `/usr/lib/postgresql/${version}/bin`;
   if (existsSync(join(bin, 'initdb'))) return { bin };
-  const programs = condaPrograms(`postgresql=${version}`);
-  if ('missing' in programs) return programs;
-  chmodSync(dirname(programs.bin), 0o755);
-  // The programs look for their files in the folder of the installation, which has been renamed.
-  const prefix = /--prefix=([^']+)/.exec(
-    execFileSync(join(programs.bin, 'pg_config'), ['--configure'], { encoding: 'utf8' }),
-  )![1]!;
-  if (!existsSync(prefix)) spawnSync('ln', ['-sfn', dirname(programs.bin), prefix]);
-  return programs;
+  const requirement = `postgresql=${version}`;
+  if (account === null || folder === undefined) return condaPrograms(requirement);
+  // The account cannot enter the home folder of root. micromamba links the files that it has already downloaded.
+  return { bin: installConda(join(folder, 'programs'), [requirement]) };
 }
 
 export function postgresMissing(version: PostgresVersion): string | null {
@@ -48,7 +43,7 @@ export class PostgresServer {
 
   async start(version: PostgresVersion, host = '127.0.0.1'): Promise<void> {
     const { folder } = this;
-    const programs = programsOf(version);
+    const programs = programsOf(version, folder);
     if ('missing' in programs) throw new Error(programs.missing);
     this.bin = programs.bin;
     this.port = (await freePorts(1))[0]!;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, join } from 'node:path';
 
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
@@ -146,8 +146,7 @@ describeWhere('External Secrets', missingOf('micromamba', 'go'), () => {
   let kubernetes: KubernetesServer;
   let provider: string;
   beforeAll(async () => {
-    const [source, directory] = [resolve('test/vault/external-secrets'), resolve('.cache/external-secrets')];
-    const built = await buildGo({ source, directory, packages: { provider: '.' }, unoptimized: true });
+    const built = await buildGo({ source: 'test/vault/external-secrets', packages: { provider: '.' }, unoptimized: true });
     if ('missing' in built) throw new Error(built.missing);
     ({ provider } = built);
     kubernetes = await KubernetesServer.start(kubernetesOrSkip()!);
