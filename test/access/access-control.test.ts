@@ -30,7 +30,7 @@ const flagsOf = (user: User): string[] => [
 
 /** Runs the command line. Returns both outputs. */
 async function cli(user: User, ...args: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await run(process.execPath, ['apps/cli/dist/bundle-main.js', ...flagsOf(user), ...args]).catch(
+  const { stdout, stderr } = await run(process.execPath, ['dist/lib/env-cli.js', ...flagsOf(user), ...args]).catch(
     (error: { stdout: string; stderr: string }) => error,
   );
   return stdout + stderr;
@@ -44,7 +44,7 @@ const reasonOf = (promise: Promise<unknown>): Promise<string> =>
 
 beforeAll(async () => {
   for (const user of users)
-    await run(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'create', folder, '--user', user, '--renew']);
+    await run(process.execPath, ['dist/lib/env-cli.js', 'certs', 'create', folder, '--user', user, '--renew']);
   cluster = await LocalCluster.start({
     memberFlags: (id) => [
       `--tls-ca=${join(folder, 'ca.pem')}`,
@@ -158,12 +158,12 @@ test('a file restores the rules', async () => {
     { subject: 'root' },
   ]);
 
-  const { stdout } = await run(process.execPath, ['apps/cli/dist/bundle-main.js', ...flagsOf('root'), 'access', 'export']);
+  const { stdout } = await run(process.execPath, ['dist/lib/env-cli.js', ...flagsOf('root'), 'access', 'export']);
   expect(await cli('root', 'revoke', 'ci')).toContain(
     'ci no longer has the role consumer for all environments in all namespaces',
   );
   expect(await reasonOf(clients.get('ci')!.environments.get('shop/web'))).toBe('ACCESS_DENIED');
-  const apply = run(process.execPath, ['apps/cli/dist/bundle-main.js', ...flagsOf('root'), 'access', 'apply', '-', '--prune']);
+  const apply = run(process.execPath, ['dist/lib/env-cli.js', ...flagsOf('root'), 'access', 'apply', '-', '--prune']);
   apply.child.stdin!.end(stdout);
   expect((await apply).stdout).toContain('+ ci: consumer for all environments in all namespaces until');
   expect(await reasonOf(clients.get('ci')!.environments.get('shop/web'))).toBe('the call succeeded');

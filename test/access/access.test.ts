@@ -73,7 +73,7 @@ const tlsFlags = (id: number): string[] => [
 ];
 
 beforeAll(async () => {
-  const cli = ['apps/cli/dist/bundle-main.js', 'certs'];
+  const cli = ['dist/lib/env-cli.js', 'certs'];
   await run(process.execPath, [...cli, 'create', certs, '--user', 'root']);
   await run(process.execPath, [...cli, 'user', 'eve', 'mallory', '--directory', certs]);
   cluster = await LocalCluster.start({ memberFlags: tlsFlags });

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { LocalCluster } from '../support/cluster.ts';
 
 const run = promisify(execFile);
-const program = resolve('apps/cli/dist/bundle-main.js');
+const program = resolve('dist/lib/env-cli.js');
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-access-page-'));
 const certs = join(folder, 'certs');
 /** The commands of the page, in their order. */

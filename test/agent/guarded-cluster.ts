@@ -9,7 +9,7 @@ import { until } from '@env-cli/support/testing';
 
 import { LocalCluster } from '../support/cluster.ts';
 
-export const cliProgram = resolve('apps/cli/dist/bundle-main.js');
+export const cliProgram = resolve('dist/lib/env-cli.js');
 export const waitMs = 60_000;
 export const secret = `it's "$(secret)" ü\n\\second line\n`;
 

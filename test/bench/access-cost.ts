@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 
 import { type AccessMode, type Client, connect, type TlsOptions } from '@env-cli/client';
 
-import { LocalCluster, compiledMember } from '../support/cluster.ts';
+import { LocalCluster } from '../support/cluster.ts';
 import { type AccessLine, accessLines } from './access-lines.ts';
 import { accessRules, adminName, callerName } from './access-rules.ts';
 import type { AccessLoadCommand, AccessLoadStart, Slice } from './access-messages.ts';
@@ -46,14 +46,14 @@ export async function measureAccessCost(
   report: (cost: LineCost) => void,
 ): Promise<void> {
   const certs = join(directory, 'certs');
-  await run(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'create', certs, '--user', adminName]);
-  await run(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'user', callerName, '--directory', certs]);
+  await run(process.execPath, ['dist/lib/env-cli.js', 'certs', 'create', certs, '--user', adminName]);
+  await run(process.execPath, ['dist/lib/env-cli.js', 'certs', 'user', callerName, '--directory', certs]);
   const memberFlags = (id: number): string[] => [
     `--tls-ca=${join(certs, 'ca.pem')}`,
     `--tls-cert=${join(certs, `member-${id}.pem`)}`,
     `--tls-key=${join(certs, `member-${id}-key.pem`)}`,
   ];
-  const cluster = await LocalCluster.start({ program: () => compiledMember, directory, memberFlags });
+  const cluster = await LocalCluster.start({ directory, memberFlags });
   try {
     const admin = await connect(cluster.addresses, { tls: tlsOf(certs, adminName), timeoutMs: 60_000 });
     try {

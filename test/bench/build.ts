@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 
 import type { connect } from '@env-cli/client';
 
-import { compiledMember } from '../support/cluster.ts';
+import { bundledMember } from '../support/cluster.ts';
 
 /** The programs of a built clone, as absolute paths. */
 export interface Build {
@@ -19,8 +19,8 @@ export const ownBuild: Build = buildIn('.');
 function buildIn(directory: string): Build {
   return {
     directory: resolve(directory),
-    member: resolve(directory, compiledMember),
-    cli: resolve(directory, 'apps/cli/dist/bundle-main.js'),
+    member: resolve(directory, bundledMember),
+    cli: resolve(directory, 'dist/lib/env-cli.js'),
     sdk: resolve(directory, 'libs/client/dist/index.js'),
   };
 }

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 
 import { type Client, connect } from '@env-cli/client';
 
-import { compiledMember, LocalCluster } from '../support/cluster.ts';
+import { LocalCluster } from '../support/cluster.ts';
 import { quantile } from './quantile.ts';
 import { figure, textTable } from './text-table.ts';
 import { mainThreadUs } from './thread-time.ts';
@@ -19,7 +19,7 @@ const reads = { warmRounds: 3, rounds: 11, calls: 300 } as const;
 
 /** Measures inheritance on three members with encryption. Each base has 50 secrets. */
 export async function measureLinks(directory: string): Promise<string> {
-  const cluster = await LocalCluster.start({ program: () => compiledMember, directory });
+  const cluster = await LocalCluster.start({ directory });
   const client = await connect(cluster.addresses, { timeoutMs: 300_000 });
   try {
     const { term } = await client.cluster.status();

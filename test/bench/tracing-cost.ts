@@ -12,7 +12,7 @@ import { join } from 'node:path';
 
 import { connect } from '@env-cli/client';
 
-import { LocalCluster, compiledMember } from '../support/cluster.ts';
+import { LocalCluster } from '../support/cluster.ts';
 import { load, tlsOf, warmUp } from './access-cost.ts';
 import { type AccessLine, accessLines } from './access-lines.ts';
 import type { AccessLoadStart } from './access-messages.ts';
@@ -41,7 +41,7 @@ const receiver = createServer((request, response) => {
 });
 try {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
-  execFileSync(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'create', certs, '--user', 'bench']);
+  execFileSync(process.execPath, ['dist/lib/env-cli.js', 'certs', 'create', certs, '--user', 'bench']);
   const endpoint = `--tracing-endpoint=http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
   // With 0, members would not draw a random number for each call.
   const sides = [await start([]), await start([endpoint, '--tracing-sample-one-in=1000000000', '--tracing-slow-after=1m'])];
@@ -62,7 +62,7 @@ function memberFlags(id: number): string[] {
 }
 
 async function start(flags: readonly string[]): Promise<Side> {
-  const cluster = await LocalCluster.start({ program: () => compiledMember, flags, memberFlags });
+  const cluster = await LocalCluster.start({ flags, memberFlags });
   clusters.push(cluster);
   const tls = tlsOf(certs, 'bench');
   const client = await connect(cluster.addresses, { tls, timeoutMs: 60_000 });

@@ -49,7 +49,7 @@ export function nestjsRecipes(install: () => string): void {
 
   beforeAll(async () => {
     folder = install();
-    const cli = `node "${resolve('apps/cli/dist/bundle-main.js')}"`;
+    const cli = `node "${resolve('dist/lib/env-cli.js')}"`;
     await sh(`${cli} certs create certs --user alice --members 1 && cp certs/ca.pem .`);
     const files = { ca: 'ca', cert: 'member-1', key: 'member-1-key' };
     const tls = Object.entries(files).map(([flag, file]) => `--tls-${flag}=${folder}/certs/${file}.pem`);

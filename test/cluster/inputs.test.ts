@@ -7,7 +7,7 @@ import { type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { run, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { compiledMember, LocalCluster } from '../support/cluster.ts';
+import { bundledMember, LocalCluster } from '../support/cluster.ts';
 
 let cluster: LocalCluster;
 let client: Client;
@@ -185,6 +185,6 @@ test('a URL without a scheme and a long number are stored, and check warns of th
 
 test('env-cli-server warns of a repeated list', () => {
   const args = ['--print-config', '--members', '1=a:1', '--members=2=b:1'];
-  const { status, stderr } = spawnSync(process.execPath, [compiledMember, ...args], { encoding: 'utf8' });
+  const { status, stderr } = spawnSync(process.execPath, [bundledMember, ...args], { encoding: 'utf8' });
   expect({ exitCode: status, stderr }).toEqual(ends(0, '--members is repeated'));
 });

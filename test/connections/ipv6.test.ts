@@ -31,7 +31,7 @@ describeWhere('IPv6 addresses in brackets', missing, () => {
     });
     try {
       const certs = ['certs', 'create', folder, '--members', '2', '--host', '::1', '--user', 'alice'];
-      execFileSync(process.execPath, ['apps/cli/dist/bundle-main.js', ...certs], { stdio: 'ignore' });
+      execFileSync(process.execPath, ['dist/lib/env-cli.js', ...certs], { stdio: 'ignore' });
       for (const { id } of cluster.members) cluster.startMember(id);
       await cluster.ready();
       const [caFile, certFile, keyFile] = ['ca.pem', 'user-alice.pem', 'user-alice-key.pem'].map((name) => join(folder, name));

@@ -21,7 +21,7 @@ const variablesCount = 60;
 const levels: readonly Consistency[] = ['strong', 'read-your-writes', { maxLagMs: 2000 }, 'eventual'];
 
 function cli(cluster: LocalCluster, ...args: string[]): Promise<{ stdout: string; stderr: string }> {
-  return run(process.execPath, ['apps/cli/dist/main.js', ...args], {
+  return run(process.execPath, ['dist/lib/env-cli.js', ...args], {
     env: { ...process.env, ENV_CLI_ENDPOINT: cluster.addresses },
   });
 }

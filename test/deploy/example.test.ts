@@ -19,7 +19,7 @@ describe('example configuration files', () => {
     const file = join(folder, basename(example));
     writeFileSync(file, readFileSync(example, 'utf8').replaceAll(/your-(?:subscription|tenant)-id/g, randomUUID()));
     const { stdout } = await promisify(execFile)(process.execPath, [
-      'apps/server/dist/main.js',
+      'dist/lib/main.js',
       '--config',
       file,
       '--print-config',

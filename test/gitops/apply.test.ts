@@ -56,7 +56,7 @@ function save(name: string, content: string | Uint8Array): string {
 
 /** Runs another command between the plan and its write. */
 function afterPlan(line: string): RunOptions {
-  const args = ['apps/cli/dist/bundle-main.js', ...line.split(' '), '-e', cluster.addresses];
+  const args = ['dist/lib/env-cli.js', ...line.split(' '), '-e', cluster.addresses];
   return { onOutput: () => void execFileSync(process.execPath, args, { stdio: 'pipe' }) };
 }
 

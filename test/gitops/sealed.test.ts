@@ -50,7 +50,7 @@ function cli(user: string, line: string, stdin = '') {
 }
 
 beforeAll(async () => {
-  const program = ['apps/cli/dist/bundle-main.js', 'certs'];
+  const program = ['dist/lib/env-cli.js', 'certs'];
   execFileSync(process.execPath, [...program, 'create', certs, '--user', 'root'], { stdio: 'pipe' });
   execFileSync(process.execPath, [...program, 'user', ...roles, '--directory', certs], { stdio: 'pipe' });
   cluster = await LocalCluster.start({

@@ -25,7 +25,7 @@ describeWhere('the oldest Node.js that members accept', 'missing' in node ? node
   test('on Node.js 22.19 with TLS, headers of HTTP/1.1 may have 32 KiB', async () => {
     const authority = await createAuthority();
     const { certificate, key } = await issue(authority, { memberId: 1, hosts: ['127.0.0.1'] }, 1);
-    const child = spawn(join(bin, 'node'), ['--input-type=module', '--eval', program], {
+    const child = spawn(join(bin, 'node'), ['--conditions=@env-cli/source', '--input-type=module', '--eval', program], {
       env: { CERT: certificate, KEY: key },
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -24,7 +24,7 @@ export class MovingPage {
     beforeAll(async () => {
       this.#cluster = await LocalCluster.start({ memberCount: 1 });
       this.client = await connect(this.#cluster.addresses, { timeoutMs: 60_000 });
-      this.program('env-cli', `exec "${process.execPath}" "${resolve('apps/cli/dist/bundle-main.js')}" "$@"`);
+      this.program('env-cli', `exec "${process.execPath}" "${resolve('dist/lib/env-cli.js')}" "$@"`);
     }, 120_000);
     afterEach(async () => {
       for await (const { name } of this.client.environments.list()) await this.client.environments.delete(name);

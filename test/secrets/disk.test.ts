@@ -53,7 +53,7 @@ afterEach(async () => {
 function cli(args: readonly string[], input = ''): string {
   const { PATH } = process.env;
   const env = { PATH, HOME: inLeft('home'), TMPDIR: inLeft('tmp'), VISUAL: 'grep -q pl4nted' };
-  return execFileSync(process.execPath, ['apps/cli/dist/bundle-main.js', ...args], {
+  return execFileSync(process.execPath, ['dist/lib/env-cli.js', ...args], {
     env,
     input,
     encoding: 'utf8',

@@ -37,7 +37,7 @@ function keyIdOf(name: string): string {
 
 /** Runs `env-cli cluster …` and returns its output. */
 async function cli(...args: readonly string[]): Promise<{ readonly stdout: string; readonly stderr: string }> {
-  return run(process.execPath, ['apps/cli/dist/bundle-main.js', 'cluster', ...args, '-e', cluster.addresses]);
+  return run(process.execPath, ['dist/lib/env-cli.js', 'cluster', ...args, '-e', cluster.addresses]);
 }
 
 async function startCluster(memberCount: number): Promise<void> {

@@ -73,7 +73,7 @@ test('data keys and the master key can be replaced under load without a refused 
 
   appendFileSync(cluster.masterKeyFile, `${randomBytes(32).toString('base64')}\n`);
   const { stderr } = await run(process.execPath, [
-    'apps/cli/dist/bundle-main.js',
+    'dist/lib/env-cli.js',
     'cluster',
     'rotate-master-key',
     '-e',

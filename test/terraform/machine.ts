@@ -45,7 +45,7 @@ export async function startMachine(terraformProgram: string): Promise<Machine> {
   await install(home, copyOfSources(home));
   const members = await startLoginCluster(3);
   const settings = Object.entries(members.adminEnv).map(([name, value]) => `${name}='${value}'`);
-  const program = `"${process.execPath}" "${resolve('apps/cli/dist/bundle-main.js')}"`;
+  const program = `"${process.execPath}" "${resolve('dist/lib/env-cli.js')}"`;
   writeFileSync(join(home, 'env-cli'), `#!/bin/sh\nexec env ${settings.join(' ')} ${program} "$@"\n`, { mode: 0o755 });
 
   const emptyWorkspace = (env: Readonly<Record<string, string>> = {}): Workspace =>

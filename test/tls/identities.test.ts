@@ -47,7 +47,7 @@ async function clientOf(options: ClientOptions): Promise<Client> {
 
 /** Creates a certificate with the flags of `certs user`. */
 async function certificateOf(user: string, ...flags: string[]): Promise<ClientOptions> {
-  const args = ['apps/cli/dist/bundle-main.js', 'certs', 'user', user, '--directory', certs, ...flags];
+  const args = ['dist/lib/env-cli.js', 'certs', 'user', user, '--directory', certs, ...flags];
   await promisify(execFile)(process.execPath, args);
   return { tls: { caFile, certFile: join(certs, `user-${user}.pem`), keyFile: join(certs, `user-${user}-key.pem`) } };
 }
@@ -66,7 +66,7 @@ async function grant(subject: string, role: string, environments: string): Promi
 }
 
 beforeAll(async () => {
-  await promisify(execFile)(process.execPath, ['apps/cli/dist/bundle-main.js', 'certs', 'create', certs, '--user', 'alice']);
+  await promisify(execFile)(process.execPath, ['dist/lib/env-cli.js', 'certs', 'create', certs, '--user', 'alice']);
   await startIssuer();
   cluster = await LocalCluster.create({
     flags: ['--client-certificates=optional', '--level-raise-after=0s'],

@@ -52,7 +52,7 @@ interface Started {
 /** Starts the command line as its own process. */
 function start(line: string, env: NodeJS.ProcessEnv = {}): Started {
   const own = { ...settings(), PATH: process.env['PATH'], NODE_EXTRA_CA_CERTS: caFile, BROWSER: '/does/not/exist', ...env };
-  const child = spawn(process.execPath, ['apps/cli/dist/bundle-main.js', ...line.split(' ')], { env: own });
+  const child = spawn(process.execPath, ['dist/lib/env-cli.js', ...line.split(' ')], { env: own });
   children.push(child);
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {

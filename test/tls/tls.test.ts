@@ -24,7 +24,7 @@ let cluster: LocalCluster;
 let client: Client;
 
 function cli(...args: string[]): Promise<{ stdout: string; stderr: string }> {
-  return run(process.execPath, ['apps/cli/dist/bundle-main.js', ...args]);
+  return run(process.execPath, ['dist/lib/env-cli.js', ...args]);
 }
 
 function tlsOf(user: string, from = certs, ca = certs): NonNullable<ClientOptions['tls']> {
@@ -235,7 +235,7 @@ describe('client certificates', () => {
       ENV_CLI_CERT: certFile,
       ENV_CLI_KEY: keyFile,
     };
-    const { stdout } = await run(process.execPath, ['apps/cli/dist/bundle-main.js', 'get', 'a', 'X'], { env });
+    const { stdout } = await run(process.execPath, ['dist/lib/env-cli.js', 'get', 'a', 'X'], { env });
     expect(stdout).toContain('127.0.0.1');
   }, 60_000);
 

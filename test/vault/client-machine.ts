@@ -41,7 +41,7 @@ export class ClientMachine {
     this.write('ca.pem', ca);
     const origin = origins[(await admin.cluster.status()).leaderId! % origins.length]!;
     const script = `env-cli() { "$NODE" "$CLI" "$@"; }\n${recipeOf('Connect', origin)}env`;
-    const env = { ...adminEnv, NODE: process.execPath, CLI: resolve('apps/cli/dist/bundle-main.js') };
+    const env = { ...adminEnv, NODE: process.execPath, CLI: resolve('dist/lib/env-cli.js') };
     const { stdout } = await this.run('bash', ['-ec', script], env);
     for (const [, name, value] of stdout.matchAll(/^(VAULT_\w+)=(.*)$/gm)) this.#env[name!] = value;
     assert(this.#env['VAULT_TOKEN'], 'the commands of the manual create no token');
