@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -21,8 +22,15 @@ function buildIn(directory: string): Build {
     directory: resolve(directory),
     member: resolve(directory, bundledMember),
     cli: resolve(directory, 'dist/lib/env-cli.js'),
-    sdk: resolve(directory, 'libs/client/dist/index.js'),
+    sdk: resolve(directory, 'libs/client/src/index.ts'),
   };
+}
+
+/** Compiles the member and its libraries file by file. Unlike the bundle, these files have source maps, which profiles need. */
+export function compiledBuild(): Build {
+  const args = ['node_modules/typescript-native/bin/tsc', '--build', '--noCheck', 'apps/server'];
+  execFileSync(process.execPath, args, { stdio: ['ignore', 2, 2] });
+  return { ...ownBuild, member: resolve('apps/server/dist/main.js') };
 }
 
 /** The build of `--against`. Throws a TypeError if a program is missing. */

@@ -3,6 +3,7 @@ import { execPath } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { compiledBuild } from './build.ts';
 import { figure, textTable } from './text-table.ts';
 
 const execute = promisify(execFile);
@@ -23,6 +24,8 @@ export async function allocatedBytes(variablesPerWrite: number): Promise<number>
 
 /** A table of the work of the state machine, in counters that do not depend on the speed of the machine. Needs Valgrind. */
 export async function measureCounters(): Promise<string> {
+  // Valgrind runs compiled libraries, because it would slow down the removal of types from the sources.
+  compiledBuild();
   const rows: string[][] = [];
   for (const count of [1, 100]) {
     const [whole, warmUp] = await Promise.all([instructionsOf([String(count)]), instructionsOf([String(count), 'warm-up'])]);

@@ -1,4 +1,4 @@
-// Lists folders in a store with many environments: `npx node test/bench/folders.ts [COUNT]`, after `npm run build`.
+// Lists folders in a store with many environments: `npx node -C @env-cli/source test/bench/folders.ts [COUNT]`, after `npm run build`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 
-import { ownBuild } from './build.ts';
+import { compiledBuild } from './build.ts';
 import { threadOf, threadTime, type CpuProfile, type Window } from './cpu-profile.ts';
 import { flameGraph, flameOf } from './flame-graph.ts';
 import type { Load } from './load.ts';
@@ -35,9 +35,10 @@ export async function profileOf(
     mkdirSync(of(id), { recursive: true });
     return ['--cpu-prof', `--cpu-prof-dir=${of(id)}`, `--cpu-prof-interval=${samplingUs}`];
   };
+  const build = compiledBuild();
   const system = await (run.against === 'vault' && generator !== null
-    ? startProduction(ownBuild, generator, nodeFlags)
-    : startOurs(directories.data, nodeFlags).then((ours) => ({ ...ours, ...ourSystem(ours, generator) })));
+    ? startProduction(build, generator, nodeFlags)
+    : startOurs(directories.data, nodeFlags, {}, build).then((ours) => ({ ...ours, ...ourSystem(ours, generator) })));
   const { cluster, leaderId } = system;
   const followerId = cluster.members.find(({ id }) => id !== leaderId)!.id;
   let load: Load | null = null;

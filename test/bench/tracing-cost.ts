@@ -1,6 +1,6 @@
 /**
  * Compares the processor time of members with tracing off, and with tracing on while no call is sampled. Two clusters take turns,
- * because the option needs a restart. Usage, after a build: node test/bench/tracing-cost.ts [SECONDS_FOR_EACH_LINE]
+ * because the option needs a restart. Usage, after a build: npx node -C @env-cli/source test/bench/tracing-cost.ts [SECONDS_FOR_EACH_LINE]
  */
 import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
  * Draws the dashboards into .results, with data of a real cluster in a real Prometheus. The leader is killed and restarted under
- * load. Usage, after a build: node test/observability/pictures.ts
+ * load. Usage, after a build: npx node -C @env-cli/source test/observability/pictures.ts
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

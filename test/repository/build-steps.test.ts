@@ -12,7 +12,7 @@ function runModule(code: string): { readonly stdout: string; readonly stderr: st
 
 test('a step of verify that fails is named with its output, and the other steps still run', () => {
   const { stdout, stderr } = runModule(`
-    import { runSteps } from './tools/build/steps.mjs';
+    import { runSteps } from './tools/checks/steps.mjs';
     const steps = {
       types: [[process.execPath, '-e', 'console.log(6 * 7); process.exit(1)'], [process.execPath, '-p', '"never"']],
       missing: [['no-such-program']],

@@ -1,5 +1,5 @@
 /**
- * Bundles the command line, the member, its threads and the trial cluster into `dist`, together with all packages that they use
+ * Bundles the command line, the member, its threads, the operator and the trial cluster into `dist`, with all packages that they use
  * except the dependencies in package.json. A clone runs these files, and the package `env-cli` contains them.
  * Reasons: docs/decisions/0044-packages.md and docs/decisions/0093-builds-in-a-clone.md.
  */
@@ -12,6 +12,7 @@ import { build, transform } from 'esbuild';
 import { bundleConsole, consoleFolder } from './bundle-console.mjs';
 import { bundleStart } from './bundle-start.mjs';
 import { absentPackages, moduleOptions, packageFoldersOf, packagesOfTools } from './bundling.mjs';
+import { lockedPackages } from '../packages/locked-packages.mjs';
 import { filesUnder } from '../setup/stamps.mjs';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
@@ -77,11 +78,12 @@ export const bundledStamp = 'dist/.bundled';
 export async function bundlePrograms(plugins = []) {
   rmSync(bundledStamp, { force: true });
   mkdirSync('dist/lib', { recursive: true });
-  const { metafile, outputFiles } = await build({
+  const building = build({
     ...moduleOptions,
     absWorkingDir: process.cwd(),
     entryPoints: [
       { out: 'env-cli', in: 'apps/cli/src/main.ts' },
+      { out: 'operator', in: 'apps/operator/src/main.ts' },
       { out: 'local-cluster', in: 'apps/server/src/local-cluster.ts' },
       ...programs.map(({ name, source }) => ({ out: name, in: source })),
     ],
@@ -102,10 +104,10 @@ const bundleFile = pathOfBundle(import.meta.url);`,
     metafile: true,
   });
 
-  const web = await bundleConsole();
+  const [{ metafile, outputFiles }, web, start] = await Promise.all([building, bundleConsole(), bundleStart()]);
   assertNoTools([...Object.keys(metafile.inputs), ...web.inputs]);
   const files = new Map(await Promise.all(outputFiles.map((file) => compacted(file, metafile))));
-  files.set(join('dist/lib', 'env-cli-start.js'), await bundleStart());
+  files.set(join('dist/lib', 'env-cli-start.js'), start);
   for (const [name, folder] of Object.entries(protoFolders)) {
     for (const path of filesUnder(join('node_modules', name, folder))) {
       files.set(join('dist/lib/files', relative('node_modules', path)), readFileSync(path));
@@ -121,6 +123,7 @@ const bundleFile = pathOfBundle(import.meta.url);`,
       './package.json': './package.json',
     },
     optionalDependencies: server.optionalDependencies,
+    lockedPackages: lockedPackages(),
   };
   files.set('dist/package.json', Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`));
   replaceFiles(new Map([...files, ...web.files]));

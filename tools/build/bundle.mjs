@@ -1,4 +1,4 @@
-/** Bundles the programs into `dist` if a source has changed. `npm start` needs no other build. */
+/** `npm run build`: bundles the programs into `dist` if a source has changed. Only `npm run verify` checks types. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 

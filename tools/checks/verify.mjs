@@ -1,6 +1,6 @@
 /** `npm run verify`: all static checks. Changes no tracked file. With names of steps as arguments, it runs only these steps. */
 import { tsc } from '../build/bundling.mjs';
-import { runSteps } from '../build/steps.mjs';
+import { runSteps } from './steps.mjs';
 
 const node = process.execPath;
 const steps = {
@@ -28,10 +28,7 @@ const steps = {
   ],
   imports: [['depcruise', '--cache', '--cache-strategy', 'content', 'libs', 'apps']],
   unused: [['knip']],
-  bundles: [
-    [node, 'tools/build/bundle.mjs'],
-    [node, 'tools/build/bundle-cli.mjs'],
-  ],
+  bundles: [[node, 'tools/build/bundle.mjs']],
   wording: [[node, 'tools/checks/check-wording.mjs']],
   proto: [
     ['buf', 'lint'],

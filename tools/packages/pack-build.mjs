@@ -39,7 +39,7 @@ const [name, clone = root] = process.argv.slice(2);
 if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) {
   fail('the name of the build is missing: its feature level and a short name, for example level-2-quota');
 }
-if (!existsSync(join(clone, 'apps/server/dist/main.js'))) fail(`${clone} is no built clone. Run npm run build in it`);
+if (!existsSync(join(clone, 'dist/lib/main.js'))) fail(`${clone} is no built clone. Run npm run build in it`);
 process.chdir(clone);
 const server = JSON.parse(readFileSync('apps/server/package.json', 'utf8'));
 const { version } = server;
@@ -49,10 +49,10 @@ const workers = Object.keys(server.exports)
 const commit = git('rev-parse', 'HEAD');
 const { outputFiles, metafile } = await build({
   entryPoints: {
-    main: 'apps/server/dist/main.js',
-    ...Object.fromEntries(workers.map((worker) => [worker, join('apps/server', server.exports[`./${worker}`].default)])),
-    sdk: 'libs/client/dist/index.js',
-    cli: 'apps/cli/dist/main.js',
+    main: 'apps/server/src/main.ts',
+    ...Object.fromEntries(workers.map((worker) => [worker, join('apps/server', server.exports[`./${worker}`]['@env-cli/source'])])),
+    sdk: 'libs/client/src/index.ts',
+    cli: 'apps/cli/src/main.ts',
   },
   ...moduleOptions,
   absWorkingDir: process.cwd(),
@@ -61,6 +61,7 @@ const { outputFiles, metafile } = await build({
   minify: true,
   keepNames: true,
   target: 'node24',
+  conditions: ['@env-cli/source'],
   external: [...outside, ...cloudClients, ...absentPackages],
   metafile: true,
 });

@@ -22,11 +22,8 @@ if (major < 20) {
 }
 
 function runComplete() {
-  // The package has the first path, and every build in a clone updates it. The container image has only the second one.
-  const program = ['../../../dist/lib/env-cli.js', '../dist/bundle-main.js']
-    .map((path) => paths.join(__dirname, path))
-    .find(existsSync);
-  if (program === undefined) {
+  const program = paths.join(__dirname, '../../../dist/lib/env-cli.js');
+  if (!existsSync(program)) {
     process.stderr.write("env-cli: it is not built yet. Run 'npm run build' in the clone first.\n");
     process.exitCode = 1;
     return;

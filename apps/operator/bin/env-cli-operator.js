@@ -2,7 +2,7 @@
 // This file is plain JavaScript, so that npm can link the program before the first build.
 import { existsSync } from 'node:fs';
 
-const program = new URL('../dist/main.js', import.meta.url);
+const program = new URL('../../../dist/lib/operator.js', import.meta.url);
 if (existsSync(program)) {
   await import(program.href);
 } else {

@@ -3,10 +3,7 @@
 import { existsSync } from 'node:fs';
 
 const [major, minor] = process.versions.node.split('.').map(Number);
-// The package has the first path, and every build in a clone updates it. The container image has only the second one.
-const program = ['../../../dist/lib/main.js', '../dist/main.js']
-  .map((path) => new URL(path, import.meta.url))
-  .find((url) => existsSync(url));
+const program = new URL('../../../dist/lib/main.js', import.meta.url);
 
 if (major < 22 || (major === 22 && minor < 19)) {
   process.stderr.write(
@@ -14,7 +11,7 @@ if (major < 22 || (major === 22 && minor < 19)) {
       "To try a cluster on this machine, 'env-cli start' works with Node.js 20 as well.\n",
   );
   process.exitCode = 1;
-} else if (program === undefined) {
+} else if (!existsSync(program)) {
   process.stderr.write("env-cli-server: it is not built yet. Run 'npm run build' in the clone first.\n");
   process.exitCode = 1;
 } else {

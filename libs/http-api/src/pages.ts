@@ -32,9 +32,9 @@ interface ConsoleFile {
   readonly compressed: Buffer | null;
 }
 
-/** `dist/console`. This code runs from `dist/lib` in the package, and from a workspace in a clone and in the image. */
+/** `dist/console`. This code runs from `dist/lib`, and in tests from its workspace. */
 function builtFolder(): string {
-  const [, root = import.meta.url] = /^(.*\/)(?:dist\/lib|libs\/http-api|apps\/cli)\//.exec(import.meta.url) ?? [];
+  const [, root = import.meta.url] = /^(.*\/)(?:dist\/lib|libs\/http-api)\//.exec(import.meta.url) ?? [];
   return fileURLToPath(new URL('dist/console', root));
 }
 

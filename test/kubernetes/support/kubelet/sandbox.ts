@@ -31,7 +31,7 @@ const imageVariables = Object.fromEntries(
 const imageUser = 10_001;
 const imageMounts: readonly Mount[] = [
   ...['/usr', '/bin', '/lib', '/lib64', '/etc/alternatives'].filter(existsSync).map((path): Mount => [path, path, 'ro']),
-  ...['node_modules', 'apps', 'libs', 'proto'].map((path): Mount => [resolve(path), `/opt/env-cli/${path}`, 'ro']),
+  ...['node_modules', 'apps', 'dist'].map((path): Mount => [resolve(path), `/opt/env-cli/${path}`, 'ro']),
 ];
 const devices = ['/dev/null', '/dev/urandom'];
 

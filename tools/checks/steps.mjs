@@ -1,4 +1,4 @@
-/** Runs the steps of `npm run build` and `npm run verify` in parallel, without mixing their output. */
+/** Runs the steps of `npm run verify` in parallel, without mixing their output. */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
