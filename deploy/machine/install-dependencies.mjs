@@ -1,9 +1,10 @@
 // Installs Node.js and the dependencies into the unpacked package that contains this file. See docs/manual-cluster.md.
-import { existsSync } from 'node:fs';
+import { existsSync, symlinkSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { addDependencies } from './dependencies.mjs';
+import { jsonOf } from './system.mjs';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../..');
 
@@ -13,6 +14,8 @@ try {
   // The member runs as another user.
   process.umask(0o022);
   await addDependencies(root);
+  // With this folder on the path, the programs run on their own Node.js.
+  for (const [name, path] of Object.entries(jsonOf(`${root}/package.json`).bin)) symlinkSync(`../../${path}`, `${root}/node_modules/.bin/${name}`);
   console.log(`${root}/node_modules has the locked packages.`);
 } catch (error) {
   console.error(`install-dependencies: ${/** @type {Error} */ (error).message}`);

@@ -1,17 +1,27 @@
-/** Writes the bill of materials of a bundle, with the packages that npm installs beside it. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** Creates the bill of materials of a bundle, with the packages that npm installs beside it. */
+import { randomUUID } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { cyclonedxEsbuildPlugin } from '@cyclonedx/cyclonedx-esbuild';
 
-/** A plugin of esbuild that writes `sbom.cdx.json` beside the folder of the bundle. */
+const draft = join(tmpdir(), `env-cli-sbom-${randomUUID()}.json`);
+
+/** A plugin of esbuild that lists the bundled packages for {@link completeBillOfMaterials}. */
 export function billOfMaterials() {
-  return cyclonedxEsbuildPlugin({ outputFile: '../sbom.cdx.json', outputReproducible: true, logLevel: 'silent' });
+  return cyclonedxEsbuildPlugin({ outputFile: draft, outputReproducible: true, logLevel: 'silent' });
 }
 
-/** Adds the dependencies of package.json, theirs, and those of the console to a bill of materials in the format CycloneDX. Adds licences that are missing there. */
-export function completeBillOfMaterials(path, dependencies, consoleFolders = []) {
+/**
+ * Returns the bill of the last bundle in the format CycloneDX, with the locked packages and those of the console.
+ * @param {ReturnType<typeof import('./locked-packages.mjs').lockedPackages>} locked
+ * @param {string[]} consoleFolders
+ */
+export function completeBillOfMaterials(locked, consoleFolders) {
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
-  const bill = JSON.parse(readFileSync(path, 'utf8'));
+  const bill = JSON.parse(readFileSync(draft, 'utf8'));
+  rmSync(draft);
   removeGeneratedModules(bill);
   for (const component of bill.components) {
     // Packages of Azure have a second manifest next to their code, without a licence.
@@ -23,25 +33,21 @@ export function completeBillOfMaterials(path, dependencies, consoleFolders = [])
       component.purl += `@${component.version}`;
     }
   }
-  const found = new Set();
-  const add = (name, scope) => {
-    const entry = packages[`node_modules/${name}`];
-    if (entry === undefined) throw new Error(`package-lock.json does not contain ${name}`);
-    // A package without a hash belongs to a platform whose packages the registry did not have when the lock file was written.
-    if (found.has(name) || entry.integrity === undefined) return;
-    found.add(name);
-    bill.components.push(componentOf(name, entry, scope));
-    for (const one of Object.keys(entry.dependencies ?? {})) add(one, scope);
-    for (const one of Object.keys(entry.optionalDependencies ?? {})) add(one, 'optional');
-  };
-  for (const name of Object.keys(dependencies)) add(name, 'required');
+  for (const [name, entry] of Object.entries(locked)) {
+    bill.components.push({
+      ...componentOf(name, entry, entry.optional ? 'optional' : 'required'),
+      // Vulnerabilities of Node.js are not recorded under the names of its npm packages.
+      ...(entry.bin?.node && { cpe: `cpe:2.3:a:nodejs:node.js:${entry.version}:*:*:*:*:*:*:*` }),
+      properties: [{ name: 'env-cli:installed-on', value: entry.os ? [entry.os, entry.cpu].join('-') : 'all' }],
+    });
+  }
   for (const folder of consoleFolders) {
     const added = componentOf(folder.split('node_modules/').at(-1), packages[folder], 'required');
     const isListed = bill.components.some((other) => ['group', 'name', 'version'].every((key) => other[key] === added[key]));
     if (!isListed) bill.components.push(added);
   }
   // Without indentation, because programs read the file and it counts towards the size of the package.
-  writeFileSync(path, `${JSON.stringify(bill)}\n`);
+  return `${JSON.stringify(bill)}\n`;
 }
 
 const isGenerated = (ref) => ref.startsWith('VirtualComponent ');

@@ -44,6 +44,6 @@ export async function bundleSlim(folder) {
 
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
   write(join(folder, 'dist/package.json'), `${JSON.stringify({ version, type: 'module' }, null, 2)}\n`);
-  completeBillOfMaterials(join(folder, 'dist/sbom.cdx.json'), {}, packageFoldersOf(web.inputs));
+  write(join(folder, 'dist/sbom.cdx.json'), completeBillOfMaterials({}, packageFoldersOf(web.inputs)));
   write(join(folder, 'dist/THIRD-PARTY-LICENSES.txt'), licencesOf([...Object.keys(metafile.inputs), ...web.inputs]));
 }

@@ -10,10 +10,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { bundleSlim } from './bundle-slim.mjs';
+import { pinnedDependencies } from './locked-packages.mjs';
 import { packFolder, run } from './npm-pack.mjs';
 
 const target = resolve(process.argv[2] ?? 'dist');
-const { name, version, description, keywords, license, type, engines, bin, files, dependencies } = JSON.parse(
+const { name, version, description, keywords, license, type, engines, bin, files } = JSON.parse(
   readFileSync('package.json', 'utf8'),
 );
 
@@ -33,7 +34,7 @@ async function pack({ fileName, fields, copied, addFiles }) {
 
 run(process.execPath, ['tools/packages/bundle-package.mjs']);
 mkdirSync(target, { recursive: true });
-await pack({ fileName: `${name}-${version}.tgz`, fields: { description, bin, files, dependencies }, copied: files });
+await pack({ fileName: `${name}-${version}.tgz`, fields: { description, bin, files, ...pinnedDependencies() }, copied: files });
 await pack({
   fileName: `${name}-slim-${version}.tgz`,
   fields: { description: 'Only the command line of the configuration service env-cli', bin: { [name]: bin[name] } },

@@ -8,7 +8,7 @@ import { installationRoot, requireFullPackage } from '../../../installation.ts';
 export class OwnPackage {
   readonly #root: string;
 
-  /** Throws if the program runs from something else, such as the container image. */
+  /** Throws if the program runs from something else, such as a clone without a build. */
   constructor() {
     requireFullPackage('the set-up of a cluster');
     const root = installationRoot();
