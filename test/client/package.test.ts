@@ -10,6 +10,7 @@ import { build } from 'esbuild';
 
 import { pathOf } from '../clients/tools.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { packedFile } from '../support/packed.ts';
 import { nestjsRecipes, nestPackages } from './nestjs-recipes.ts';
 import { oldestNode } from './oldest-node.ts';
 
@@ -43,17 +44,9 @@ function install(name: string, others: readonly string[] = []): string {
   return project;
 }
 
-beforeAll(() => {
+beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'env-cli-package-'));
-  const packed = spawnSync(
-    'flock',
-    ['tools/packages/pack-client.mjs', process.execPath, 'tools/packages/pack-client.mjs', folder],
-    {
-      encoding: 'utf8',
-    },
-  );
-  if (packed.status !== 0) throw new Error(packed.stderr);
-  tarball = packed.stdout.trim();
+  tarball = await packedFile('client');
   install('user');
 }, 180_000);
 afterAll(() => {

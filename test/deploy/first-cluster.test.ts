@@ -12,7 +12,6 @@ import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
 import { userEnv } from '../readme/installation.ts';
 import { describeWhere } from '../support/capability.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { Seaweed } from '../support/object-stores.ts';
 import { OidcIssuer } from '../support/oidc-issuer.ts';
 import { Lab, labMissing } from './machines/lab.ts';
@@ -41,9 +40,7 @@ const installOnFirst = (member: string): Promise<string> =>
 /** Runs a command line of a user, who types `reply` at a question and follows a link to the login. Resolves to the standard output. */
 async function as(user: string, line: string, reply = 'y'): Promise<string> {
   const own = { ...env, ...homeOf(user), ...(user === 'ci' && { ENV_CLI_TOKEN: token }) };
-  // npx would double the time of each command.
-  const local = lab.local(line).replace('npx ', isFullRun ? 'npx ' : 'node_modules/.bin/');
-  const child = spawn('sh', ['-c', local], { cwd: lab.folder, env: own });
+  const child = spawn('sh', ['-c', lab.local(line)], { cwd: lab.folder, env: own });
   const output = { stdout: '', stderr: '' };
   let visit: Promise<void> | undefined;
   for (const name of ['stdout', 'stderr'] as const) {
@@ -92,7 +89,6 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
     for (const step of await withOwnPackage(lab, steps)) {
       const line = step
         .replace(/s3:\S+/, `'${store.url('prod')}'`)
-        .replace('cluster apply', isFullRun ? '$&' : '$& --settle 0s')
         .replace('https://login.example.com', `${issuer.url} --issuer-ca issuer/ca.pem`)
         .replace('/media/', '');
       const output = await as('alice', `umask 077; ${line}`);
@@ -162,8 +158,6 @@ describeWhere('the cluster of docs/first-cluster.md', labMissing() ?? Seaweed.mi
     expect((await processIds()).map((id, at) => id === before[at])).toEqual([true, false, true]);
     expect((await run(['--context=prod', 'member', 'list'], { env: homeOf('alice') })).stdout).toContain('cellar');
   });
-
-  if (!isFullRun) return;
 
   test('the scripts change no installed member, and refuse the folder of another machine', async () => {
     const before = await installedState();

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
 import { oldestNode } from '../client/oldest-node.ts';
 import { pathOf } from '../clients/tools.ts';
+import { billedForNpm, installedBelow } from '../readme/bill-of-materials.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
 import { install, installMsMax, repositoryOfWorkingTree, userEnv } from '../readme/installation.ts';
 import { excessBytes } from '../readme/package-size.ts';
@@ -37,6 +38,7 @@ describeWhere('npm install --global from a Git URL', node === null ? 'it needs N
       expect(prefix.sh('npm --version')).toBe(`${npm}\n`);
       prefix.install(url, flags);
       expect(await prefix.session()).toBe(transcript);
+      expect(installedBelow(prefix.folder)).toEqual(billedForNpm(prefix.packageFolder));
       expect(excessBytes(join(prefix.folder, 'lib/node_modules'))).toEqual({ manual: 0, programs: 0 });
     },
     installMsMax,

@@ -10,9 +10,10 @@ import { type EmulatedAccount, startAccount } from '../../libs/providers/aws/src
 import { manualPolicy } from '../../libs/providers/aws/src/testing/policy.ts';
 import { GuardedCluster } from '../agent/guarded-cluster.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
-import { installMsMax, sh, userEnv, version } from '../readme/installation.ts';
+import { installMsMax, userEnv } from '../readme/installation.ts';
 import { emulatorOrSkip } from '../support/aws-emulators.ts';
 import { EmulatedStore } from '../support/aws-store.ts';
+import { packedFile } from '../support/packed.ts';
 
 const moto = emulatorOrSkip('moto');
 const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text)\n([^`]+)/g)].map(([, lines]) => lines!);
@@ -44,11 +45,10 @@ const blocks = [...readFileSync('docs/adopt.md', 'utf8').matchAll(/```(?:sh|text
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'env-cli-adopt-page-'));
-    sh(`flock tools/packages/pack.mjs '${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
     account = await startAccount(moto!, manualPolicy({ 'env-cli': 'acme' }));
     await world.start({ ...account.memberEnv, AWS_EC2_METADATA_DISABLED: 'true' });
     installed = new GlobalPrefix(folder, userEnv(process.execPath));
-    installed.install(join(folder, `env-cli-${version}.tgz`));
+    installed.install(await packedFile('full'));
     cpSync(world.folder, join(installed.home, 'certs'), { recursive: true });
     writeFileSync(join(installed.home, 'new-key.txt'), 'second-key');
     await shell('env-cli certs user mia', 'admin');

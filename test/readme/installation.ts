@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
-import type { Tool } from '../clients/tools.ts';
 
 export const version: string = (JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }).version;
 export const installMsMax = 600_000;
@@ -29,11 +28,6 @@ export function sh(line: string, cwd: string, env: NodeJS.ProcessEnv): string {
   const { status, stdout, stderr } = spawnSync('sh', ['-c', line], { cwd, env, encoding: 'utf8' });
   if (status !== 0) throw new Error(`${line} (exit code ${status}): ${stderr}${stdout}`);
   return stdout;
-}
-
-export function git(): Tool {
-  const { error } = spawnSync('git', ['--version']);
-  return error === undefined ? { path: 'git' } : { missing: 'there is no Git to install from a Git URL with' };
 }
 
 /** Creates a Git repository with one commit that contains all files of a working tree except ignored ones. Returns its directory. */

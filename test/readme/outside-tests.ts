@@ -9,7 +9,6 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { TestProxy } from '../../libs/http/src/testing/index.ts';
 import { keyServiceProblem, mirrorProviders } from '../../libs/providers/registry/src/index.ts';
 import { type ClusterOptions, LocalCluster } from '../support/cluster.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { keyCases, targetCases } from './outside-cases.ts';
 import {
   missingServers,
@@ -25,9 +24,6 @@ import {
 const waitMs = 90_000;
 const testMs = 3 * waitMs;
 
-/** A call through a proxy loads all code of a direct call, and the tests of the providers make direct calls from the sources. */
-const ways: readonly ('direct' | 'proxied')[] = isFullRun ? ['direct', 'proxied'] : ['proxied'];
-
 function testOf(server: ServerName | null): typeof test | typeof test.skip {
   return server !== null && missingServers.includes(server) ? test.skip : test;
 }
@@ -36,13 +32,12 @@ function testOf(server: ServerName | null): typeof test | typeof test.skip {
  * Tests a member of the installed package with every kind of mirror target and every key service. A bundle can break code that works
  * in the clone, and a member loads most of that code only with its first call.
  */
-export function describeOutsideCalls(installedServer: () => string): void {
+export function describeOutsideCalls(way: 'direct' | 'proxied', installedServer: () => string): void {
   describe('a member of the installed package', () => {
     let folder: string;
     let servers: Servers;
 
     beforeAll(async () => {
-      installedServer();
       folder = mkdtempSync(join(tmpdir(), 'env-cli-outside-'));
       servers = await startServers();
     }, 600_000);
@@ -58,7 +53,7 @@ export function describeOutsideCalls(installedServer: () => string): void {
       expect(Object.keys(keyCases)).toEqual(keyServiceProblem('')?.match(/(?<= )\w+(?=:)/g));
     });
 
-    describe.each(ways)('with %s connections', (way) => {
+    describe(`with ${way} connections`, () => {
       let proxy: TestProxy;
       let routes: Routes;
       let options: ClusterOptions;

@@ -11,8 +11,9 @@ import { GuardedCluster } from '../agent/guarded-cluster.ts';
 import { describeKubernetes } from '../kubernetes/support/requirements.ts';
 import { TestCluster } from '../kubernetes/support/test-cluster.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
-import { installMsMax, sh, userEnv, version } from '../readme/installation.ts';
+import { installMsMax, userEnv } from '../readme/installation.ts';
 import { describeWhere } from '../support/capability.ts';
+import { type PackageKind, packedFile } from '../support/packed.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { blockWith } from './page.ts';
 import { generatedPassword } from './rotation.ts';
@@ -21,9 +22,9 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
   let folder: string;
   let world: GuardedCluster;
   let server: PostgresServer;
-  beforeAll(() => {
+  beforeAll(async () => {
+    await packedFile('full');
     folder = mkdtempSync(join(tmpdir(), 'env-cli-rotation-page-'));
-    sh(`'${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
   }, installMsMax);
   beforeEach(async () => {
     [world, server] = [new GuardedCluster(), new PostgresServer()];
@@ -37,9 +38,9 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   /** Installs a package, and runs the first block. Returns the shell of the administrator. Only the address of the database differs. */
-  async function setUp(name: string): Promise<{ readonly home: string; readonly shell: (lines: string) => Promise<string> }> {
+  async function setUp(name: PackageKind): Promise<{ readonly home: string; readonly shell: (lines: string) => Promise<string> }> {
     const user = new GlobalPrefix(folder, userEnv(process.execPath));
-    user.install(join(folder, `${name}-${version}.tgz`));
+    user.install(await packedFile(name));
     const local = (text: string): string => text.replaceAll('db.internal', '127.0.0.1').replace('5432', String(server.port));
     mkdirSync(join(user.home, 'certs'));
     cpSync(world.folder, join(user.home, 'certs'), { recursive: true });
@@ -65,8 +66,8 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
     return { home: user.home, shell };
   }
 
-  test.each(['env-cli', 'env-cli-slim'])(
-    'the example works with the installed package %s, TLS and access control',
+  test.each(['full', 'slim'] as const)(
+    'the example works with the installed %s package, TLS and access control',
     async (name) => {
       const { home, shell } = await setUp(name);
       const first = await shell(blockWith('session_user'));
@@ -87,7 +88,7 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
     test(
       'a job of the CronJob publishes a password from a restricted pod',
       async () => {
-        const { home } = await setUp('env-cli-slim');
+        const { home } = await setUp('slim');
         const kubernetes = await TestCluster.start({ nodes: 1, controllers: ['job-controller'] });
         try {
           await kubernetes.createNamespace('payments', { 'pod-security.kubernetes.io/enforce': 'restricted' });

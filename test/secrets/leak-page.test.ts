@@ -8,9 +8,10 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { GuardedCluster } from '../agent/guarded-cluster.ts';
 import { GlobalPrefix } from '../readme/global-prefix.ts';
-import { installMsMax, sh, userEnv, version } from '../readme/installation.ts';
+import { installMsMax, userEnv } from '../readme/installation.ts';
 import { blockWith } from '../rotation/page.ts';
 import { describeWhere } from '../support/capability.ts';
+import { packedFile } from '../support/packed.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 
 const blocks = [...readFileSync('docs/leak.md', 'utf8').matchAll(/```sh\n([^`]+)/g)].map(([, lines]) => lines!);
@@ -58,10 +59,9 @@ describeWhere('docs/leak.md', postgresMissing(15), () => {
 
   beforeAll(async () => {
     httpPort = (await freePorts(1))[0]!;
-    sh(`'${process.execPath}' tools/packages/pack.mjs '${folder}'`, '.', process.env);
     await Promise.all([world.start({ ENV_CLI_HTTP_LISTEN: `127.0.0.1:${httpPort}` }), server.start(15)]);
     user = new GlobalPrefix(folder, userEnv(process.execPath));
-    user.install(join(folder, `env-cli-${version}.tgz`));
+    user.install(await packedFile('full'));
     cpSync(world.folder, join(user.home, 'certs'), { recursive: true });
     writeFileSync(join(user.home, 'db-ca.pem'), server.ca);
     writeFileSync(join(user.home, 'rotation.yaml'), local(blockWith('every: 30d')));

@@ -108,16 +108,12 @@ export class Lab {
 
   async #boot(ids: readonly number[], roots: Readonly<Record<string, string>>): Promise<void> {
     mkdirSync(this.path('bin'));
-    const caches = new Set<string>();
-    for (const [name, root] of Object.entries(roots)) {
-      this.#addCommand(name, `'${process.execPath}' '${root}/apps/cli/bin/env-cli.js'`);
-      caches.add(await npmCacheFor(root));
-    }
+    for (const [name, root] of Object.entries(roots)) this.#addCommand(name, `'${process.execPath}' '${root}/apps/cli/bin/env-cli.js'`);
     const keyFile = this.#configureSsh();
     // The Node.js of the system can be too old for a member, like that of a distribution.
     const found = sh('command -v node; command -v npm; npm config get registry', this.folder, userEnv('/usr/bin/node'));
     const [node = '', npm = '', registry = ''] = found.split('\n');
-    const shared = [realpathSync(node), join(realpathSync(npm), '../..'), [...caches].join(':')];
+    const shared = [realpathSync(node), join(realpathSync(npm), '../..'), await npmCacheFor(Object.values(roots), registry)];
     for (const id of ids) {
       const place = { host: this.#network.hostOf(id), launcher: this.#network.launcherOf(id), disk: this.path(`.disks/${id}`) };
       this.machines.push(new Machine({ ...place, shared, keyFile, registry }));

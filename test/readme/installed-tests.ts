@@ -1,0 +1,118 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { chromiumMissing, launchChromium } from '../console/browser.ts';
+import { firstVisit } from '../console/first-visit.ts';
+import { Visitor } from '../console/visitor.ts';
+import { describeWhere } from '../support/capability.ts';
+import { billedForNpm, componentsOf, installedBelow } from './bill-of-materials.ts';
+import { installMsMax, sh, StartedCluster, userEnv } from './installation.ts';
+import { allocatedBytes, excessBytes } from './package-size.ts';
+
+const firstSteps = readFileSync('docs/first-steps.md', 'utf8');
+const tour = /## Tour[\s\S]*?```sh\n([\s\S]*?)```/.exec(firstSteps)?.[1]?.trimEnd().split('\n') ?? [];
+
+/** For some commands, a pattern that the output must match and one that it must not match. */
+const shows: readonly (readonly [start: string, shown: RegExp, hidden: RegExp])[] = [
+  ['env-cli get ', /DB_URL[\s\S]*postgres:\/\/db\.internal\/shop/, /sk_demo_1234/],
+  ['env-cli run ', /^postgres:\/\/db\.internal\/shop\n$/, /sk_demo_1234/],
+  ['env-cli history ', /LOG_LEVEL/, /sk_demo_1234/],
+  ['env-cli export ', /STRIPE_KEY=.?sk_demo_1234/, /<masked>/],
+  ['env-cli mirror list', /file/, /sk_demo_1234/],
+  ['env-cli cluster status', /leader/, /sk_demo_1234/],
+];
+
+/** docs/first-steps.md states 28 MB for the data of a new cluster. */
+const dataBytesMax = 32e6;
+
+/** Tests the package that npm has installed into the directory `installed` of a user with the Node.js `node`. */
+export function describeInstalledPackage(source: string, node: string, installed: () => string): void {
+describe(`the package, installed from ${source}`, () => {
+    let cluster: StartedCluster | null = null;
+    let env: NodeJS.ProcessEnv;
+    let user: string;
+
+    beforeAll(async () => {
+      user = installed();
+      cluster = await StartedCluster.start(user, userEnv(node));
+      env = cluster.clientEnv;
+      await cluster.ready();
+    }, installMsMax);
+    afterAll(() => cluster?.stop());
+
+    test('the package needs at most the disk space that the manual states', () => {
+      expect(excessBytes(join(user, 'node_modules'))).toEqual({ manual: 0, programs: 0 });
+    });
+
+    test('env-cli-server starts, or names the Node.js version that it needs', () => {
+      const runsMember = node === process.execPath;
+      const output = sh(`npx env-cli-server --help 2>&1${runsMember ? '' : ' || true'}`, user, env);
+      expect(output).toContain(runsMember ? '--data-dir' : 'Install Node.js 22.19 or newer');
+    });
+
+    test('the bill of materials names every package with its licence', () => {
+const components = componentsOf(join(user, 'node_modules/env-cli'));
+const names = components.map(({ name }) => name);
+      // The programs contain the first package, the console the second, and npm installs the third.
+      expect(names).toEqual(expect.arrayContaining(['@grpc/grpc-js', 'react', 'lmdb']));
+      expect(components.filter(({ licenses = [] }) => licenses.length === 0)).toEqual([]);
+    });
+
+test('npm installs exactly the versions of the bill of materials', () => {
+expect(installedBelow(join(user, 'node_modules'))).toEqual(billedForNpm(join(user, 'node_modules/env-cli')));
+});
+
+    test('every verb of the installed package can be loaded', () => {
+      const programs = join(user, 'node_modules', 'env-cli', 'dist', 'lib');
+      const verbs = readFileSync(join(programs, 'env-cli.js'), 'utf8').matchAll(/import\("(\.\/[^"]+)"\)/g);
+      const paths = [...new Set([...verbs].map(([, path]) => join(programs, path!)))];
+      expect(paths.length).toBeGreaterThan(15);
+      writeFileSync(join(user, 'verbs.mjs'), `for (const path of ${JSON.stringify(paths)}) await import(path);`);
+      expect(sh('node verbs.mjs', user, env)).toBe('');
+    });
+
+    test('every SDK of a cloud in the installed package can be loaded', () => {
+      const programs = join(user, 'node_modules', 'env-cli', 'dist', 'lib');
+      // The providers load these modules with their first call.
+      const paths = readdirSync(programs).filter((name) => /^[a-z-]+-(calls|client)-\w+\.js$/.test(name));
+      expect(paths.length).toBeGreaterThan(3);
+      const imports = paths.map((name) => `await import(${JSON.stringify(join(programs, name))});`);
+      writeFileSync(join(user, 'sdks.mjs'), imports.join('\n'));
+      expect(sh('node sdks.mjs', user, env)).toBe('');
+    });
+
+    describeWhere('its console', chromiumMissing, () => {
+      test('a newcomer imports files at the printed address, and a change reaches the mirror', async () => {
+        const browser = await launchChromium();
+        try {
+          const visitor = await Visitor.open(browser, /http:\S+\/ui\//.exec(cluster!.output)![0]);
+          await firstVisit(visitor, 'app/');
+          expect(await visitor.faults()).toEqual([]);
+          expect(readFileSync(join(user, '.data/mirror/app/prod.env'), 'utf8')).toContain('PORT=443');
+        } finally {
+          await browser.close();
+        }
+      });
+    });
+
+    test('all files of the console together are smaller than 450 KB', () => {
+      expect(allocatedBytes(join(user, 'node_modules/env-cli/dist/console'))).toBeLessThan(450e3);
+    });
+
+    test.each(tour)('the command of the first steps works: %s', (line) => {
+      const output = sh(`PATH="$PWD/node_modules/.bin:$PATH"; ${line}`, user, env);
+      const [, shown = /^/, hidden = /sk_demo_1234/] = shows.find(([start]) => line.startsWith(start)) ?? [];
+      expect(output).toMatch(shown);
+      expect(output).not.toMatch(hidden);
+    });
+
+    test('a trial cluster needs at most the disk space that the manual states, and Ctrl-C stops it', async () => {
+      expect(tour.length).toBeGreaterThan(8);
+      expect(allocatedBytes(join(user, '.data'))).toBeLessThan(dataBytesMax);
+      await cluster!.stop();
+      expect(cluster!.output).toContain('all members have stopped');
+    }, 60_000);
+});
+}
