@@ -1,92 +1,25 @@
-import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { ChangeRequest } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 
-import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
-import { LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
-import { restoreInto } from '../support/restore.ts';
+import {
+  attempt,
+  cluster,
+  file,
+  folder,
+  output,
+  secret,
+  submit,
+  useApprovalCluster,
+  valueOf,
+  waitMs,
+} from './approval-cluster.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'env-cli-approvals-'));
-const certs = join(folder, 'certs');
-const waitMs = 60_000;
-const secret = 'zebra-stripes';
-const memberCount = isFullRun ? 3 : 1;
-const memberFlags = (id: number): string[] => [
-  '--client-certificates=optional',
-  `--tls-ca=${join(certs, 'ca.pem')}`,
-  `--tls-cert=${join(certs, `member-${id}.pem`)}`,
-  `--tls-key=${join(certs, `member-${id}-key.pem`)}`,
-];
-let cluster: LocalCluster;
-
-/** Single quotes in `command` work as in a shell. */
-function attempt(user: string, command: string, options: RunOptions = {}): Promise<RunResult> {
-  const words = command.replace(/^env-cli /, '').match(/'[^']*'|\S+/g)!;
-  const env = {
-    HOME: folder,
-    ENV_CLI_ENDPOINT: cluster.addresses,
-    ENV_CLI_TIMEOUT: '30s',
-    ENV_CLI_CA: join(certs, 'ca.pem'),
-    ENV_CLI_CERT: join(certs, `user-${user}.pem`),
-    ENV_CLI_KEY: join(certs, `user-${user}-key.pem`),
-    ...options.env,
-  };
-  return run(
-    words.map((word) => word.replaceAll("'", '')),
-    { now: () => new Date(), ...options, env },
-  );
-}
-
-/** The data and the messages of a command that must succeed, with single spaces between columns. */
-async function output(user: string, command: string, options?: RunOptions): Promise<string> {
-  const { exitCode, stdout, stderr } = await attempt(user, command, options);
-  if (exitCode !== 0) throw new Error(`${command}: ${stderr}`);
-  return (stdout + stderr).replaceAll(/ +/g, ' ');
-}
-
-async function submit(command: string, options?: RunOptions): Promise<string> {
-  const { stdout, stderr } = await attempt('dev', command, options);
-  expect(stdout || stderr).toMatch(/^request \d+\n$/);
-  return stdout.trim().split(' ')[1]!;
-}
-
-const valueOf = async (name: string, variable: string): Promise<string> =>
-  (await attempt('root', `get ${name} ${variable} --reveal`)).stdout.trim();
-
-function file(name: string, text: string, mode = 0o600): string {
-  writeFileSync(join(folder, name), text, { mode });
-  return join(folder, name);
-}
-
-beforeAll(async () => {
-  for (const words of [
-    ['create', certs, '--members', String(memberCount), '--user', 'root'],
-    ['user', 'lea', 'leo', 'dev', 'robot', '--directory', certs],
-  ])
-    assert.equal((await run(['certs', ...words], { env: { HOME: folder }, now: () => new Date() })).exitCode, 0);
-  cluster = await LocalCluster.start({ memberCount, memberFlags });
-  for (const command of [
-    `set payments/prod POOL_SIZE=10 OLD=1 --create`,
-    `set payments/prod TOKEN=tiger --secret`,
-    'set payments/dev LOG_LEVEL=info --create',
-    'access grant root admin',
-    ...['lea', 'leo', 'robot'].map((user) => `access grant ${user} developer payments/`),
-    'access grant dev maintainer payments/',
-    'access on --force',
-  ])
-    await output('root', command);
-}, 120_000);
-
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(folder, { recursive: true, force: true });
-});
+useApprovalCluster(isFullRun ? 3 : 1);
 
 test('the commands of docs/approvals.md work in their order', async () => {
   const blocks = [...readFileSync('docs/approvals.md', 'utf8').matchAll(/^```sh\n([^`]*)^```/gm)].map(([, block]) =>
@@ -302,27 +235,3 @@ test('a schedule and the end of a temporary value happen once, although the lead
     1,
   ]);
 }, 120_000);
-
-if (isFullRun)
-  test('a restored cluster has the protections and ends temporary values, but has no requests', async () => {
-    const backup = join(folder, 'backup');
-    const number = await submit(`set payments/prod TOKEN=${secret} --request`);
-    await output('dev', 'set payments/test OTHER=3 --for 5s');
-    await output('root', `backup ${backup}`);
-    const masterKey = file('master.key', readFileSync(cluster.masterKeyFile, 'utf8'));
-    await cluster.close();
-    cluster = await LocalCluster.create({
-      memberCount: 1,
-      memberFlags,
-      masterKeyFlags: () => [`--master-key-file=${masterKey}`],
-    });
-    await restoreInto(cluster, backup, `--master-key-file=${masterKey}`, '--access=keep');
-    cluster.startMember(1);
-    await cluster.ready();
-    await until(async () => (await valueOf('payments/test', 'OTHER')) === '1', waitMs);
-    expect((await attempt('lea', `request show ${number}`)).exitCode).toBe(3);
-    expect((await attempt('dev', 'set payments/prod A=1')).stderr).toContain('is protected');
-    expect(await output('lea', `request approve ${await submit('set payments/prod A=1 --request')} --yes`)).toContain(
-      'was applied',
-    );
-  }, 120_000);

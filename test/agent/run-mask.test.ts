@@ -8,7 +8,6 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { describeWhere, linuxMissing } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
-import { isFullRun } from '../support/full-run.ts';
 
 jest.setTimeout(120_000);
 
@@ -47,43 +46,39 @@ describeWhere('run --mask', linuxMissing, () => {
     expect([code, stderr, stdout === `***${bytes.toString('latin1')}zebra`]).toEqual([7, 'a ***\n', true]);
   });
 
-  if (isFullRun)
-    test('the streams keep their order in one file, and a short secret is named', async () => {
-      await set('short', 'PIN=123');
-      const { stdout } = await start('masked short -- sh -c "$1" 2>&1', 'for n in 1 2; do echo o; echo e >&2; done').ended;
-      expect(stdout).toBe('env-cli: not masked, because shorter than 4 bytes: PIN\no\ne\no\ne\n');
-    });
+  test('the streams keep their order in one file, and a short secret is named', async () => {
+    await set('short', 'PIN=123');
+    const { stdout } = await start('masked short -- sh -c "$1" 2>&1', 'for n in 1 2; do echo o; echo e >&2; done').ended;
+    expect(stdout).toBe('env-cli: not masked, because shorter than 4 bytes: PIN\no\ne\no\ne\n');
+  });
 
-  if (isFullRun)
-    test('output is masked without mkfifo, and a missing command has its exit code', async () => {
-      expect(await start('PATH=/none masked ci -- /bin/sh -c "$1"', 'echo $KEY; echo $KEY >&2').ended).toEqual({
-        code: 0,
-        stdout: '***\n',
-        stderr: '***\n',
-      });
-      expect((await start('masked ci -- ./none').ended).code).toBe(127);
+  test('output is masked without mkfifo, and a missing command has its exit code', async () => {
+    expect(await start('PATH=/none masked ci -- /bin/sh -c "$1"', 'echo $KEY; echo $KEY >&2').ended).toEqual({
+      code: 0,
+      stdout: '***\n',
+      stderr: '***\n',
     });
+    expect((await start('masked ci -- ./none').ended).code).toBe(127);
+  });
 
-  if (isFullRun)
-    test('a closed pipe ends the command, and a full disk fails the run', async () => {
-      expect((await start('masked ci -- yes | head -n 1').ended).stdout).toBe('y\n');
-      expect(await start('masked ci -- echo a > /dev/full').ended).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('ENOSPC'),
-      });
+  test('a closed pipe ends the command, and a full disk fails the run', async () => {
+    expect((await start('masked ci -- yes | head -n 1').ended).stdout).toBe('y\n');
+    expect(await start('masked ci -- echo a > /dev/full').ended).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('ENOSPC'),
     });
+  });
 
-  if (isFullRun)
-    test('a signal reaches the command while the reader has stopped', async () => {
-      const { child, output, ended } = masked("trap 'kill $!; echo $KEY >&2; exit 3' TERM; yes & echo ready >&2; wait");
-      child.stdout.pause();
-      await until(() => output.stderr === 'ready\n' && child.stdout.readableLength >= child.stdout.readableHighWaterMark);
-      child.kill('SIGTERM');
-      await until(() => output.stderr === 'ready\n***\n');
-      child.stdout.resume();
-      const { code, stdout } = await ended;
-      expect([code, stdout.length < 4 * 1024 * 1024]).toEqual([3, true]);
-    });
+  test('a signal reaches the command while the reader has stopped', async () => {
+    const { child, output, ended } = masked("trap 'kill $!; echo $KEY >&2; exit 3' TERM; yes & echo ready >&2; wait");
+    child.stdout.pause();
+    await until(() => output.stderr === 'ready\n' && child.stdout.readableLength >= child.stdout.readableHighWaterMark);
+    child.kill('SIGTERM');
+    await until(() => output.stderr === 'ready\n***\n');
+    child.stdout.resume();
+    const { code, stdout } = await ended;
+    expect([code, stdout.length < 4 * 1024 * 1024]).toEqual([3, true]);
+  });
 
   test('a process that keeps the pipe open does not keep the run', async () => {
     const { child, ended } = masked('exec 3<&0; cat <&3 & echo $KEY');
@@ -91,13 +86,12 @@ describeWhere('run --mask', linuxMissing, () => {
     child.stdin.destroy();
   });
 
-  if (isFullRun)
-    test('with --watch, old and new values are masked', async () => {
-      await set('watched', 'KEY=first-value');
-      const script = 'echo first-value $KEY; test $KEY != first-value || exec sleep 600';
-      const { output, ended } = start('exec masked watched --watch --debounce 1ms -- sh -c "$1"', script);
-      await until(() => output.stdout !== '');
-      await set('watched', 'KEY=second-value');
-      expect(await ended).toMatchObject({ code: 0, stdout: '*** ***\n*** ***\n' });
-    });
+  test('with --watch, old and new values are masked', async () => {
+    await set('watched', 'KEY=first-value');
+    const script = 'echo first-value $KEY; test $KEY != first-value || exec sleep 600';
+    const { output, ended } = start('exec masked watched --watch --debounce 1ms -- sh -c "$1"', script);
+    await until(() => output.stdout !== '');
+    await set('watched', 'KEY=second-value');
+    expect(await ended).toMatchObject({ code: 0, stdout: '*** ***\n*** ***\n' });
+  });
 });

@@ -2,12 +2,13 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { connect, type Change, type Client } from '@env-cli/client';
+import { type Change, type Client, connect } from '@env-cli/client';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
-import { LocalCluster, bundledMember } from '../support/cluster.ts';
+import { bundledMember, LocalCluster } from '../support/cluster.ts';
 import { isFullRun } from '../support/full-run.ts';
 
 const execute = promisify(execFile);
@@ -16,6 +17,8 @@ const execute = promisify(execFile);
 const environmentCount = isFullRun ? 40 : 8;
 const writers = 6;
 const writesBefore = isFullRun ? 300 : 150;
+/** Pause of a writer during the backup. Without it, the history grows by thousands of changes while the command starts. */
+const loadPauseMs = 20;
 
 let cluster: LocalCluster;
 let client: Client;
@@ -70,7 +73,10 @@ class Load {
   async #write(): Promise<void> {
     while (!this.#stopped) {
       await step(this.#next++);
-      if (this.#wanted !== null && this.#next >= this.#wanted.count) this.#wanted.reached();
+      if (this.#wanted !== null && this.#next >= this.#wanted.count) {
+        this.#wanted.reached();
+        await pause(loadPauseMs);
+      }
     }
   }
 }

@@ -1,10 +1,7 @@
-import { resolve } from 'node:path';
-
 import { connect } from '@env-cli/client';
 import { Environments } from '@env-cli/wire';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { isFullRun } from '../support/full-run.ts';
 import { LocalCluster } from '../support/cluster.ts';
 import { buildGo } from '../support/go-build.ts';
 import { type EncodingRelay, startEncodingRelay } from './encoding-relay.ts';
@@ -78,14 +75,12 @@ const grpcurlPath = pathOf(grpcurl());
 );
 
 // This test compiles grpc-go. grpcurl uses the same library.
-if (isFullRun)
-  // oxlint-disable-next-line jest/expect-expect
-  test('a Go client gets the same results with and without grpc-js', async () => {
-    const built = await buildGo({
-      source: 'test/clients/unary-go',
-      directory: resolve('.cache/unary-go'),
-      packages: { unary: '.' },
-    });
-    if ('missing' in built) throw new Error(built.missing);
-    await expectEqualWays(programClient(built.unary));
-  }, 600_000);
+// oxlint-disable-next-line jest/expect-expect
+test('a Go client gets the same results with and without grpc-js', async () => {
+  const built = await buildGo({
+    source: 'test/clients/unary-go',
+    packages: { unary: '.' },
+  });
+  if ('missing' in built) throw new Error(built.missing);
+  await expectEqualWays(programClient(built.unary));
+}, 600_000);

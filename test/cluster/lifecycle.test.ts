@@ -9,7 +9,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
 import { LocalCluster } from '../support/cluster.ts';
-import { isFullRun } from '../support/full-run.ts';
 
 jest.setTimeout(120_000);
 
@@ -145,50 +144,48 @@ describe('rename', () => {
     expect(await output('history a/base --limit 1')).toContain('renamed from KEY: new SDK');
   });
 
-  if (isFullRun)
-    test('a rename is refused if it would replace, lose or expose a value', async () => {
-      await given(
-        'create b/base A=1 B=2 C=3',
-        'create b/other C=4',
-        'link grant b/base b/',
-        'link grant b/other b/',
-        'link grant b/base y/ --only FUTURE',
-        'create b/child OWN=1 B=5 --parents b/base,b/other',
-      );
-      for (const [command, message] of [
-        ['b/base A B', /^4 .*b\/base already has a variable B/],
-        ['b/base A OWN', /^4 .*b\/child already has a variable OWN/],
-        ['b/base A FUTURE', /^1 .*grants FUTURE to y\//],
-        ['b/base C D', /^1 .*child b\/child also has C from b\/other/],
-        ['b/child B D', /^1 .*'env-cli rename b\/base B D'/],
-        ['b/child A D', /^1 .*'env-cli rename b\/base A D'/],
-        ['b/base NONE D', /^3 /],
-        ['b/none A D', /^3 /],
-        ['b/base A 1}', /^1 .*must start with a letter/],
-        ['b/base A D --freeze', /^2 .*Remove --freeze/],
-        ['b/base A D --if-revision 1', /^4 .*not 1/],
-      ] as const)
-        expect(await refusal(`rename ${command}`)).toMatch(message);
-    });
+  test('a rename is refused if it would replace, lose or expose a value', async () => {
+    await given(
+      'create b/base A=1 B=2 C=3',
+      'create b/other C=4',
+      'link grant b/base b/',
+      'link grant b/other b/',
+      'link grant b/base y/ --only FUTURE',
+      'create b/child OWN=1 B=5 --parents b/base,b/other',
+    );
+    for (const [command, message] of [
+      ['b/base A B', /^4 .*b\/base already has a variable B/],
+      ['b/base A OWN', /^4 .*b\/child already has a variable OWN/],
+      ['b/base A FUTURE', /^1 .*grants FUTURE to y\//],
+      ['b/base C D', /^1 .*child b\/child also has C from b\/other/],
+      ['b/child B D', /^1 .*'env-cli rename b\/base B D'/],
+      ['b/child A D', /^1 .*'env-cli rename b\/base A D'/],
+      ['b/base NONE D', /^3 /],
+      ['b/none A D', /^3 /],
+      ['b/base A 1}', /^1 .*must start with a letter/],
+      ['b/base A D --freeze', /^2 .*Remove --freeze/],
+      ['b/base A D --if-revision 1', /^4 .*not 1/],
+    ] as const)
+      expect(await refusal(`rename ${command}`)).toMatch(message);
+  });
 
-  if (isFullRun)
-    test('a dependent that is hidden, read-only, temporary or frozen prevents a rename and a move', async () => {
-      await given(
-        'create c/base A=1',
-        'link grant c/base /',
-        'create z/child A=2 --parents c/base',
-        'access grant dev developer c/',
-      );
-      expect(await refusals('dev')).toEqual(twice(/^1 .*1 dependent that you cannot see/));
-      await given('access grant dev maintainer c/');
-      expect(await refusals('dev')).toEqual(twice(/^1 (?!.*--freeze).*z\/child/));
-      await given('access grant dev viewer z/');
-      expect(await refusals('dev')).toEqual(twice(/^1 .*write.*z\/child/));
-      await given('set z/child A=3 --for 1h');
-      expect(await refusals()).toEqual(twice(/^1 .*A in z\/child is temporary/));
-      await given('link grant c/base c/', 'link revoke c/base /');
-      expect(await refusals()).toEqual(twice(/^1 .*z\/child is frozen/));
-    });
+  test('a dependent that is hidden, read-only, temporary or frozen prevents a rename and a move', async () => {
+    await given(
+      'create c/base A=1',
+      'link grant c/base /',
+      'create z/child A=2 --parents c/base',
+      'access grant dev developer c/',
+    );
+    expect(await refusals('dev')).toEqual(twice(/^1 .*1 dependent that you cannot see/));
+    await given('access grant dev maintainer c/');
+    expect(await refusals('dev')).toEqual(twice(/^1 (?!.*--freeze).*z\/child/));
+    await given('access grant dev viewer z/');
+    expect(await refusals('dev')).toEqual(twice(/^1 .*write.*z\/child/));
+    await given('set z/child A=3 --for 1h');
+    expect(await refusals()).toEqual(twice(/^1 .*A in z\/child is temporary/));
+    await given('link grant c/base c/', 'link revoke c/base /');
+    expect(await refusals()).toEqual(twice(/^1 .*z\/child is frozen/));
+  });
 
   test('a change between the read and the write refuses the write, and a new override is reported', async () => {
     await given('create d/base A=1', 'link grant d/base d/', 'create d/child --parents d/base');
@@ -233,82 +230,78 @@ describe('move', () => {
     expect((await attempt('get e/old')).exitCode).toBe(3);
   });
 
-  if (isFullRun)
-    test('a caller without the right grant can move an environment whose source has granted the new name', async () => {
-      await given(
-        'create f-source A=1',
-        'link grant f-source f/old',
-        'create f/old --parents f-source',
-        'access grant dev maintainer f/',
-      );
-      expect(await refusal('move f/old f/new', 'dev')).toMatch(/^1 .*link grant f-source f\/new/);
-      await given('link grant f-source f/new');
-      await output('move f/old f/new', 'dev');
-      expect(await valuesOf('f/new')).toEqual({ A: '1' });
-    });
+  test('a caller without the right grant can move an environment whose source has granted the new name', async () => {
+    await given(
+      'create f-source A=1',
+      'link grant f-source f/old',
+      'create f/old --parents f-source',
+      'access grant dev maintainer f/',
+    );
+    expect(await refusal('move f/old f/new', 'dev')).toMatch(/^1 .*link grant f-source f\/new/);
+    await given('link grant f-source f/new');
+    await output('move f/old f/new', 'dev');
+    expect(await valuesOf('f/new')).toEqual({ A: '1' });
+  });
 
-  if (isFullRun)
-    test('each verb reaches a mirror, and a move names what matches only one of the names', async () => {
-      const target = join(folder, 'mirror');
-      const file = (name: string): unknown =>
-        existsSync(join(target, `${name}.json`)) ? JSON.parse(readFileSync(join(target, `${name}.json`), 'utf8')) : null;
-      await given(
-        'create g/one A=1 --label tier=prod --delete-after 1d',
-        'access grant dev viewer g/one',
-        `mirror create files --file ${target} --format json --prefix g/ --selector tier=prod --delete-brake 100`,
-        `mirror create others --file ${target}-others --prefix g/ --selector tier=test`,
-      );
-      const start = await revision();
-      expect(await output('rename g/one A B --wait mirrored')).toContain(
-        'These replace A by B at their targets: the mirror files.',
-      );
-      expect(file('g/one')).toEqual({ B: '1' });
-      await output(`rollback g/one ${start} A --wait mirrored`);
-      expect(await output('move g/one guarded/one --dry-run')).toContain(
-        'These match g/one, but not guarded/one: the grant of viewer to dev for g/one, the mirror files.\n' +
-          'These match guarded/one, but not g/one: the grant of developer to lea for guarded/.\n',
-      );
-      await output('move g/one g/two --wait mirrored');
-      expect([file('g/one'), file('g/two')]).toEqual([null, { A: '1', B: '1' }]);
-      await output('delete --expired g/ --yes --wait mirrored', 'root', inTwoDays);
-      expect(file('g/two')).toBeNull();
-      await output('undelete g/two --wait mirrored');
-      expect(file('g/two')).toEqual({ A: '1', B: '1' });
-    });
+  test('each verb reaches a mirror, and a move names what matches only one of the names', async () => {
+    const target = join(folder, 'mirror');
+    const file = (name: string): unknown =>
+      existsSync(join(target, `${name}.json`)) ? JSON.parse(readFileSync(join(target, `${name}.json`), 'utf8')) : null;
+    await given(
+      'create g/one A=1 --label tier=prod --delete-after 1d',
+      'access grant dev viewer g/one',
+      `mirror create files --file ${target} --format json --prefix g/ --selector tier=prod --delete-brake 100`,
+      `mirror create others --file ${target}-others --prefix g/ --selector tier=test`,
+    );
+    const start = await revision();
+    expect(await output('rename g/one A B --wait mirrored')).toContain(
+      'These replace A by B at their targets: the mirror files.',
+    );
+    expect(file('g/one')).toEqual({ B: '1' });
+    await output(`rollback g/one ${start} A --wait mirrored`);
+    expect(await output('move g/one guarded/one --dry-run')).toContain(
+      'These match g/one, but not guarded/one: the grant of viewer to dev for g/one, the mirror files.\n' +
+        'These match guarded/one, but not g/one: the grant of developer to lea for guarded/.\n',
+    );
+    await output('move g/one g/two --wait mirrored');
+    expect([file('g/one'), file('g/two')]).toEqual([null, { A: '1', B: '1' }]);
+    await output('delete --expired g/ --yes --wait mirrored', 'root', inTwoDays);
+    expect(file('g/two')).toBeNull();
+    await output('undelete g/two --wait mirrored');
+    expect(file('g/two')).toEqual({ A: '1', B: '1' });
+  });
 });
 
-if (isFullRun)
-  test('under a protection, each verb needs a request or an emergency, and nothing expires', async () => {
-    await given('create guarded/a A=1 --secret --delete-after 1d', 'create guarded/gone', 'delete guarded/gone');
-    const start = await revision();
-    await given('access grant dev maintainer guarded/', 'protect guarded/ --approvers lea --authors dev --exempt root');
-    expect(await refusal('set guarded/a --delete-after 1d')).toMatch(/^1 .*cannot expire, because it is protected/);
-    expect(await output('delete --expired guarded/ --yes', 'root', inTwoDays)).toBe('guarded/a stays: it is protected\n');
-    for (const command of [
-      'rename guarded/a A B',
-      `rollback guarded/a ${start} A`,
-      'move guarded/a guarded/b',
-      'undelete guarded/gone',
-    ]) {
-      expect(await refusal(command, 'dev')).toContain(`env-cli ${command} --request`);
-      const number = /^request (\d+)/.exec(await output(`${command} --request`, 'dev'))![1]!;
-      expect(await output(`request approve ${number} --yes`, 'lea')).toContain('was applied');
-    }
-    expect([await valuesOf('guarded/b'), await valuesOf('guarded/gone')]).toEqual([{ A: '1', B: '1' }, {}]);
-    await output('set guarded/b C=1 --request', 'dev');
-    expect(await output("move guarded/b free/b --emergency 'an outage'")).toMatch(
-      /but not free\/b: .*the protection of guarded\/[^]*open requests/,
-    );
-    expect(await output('history free/b')).toContain('moved from guarded/b: an outage');
-  });
+test('under a protection, each verb needs a request or an emergency, and nothing expires', async () => {
+  await given('create guarded/a A=1 --secret --delete-after 1d', 'create guarded/gone', 'delete guarded/gone');
+  const start = await revision();
+  await given('access grant dev maintainer guarded/', 'protect guarded/ --approvers lea --authors dev --exempt root');
+  expect(await refusal('set guarded/a --delete-after 1d')).toMatch(/^1 .*cannot expire, because it is protected/);
+  expect(await output('delete --expired guarded/ --yes', 'root', inTwoDays)).toBe('guarded/a stays: it is protected\n');
+  for (const command of [
+    'rename guarded/a A B',
+    `rollback guarded/a ${start} A`,
+    'move guarded/a guarded/b',
+    'undelete guarded/gone',
+  ]) {
+    expect(await refusal(command, 'dev')).toContain(`env-cli ${command} --request`);
+    const number = /^request (\d+)/.exec(await output(`${command} --request`, 'dev'))![1]!;
+    expect(await output(`request approve ${number} --yes`, 'lea')).toContain('was applied');
+  }
+  expect([await valuesOf('guarded/b'), await valuesOf('guarded/gone')]).toEqual([{ A: '1', B: '1' }, {}]);
+  await output('set guarded/b C=1 --request', 'dev');
+  expect(await output("move guarded/b free/b --emergency 'an outage'")).toMatch(
+    /but not free\/b: .*the protection of guarded\/[^]*open requests/,
+  );
+  expect(await output('history free/b')).toContain('moved from guarded/b: an outage');
+});
 
-if (isFullRun)
-  test('a rename and a move change nothing if the dependents do not fit into one write', async () => {
-    await given('create k/base A=1', 'link grant k/base k/');
-    for (let at = 0; at < 150; at++) await output(`create k/${at} --parents k/base`);
-    for (const command of ['rename k/base A B', 'move k/base k/new'])
-      expect(await refusal(command)).toMatch(/^1 .*do not fit into one write/);
-  });
+test('a rename and a move change nothing if the dependents do not fit into one write', async () => {
+  await given('create k/base A=1', 'link grant k/base k/');
+  for (let at = 0; at < 150; at++) await output(`create k/${at} --parents k/base`);
+  for (const command of ['rename k/base A B', 'move k/base k/new'])
+    expect(await refusal(command)).toMatch(/^1 .*do not fit into one write/);
+});
 
 describe('restoring', () => {
   test('the rollback of variables restores a value, a template and an absence, and keeps secret marks', async () => {
@@ -330,15 +323,14 @@ describe('restoring', () => {
     expect(await output(`rollback h/one ${start} PLAIN T`)).toContain('Nothing was changed');
   });
 
-  if (isFullRun)
-    test('a redacted variable cannot be restored, but another one of its revision can', async () => {
-      await given('create h/two LEAKED=1 OTHER=1 --secret');
-      const start = await revision();
-      await given('set h/two LEAKED=2 OTHER=2', 'redact h/two LEAKED --yes');
-      expect(await refusal(`rollback h/two ${start} LEAKED`)).toMatch(/^1 .*redacted/);
-      await output(`rollback h/two ${start} OTHER`);
-      expect(await valuesOf('h/two')).toEqual({ LEAKED: '2', OTHER: '1' });
-    });
+  test('a redacted variable cannot be restored, but another one of its revision can', async () => {
+    await given('create h/two LEAKED=1 OTHER=1 --secret');
+    const start = await revision();
+    await given('set h/two LEAKED=2 OTHER=2', 'redact h/two LEAKED --yes');
+    expect(await refusal(`rollback h/two ${start} LEAKED`)).toMatch(/^1 .*redacted/);
+    await output(`rollback h/two ${start} OTHER`);
+    expect(await valuesOf('h/two')).toEqual({ LEAKED: '2', OTHER: '1' });
+  });
 
   test('undelete restores the last state, and names the link grants and the expiry', async () => {
     await given('create i/one A=1 --secret --delete-after 1d', 'link grant i/one i/ --only A');
@@ -379,11 +371,10 @@ test('delete --expired asks first, deletes dependents before sources, and keeps 
   ]);
 });
 
-if (isFullRun)
-  test('list --deleted shows only what the caller can read, and ends with a compaction', async () => {
-    await given('create guarded-not/x', 'delete guarded-not/x');
-    expect(await output('list --deleted --names', 'lea')).toBe('guarded/a\nguarded/b\n');
-    await given(`cluster compact ${await revision()} --yes`);
-    expect(await output('list --deleted')).toContain('has no deleted environment');
-    expect(await refusal('undelete guarded-not/x')).toMatch(/^3 .*compacted/);
-  });
+test('list --deleted shows only what the caller can read, and ends with a compaction', async () => {
+  await given('create guarded-not/x', 'delete guarded-not/x');
+  expect(await output('list --deleted --names', 'lea')).toBe('guarded/a\nguarded/b\n');
+  await given(`cluster compact ${await revision()} --yes`);
+  expect(await output('list --deleted')).toContain('has no deleted environment');
+  expect(await refusal('undelete guarded-not/x')).toMatch(/^3 .*compacted/);
+});

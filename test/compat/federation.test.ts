@@ -1,6 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 
 import type * as Sdk from '@env-cli/client';
 import { regionsLevel } from '@env-cli/environments';
@@ -10,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { LocalFederation } from '../regions/federation.ts';
 import { bundledMember } from '../support/cluster.ts';
 import { Ledger } from '../support/ledger.ts';
-import { unpackBuild } from './packed-build.ts';
+import { serverOf } from './packed-build.ts';
 
 /** The last release without regions. */
 const build = 'level-3-d3131d3';
@@ -19,11 +18,12 @@ const waitMs = 180_000;
 const upgraded = new Set<number>();
 const ledger = new Ledger();
 const stop = new AbortController();
-let folder: string;
 let federation: LocalFederation;
 /** Clients of the released SDK. */
 let old: Record<'eu' | 'us', Sdk.Client>;
 let load: Promise<unknown>;
+/** Leaves processor time to a member that starts. At all other times, a call is always in flight. */
+let loadPauseMs = 0;
 
 /** Writes unique values in a session and reads each of them, until the test stops it. */
 async function writeAndRead(environment: string): Promise<void> {
@@ -32,6 +32,7 @@ async function writeAndRead(environment: string): Promise<void> {
     ledger.writes.push(write);
     await ledger.note(write, old.eu.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
     await ledger.read(old.eu, environment, 'strong');
+    if (loadPauseMs > 0) await pause(loadPauseMs);
   }
 }
 
@@ -41,8 +42,7 @@ async function moreWrites(): Promise<void> {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
-  const released = unpackBuild(build, folder);
+  const released = serverOf(build);
   const mixed = {
     memberCount: 3,
     program: (id: number) => (upgraded.has(id) ? bundledMember : released),
@@ -61,7 +61,6 @@ afterAll(async () => {
   stop.abort();
   await Promise.allSettled([load, old?.eu.close(), old?.us.close()]);
   await federation?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('a released cluster under load is upgraded, joins a federation and gives its home away, and applies each write once', async () => {
@@ -69,7 +68,9 @@ test('a released cluster under load is upgraded, joins a federation and gives it
   for (const id of [1, 2, 3]) {
     expect(await federation.cluster('eu').end(id, 'SIGTERM')).toBe(0);
     upgraded.add(id);
+    loadPauseMs = 100;
     await federation.restart('eu');
+    loadPauseMs = 0;
     await moreWrites();
   }
   await until(async () => (await eu.cluster.level()).level >= regionsLevel, waitMs);

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -9,9 +9,9 @@ import { Scene } from '../sdks/scene.ts';
 import { SecuredCluster } from '../sdks/secured-cluster.ts';
 import { buildDrivers, sdksMissing } from '../sdks/tools.ts';
 import { describeWhere } from '../support/capability.ts';
-import { readBuild, releasedBuilds, unpackBuild } from './packed-build.ts';
+import { folderOf, releasedBuilds, unpackBuild } from './packed-build.ts';
 
-const builds = releasedBuilds().filter((build) => 'sdk/go/go.mod' in readBuild(build).files);
+const builds = releasedBuilds().filter((build) => existsSync(join(folderOf(build), 'sdk/go/go.mod')));
 
 describeWhere('released SDKs for Python and Go', sdksMissing, () => {
   let cluster: SecuredCluster;

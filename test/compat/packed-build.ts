@@ -1,4 +1,5 @@
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { hash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
@@ -57,4 +58,30 @@ export function unpackBuild(name: string, target: string): string {
   // The build does not contain binaries and packages that read their own files. These come from this clone.
   symlinkSync(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(target, 'node_modules'), 'junction');
   return join(target, 'dist', 'main.js');
+}
+
+/**
+ * The folder of an unpacked build, which all suites share and none may change. Node.js finds compiled code by the path of a
+ * program, so a constant path also shortens each start.
+ */
+export function folderOf(name: string): string {
+  // The link to `node_modules` depends on the place of the clone.
+  const digest = hash('sha256', Buffer.concat([Buffer.from(folder.href), readFileSync(new URL(`${name}${ending}`, folder))]));
+  const target = fileURLToPath(new URL(`../../.cache/packed-builds/${name}-${digest.slice(0, 12)}`, import.meta.url));
+  if (existsSync(target)) return target;
+  const partial = `${target}.${randomUUID()}`;
+  unpackBuild(name, partial);
+  try {
+    renameSync(partial, target);
+  } catch (error) {
+    rmSync(partial, { recursive: true });
+    // Another suite may have been faster.
+    if (!existsSync(target)) throw error;
+  }
+  return target;
+}
+
+/** The server program in {@link folderOf}. `sdk.js` and `cli.js` are next to it. */
+export function serverOf(name: string): string {
+  return join(folderOf(name), 'dist', 'main.js');
 }

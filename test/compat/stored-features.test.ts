@@ -1,46 +1,61 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 
+import { copyDirectory } from '../../apps/server/src/testing/copy-directory.ts';
 import { Rotation } from '../rotation/rotation.ts';
 import { UpgradedMember } from './upgraded-member.ts';
 
 const adoptedContent = '{\n  "A": "1"\n}\n';
 
-describe.each(['upgrade', 'restore'])('the state of 0.5.0 after the %s', (way) => {
-  let member: UpgradedMember;
-  let rotation: Rotation;
-  const path = (name: string): string => join(member.folder, name);
+let member: UpgradedMember;
+let rotation: Rotation;
+const path = (name: string): string => join(member.folder, name);
+/** The folders outside of the member that the tests change. */
+const targets = (): string[] => [path('store'), rotation.folder];
 
+beforeAll(async () => {
+  member = new UpgradedMember('level-5-5b21c1f');
+  await member.start();
+  rotation = new Rotation(member.folder, 'db', member.env);
+  mkdirSync(path('store/app'), { recursive: true });
+  writeFileSync(path('store/app/adopted.json'), adoptedContent);
+  for (const line of [
+    'set leak --create --secret KEY=leaked',
+    'set leak KEY=fresh',
+    'redact leak KEY --yes',
+    'create guarded A=1',
+    'protect guarded --self-approval',
+    'set guarded --secret KEY=proposed --request',
+    'create db',
+    `rotate -f ${rotation.path}`,
+    `mirror create files --file ${path('store')} --format json --prefix app/`,
+    'create app/adopted A=1 --wait mirrored',
+    'create temporary LONG=usual SHORT=usual',
+    'set temporary LONG=raised --for 2h',
+    'set temporary SHORT=raised --for 10s',
+    `backup ${path('backup')}`,
+  ])
+    await member.released(line);
+  for (const target of targets()) copyDirectory(target, `${target}-at-backup`);
+});
+afterAll(() => member.close());
+
+describe.each(['upgrade', 'restore'])('the state of 0.5.0 after the %s', (way) => {
   beforeAll(async () => {
-    member = new UpgradedMember('level-5-5b21c1f');
-    await member.start();
-    rotation = new Rotation(member.folder, 'db', member.env);
-    mkdirSync(path('store/app'), { recursive: true });
-    writeFileSync(path('store/app/adopted.json'), adoptedContent);
-    for (const line of [
-      'set leak --create --secret KEY=leaked',
-      'set leak KEY=fresh',
-      'redact leak KEY --yes',
-      'create guarded A=1',
-      'protect guarded --self-approval',
-      'set guarded --secret KEY=proposed --request',
-      'create db',
-      `rotate -f ${rotation.path}`,
-      `mirror create files --file ${path('store')} --format json --prefix app/`,
-      'create app/adopted A=1 --wait mirrored',
-      'create temporary LONG=usual SHORT=usual',
-      'set temporary LONG=raised --for 2h',
-      'set temporary SHORT=raised --for 10s',
-      `backup ${path('backup')}`,
-    ])
-      await member.released(line);
+    if (way === 'restore') {
+      await member.cluster.end(1);
+      rotation.aheadMs = 0;
+      for (const target of targets()) {
+        rmSync(target, { recursive: true });
+        renameSync(`${target}-at-backup`, target);
+      }
+    }
     await member.restart('present', way === 'restore' ? path('backup') : undefined);
     await member.present('cluster level --raise');
   });
-  afterAll(() => member.close());
 
   test('a protection of 0.5.0 refuses writes', async () => {
     await expect(member.present('set guarded A=2')).rejects.toThrow('protected');

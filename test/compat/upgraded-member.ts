@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { run } from '../../apps/cli/src/testing/run-program.ts';
 import { bundledMember, type ClusterOptions, LocalCluster } from '../support/cluster.ts';
 import { restoreInto } from '../support/restore.ts';
-import { unpackBuild } from './packed-build.ts';
+import { serverOf } from './packed-build.ts';
 
 /** A cluster of one member that starts with a packed build, and the command lines of both versions. Its feature level is held. */
 export class UpgradedMember {
@@ -18,7 +18,7 @@ export class UpgradedMember {
   #cluster: LocalCluster | undefined;
 
   constructor(build: string) {
-    this.#released = unpackBuild(build, join(this.folder, 'build'));
+    this.#released = serverOf(build);
     this.#program = this.#released;
   }
 
@@ -51,7 +51,8 @@ export class UpgradedMember {
   /** Returns the output of the released command line, or rejects with its messages. */
   async released(line: string): Promise<string> {
     const args = [join(dirname(this.#released), 'cli.js'), ...line.split(' ')];
-    return (await promisify(execFile)(process.execPath, args, { env: this.env })).stdout;
+    const env = { ...this.env, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
+    return (await promisify(execFile)(process.execPath, args, { env })).stdout;
   }
 
   /** Like {@link released}, for the current command line. */

@@ -6,7 +6,6 @@ import { loadExample } from '../../apps/server/src/subcommands/trial/example.ts'
 import { freePorts } from '../../apps/server/src/testing/free-ports.ts';
 import { LocalFederation } from '../regions/federation.ts';
 import { describeWhere } from '../support/capability.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { chromiumMissing, launchChromium } from './browser.ts';
 import { Visitor } from './visitor.ts';
 
@@ -48,36 +47,35 @@ describeWhere('the console of a federation', chromiumMissing, () => {
     await visitor.sees('No schema applies');
   });
 
-  if (isFullRun)
-    test('a copy shows the protection of an environment, names the home for requests, and keeps the edit', async () => {
-      const home = federation.client('eu');
-      // The placements of the example have not made its request outdated.
-      expect((await home.requests.show(1)).request.state).toBe('waiting');
-      await home.protections.put([{ scope: 'payments/prod', selfApproval: true }]);
-      await visitor.visit('/environments/payments/prod');
-      await visitor.sees('in the console of its home region eu');
-      await visitor.edit('LOG_LEVEL', 'error');
-      await visitor.push('Request approval');
-      await visitor.sees('Submit the request in the console of the home region eu');
-      await visitor.inspect('request-at-copy');
-      expect(await visitor.button('Request approval').count()).toBe(1);
-      await visitor.push('Discard all');
-      await visitor.push('Discard');
-      await visitor.visit('/requests/1');
-      await visitor.sees('This is the region ap');
-      await home.environments.set('payments/staging', { CACHE_TTL: '1s' }, { temporaryMs: 3_600_000 });
-      await visitor.visit('/environments/payments/');
-      await visitor.push('Promote');
-      await visitor.sees('Only the region eu knows whether they are temporary: CACHE_TTL');
-      await visitor.press('Escape');
-      await home.protections.put([{ scope: 'identity/prod', selfApproval: true }]);
-      await visitor.visit('/environments/identity/prod');
-      await visitor.edit('LOG_LEVEL', 'error');
-      await visitor.submit();
-      await visitor.sees(/identity\/prod is protected.* its home region/);
-      await visitor.push('Discard all');
-      await visitor.push('Discard');
-    });
+  test('a copy shows the protection of an environment, names the home for requests, and keeps the edit', async () => {
+    const home = federation.client('eu');
+    // The placements of the example have not made its request outdated.
+    expect((await home.requests.show(1)).request.state).toBe('waiting');
+    await home.protections.put([{ scope: 'payments/prod', selfApproval: true }]);
+    await visitor.visit('/environments/payments/prod');
+    await visitor.sees('in the console of its home region eu');
+    await visitor.edit('LOG_LEVEL', 'error');
+    await visitor.push('Request approval');
+    await visitor.sees('Submit the request in the console of the home region eu');
+    await visitor.inspect('request-at-copy');
+    expect(await visitor.button('Request approval').count()).toBe(1);
+    await visitor.push('Discard all');
+    await visitor.push('Discard');
+    await visitor.visit('/requests/1');
+    await visitor.sees('This is the region ap');
+    await home.environments.set('payments/staging', { CACHE_TTL: '1s' }, { temporaryMs: 3_600_000 });
+    await visitor.visit('/environments/payments/');
+    await visitor.push('Promote');
+    await visitor.sees('Only the region eu knows whether they are temporary: CACHE_TTL');
+    await visitor.press('Escape');
+    await home.protections.put([{ scope: 'identity/prod', selfApproval: true }]);
+    await visitor.visit('/environments/identity/prod');
+    await visitor.edit('LOG_LEVEL', 'error');
+    await visitor.submit();
+    await visitor.sees(/identity\/prod is protected.* its home region/);
+    await visitor.push('Discard all');
+    await visitor.push('Discard');
+  });
 
   test('the console shows placements and a lost region, and takes a value of a conflict', async () => {
     await visitor.visit('/?tab=checks');

@@ -1,5 +1,4 @@
 import { describeWhere } from '../support/capability.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { approvalJourney } from './approval-journey.ts';
 import { chromiumMissing } from './browser.ts';
 import { requestJourneys } from './request-journeys.ts';
@@ -8,5 +7,5 @@ import { Stage } from './stage.ts';
 describeWhere('change requests and temporary values in the console', chromiumMissing, () => {
   const stage = new Stage(1);
   approvalJourney(stage);
-  if (isFullRun) requestJourneys(stage);
+  requestJourneys(stage);
 });

@@ -7,15 +7,17 @@ import type { Browser } from 'playwright-core';
 
 import { type LoginCluster, person, startLoginCluster } from '../http/login-cluster.ts';
 import { launchChromium } from './browser.ts';
-import { Visitor } from './visitor.ts';
+import { type Appearances, Visitor } from './visitor.ts';
 
 /** One cluster with TLS and access control, and one browser. After each test, no visitor may have met a fault. */
 export class Stage {
   site!: LoginCluster;
   #browser!: Browser;
   readonly #visitors: Visitor[] = [];
+  readonly #appearances: Appearances;
 
-  constructor(members = 3) {
+  constructor(members = 3, appearances: Appearances = 'all') {
+    this.#appearances = appearances;
     beforeAll(async () => {
       [this.site, this.#browser] = await Promise.all([startLoginCluster(members), launchChromium()]);
       await this.admin.access.change([{ give: { subject: person, role: 'admin', namespace: '*', environments: '' } }]);
@@ -33,7 +35,7 @@ export class Stage {
   }
 
   async open(url: string, options = { hasTouch: false }): Promise<Visitor> {
-    const visitor = await Visitor.open(this.#browser, url, options);
+    const visitor = await Visitor.open(this.#browser, url, { ...options, appearances: this.#appearances });
     this.#visitors.push(visitor);
     return visitor;
   }

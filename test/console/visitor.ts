@@ -9,17 +9,30 @@ const tabsMax = 120;
 const waitMsMax = Number(process.env['CONSOLE_WAIT_MS'] ?? 60_000);
 const desktop = { width: 1366, height: 768 };
 const phone = { width: 390, height: 780 };
-/** With a folder in this variable, each inspected screen is checked and saved in both themes and at the width of a phone. */
+/** With a folder in this variable, each inspected screen is also saved. */
 const pictureFolder = process.env['SCREENSHOTS'];
+
+/** How screens are inspected: only in the light theme, or also in the dark one and at the width of a phone. */
+export type Appearances = 'light' | 'all';
+
+interface VisitOptions {
+  readonly hasTouch?: boolean;
+  readonly appearances?: Appearances;
+}
 
 /** A person with a browser profile of their own. The methods use only the keyboard. */
 export class Visitor {
   readonly page: Page;
   readonly #origin: string;
+  readonly #appearances: Appearances;
   readonly #faults: string[] = [];
   readonly #responses: Promise<string[]>[] = [];
 
-  static async open(browser: Browser, url: string, { hasTouch = false } = {}): Promise<Visitor> {
+  static async open(
+    browser: Browser,
+    url: string,
+    { hasTouch = false, appearances = 'all' }: VisitOptions = {},
+  ): Promise<Visitor> {
     const context = await browser.newContext({
       viewport: hasTouch ? phone : desktop,
       hasTouch,
@@ -28,14 +41,15 @@ export class Visitor {
       permissions: ['clipboard-read', 'clipboard-write'],
     });
     context.setDefaultTimeout(waitMsMax);
-    const visitor = new Visitor(await context.newPage(), new URL(url).origin);
+    const visitor = new Visitor(await context.newPage(), new URL(url).origin, appearances);
     await visitor.page.goto(url);
     return visitor;
   }
 
-  private constructor(page: Page, origin: string) {
+  private constructor(page: Page, origin: string, appearances: Appearances) {
     this.page = page;
     this.#origin = origin;
+    this.#appearances = appearances;
     page.on('pageerror', ({ message }) => this.#faults.push(message));
     page.on('console', (message) => /Content Security|Trusted/.test(message.text()) && this.#faults.push(message.text()));
     page.on('request', (request) => request.url().startsWith(`${origin}/`) || this.#faults.push(`request to ${request.url()}`));
@@ -166,7 +180,7 @@ export class Visitor {
     const { page } = this;
     await page.locator('.skeleton').first().waitFor({ state: 'detached' });
     await this.#check(name);
-    if (pictureFolder === undefined) return;
+    if (this.#appearances === 'light') return;
     await page.emulateMedia({ colorScheme: 'dark' });
     await this.#check(`${name}-dark`);
     await page.emulateMedia({ colorScheme: 'light' });

@@ -8,7 +8,6 @@ import { makePlan } from '../../apps/cli/src/verbs/manifests/make-plan.ts';
 import { parseManifests } from '../../apps/cli/src/verbs/manifests/parse-manifests.ts';
 import { writeSteps } from '../../apps/cli/src/verbs/manifests/step-write.ts';
 import { LocalCluster } from '../support/cluster.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { environmentYaml, objectYaml } from './manifests.ts';
 
 jest.setTimeout(120_000);
@@ -54,7 +53,7 @@ const base = (team: string, variables: Parameters<typeof environmentYaml>[1] = {
 const child = (team: string, name = 'prod') =>
   environmentYaml(`${team}/${name}`, { URL: { template: 'db://${KEY|url}/$${x}/${LEVEL}' } }, { parents: [`${team}/base`] });
 
-test.each(['012', '210', ...(isFullRun ? ['021', '102', '120', '201'] : [])])(
+test.each(['012', '021', '102', '120', '201', '210'])(
   'a schema, a base and a child apply in the order %s, and only once',
   async (order) => {
     const team = `t${order}`;

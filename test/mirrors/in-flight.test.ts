@@ -53,7 +53,7 @@ async function pendingReason(): Promise<string> {
 const count = isFullRun ? 10_000 : 1_000;
 
 test(
-  `${count} deliveries wait for their target at the same time, and all arrive`,
+  'a thousand or more deliveries wait for their target at the same time, and all arrive',
   async () => {
     const due = new DueEnvironments(count);
     await startDeliveries(due, { files: Math.min(3 * count, 20_000), calls: count });

@@ -11,7 +11,7 @@ import { connect } from '@env-cli/client';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
-import { isFullRun } from '../support/full-run.ts';
+import { python } from '../clients/tools.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
 const heads = new Set<string>();
@@ -70,21 +70,18 @@ test('metrics count each call of a pipeline, and no deleted environment', () => 
   expect(/^env_cli_process_anonymous_bytes \d{8,9}$/m.test(metricsBeforeStop)).toBe(process.platform === 'linux');
 });
 
-if (isFullRun) {
-  test('the official schema of OTLP accepts the requests', () => {
-    const home = join(cluster.directory, 'python');
-    const python = join(home, 'bin', 'python');
-    execFileSync('python3', ['-m', 'venv', home]);
-    execFileSync(python, [
-      '-m',
-      'pip',
-      'install',
-      '--quiet',
-      '--no-compile',
-      '--disable-pip-version-check',
-      'opentelemetry-proto==1.38.0',
-    ]);
-    const spans = execFileSync(python, ['test/observability/parse-otlp.py'], { input: bodies.join('\n'), encoding: 'utf8' });
-    expect(spans).toContain('envcli.v1.Environments/Write SPAN_KIND_SERVER\npropose SPAN_KIND_INTERNAL\n');
-  }, 300_000);
-}
+test('the official schema of OTLP accepts the requests', () => {
+  const tool = python('otlp', ['opentelemetry-proto==1.38.0']);
+  if ('missing' in tool) throw new Error(tool.missing);
+  execFileSync(tool.path, [
+    '-m',
+    'pip',
+    'install',
+    '--quiet',
+    '--no-compile',
+    '--disable-pip-version-check',
+    'opentelemetry-proto==1.38.0',
+  ]);
+  const spans = execFileSync(tool.path, ['test/observability/parse-otlp.py'], { input: bodies.join('\n'), encoding: 'utf8' });
+  expect(spans).toContain('envcli.v1.Environments/Write SPAN_KIND_SERVER\npropose SPAN_KIND_INTERNAL\n');
+}, 300_000);

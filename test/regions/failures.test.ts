@@ -12,6 +12,7 @@ import { RegionLoad } from './region-load.ts';
 import { arrived, write } from './values.ts';
 
 const testMsMax = 600_000;
+const roundCount = isFullRun ? 2 : 1;
 const porcupine = await buildPorcupine();
 let federation: LocalFederation;
 
@@ -32,7 +33,8 @@ describeWhere('regions of three members', typeof porcupine === 'string' ? null :
     async () => {
       const load = new RegionLoad(federation, 'killed/');
       try {
-        for (const nextHome of isFullRun ? ['us', 'eu'] : ['us']) {
+        for (let round = 0; round < roundCount; round++) {
+          const nextHome = round % 2 === 0 ? 'us' : 'eu';
           for (const region of federation.names) {
             await load.progressed(20);
             await federation.killLeader(region);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 import { run } from '../../apps/cli/src/testing/run-program.ts';
-import { unpackBuild } from '../compat/packed-build.ts';
+import { folderOf } from '../compat/packed-build.ts';
 import { type LoginCluster, startLoginCluster } from '../http/login-cluster.ts';
 import { go } from '../support/go-checks.ts';
 import { secret, Workspace } from './workspace.ts';
@@ -16,6 +16,9 @@ export function examples(heading: string): string[] {
   const section = readFileSync('docs/terraform.md', 'utf8').split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
   return [...section.matchAll(/^```\w+\n([\s\S]*?)^```/gm)].map(([, block]) => block!);
 }
+
+/** By default, short programs in Go spend much of their time in the garbage collector. */
+const fewCollections = { GOGC: '400' } as const;
 
 const preamble = `
 terraform {
@@ -55,6 +58,7 @@ export async function startMachine(terraformProgram: string): Promise<Machine> {
       CHECKPOINT_DISABLE: '1',
       TF_INPUT: '0',
       TF_CLI_ARGS: '-no-color',
+      ...fewCollections,
       ...env,
     });
   const cli = async (line: string, stdin = ''): Promise<string> => {
@@ -68,8 +72,8 @@ export async function startMachine(terraformProgram: string): Promise<Machine> {
     emptyWorkspace,
     async homeWith(build) {
       const other = join(home, build);
-      unpackBuild(build, other);
-      await install(other, other);
+      mkdirSync(other);
+      await install(other, folderOf(build));
       return other;
     },
     async workspace(team, role) {
@@ -104,6 +108,7 @@ async function install(home: string, clone: string): Promise<void> {
   const caches = JSON.parse(await go('.', 'env', '-json', 'GOENV', 'GOCACHE', 'GOPATH', 'GOMODCACHE')) as Record<string, string>;
   await promisify(execFile)('sh', ['-ec', examples('Install')[0]!], {
     cwd: clone,
-    env: { ...process.env, ...caches, HOME: home },
+    // Without symbols, the provider links faster, and each command of Terraform hashes a smaller file.
+    env: { ...process.env, ...caches, ...fewCollections, GOFLAGS: '-ldflags=-s', HOME: home },
   });
 }

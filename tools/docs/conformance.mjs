@@ -15,11 +15,12 @@ if (given === undefined) {
     '--experimental-vm-modules',
     '--conditions=@env-cli/source',
     'tools/tests/test.mjs',
-    '--full',
     '--json',
     `--outputFile=${path}`,
   ];
-  spawnSync(process.execPath, [...jest, 'libs/providers/.*/conformance.test'], { stdio: ['ignore', 'ignore', 'inherit'] });
+  spawnSync(process.execPath, [...jest, 'libs/providers/.*/conformance(.long)?.test'], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
 }
 
 /** One result: the provider, the server that it ran against, the rule, and whether it passed. */

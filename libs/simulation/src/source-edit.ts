@@ -24,6 +24,7 @@ interface LocatedEdit {
 }
 
 const libs = fileURLToPath(new URL('../..', import.meta.url));
+const listed = new Map<string, string[]>();
 const contents = new Map<string, string>();
 const parsed = new Map<string, ts.SourceFile>();
 
@@ -51,7 +52,8 @@ export function applyEdits(content: string, edits: readonly LocatedEdit[]): stri
 /** The source files of a library that mention the function. */
 function sourcesOf(library: string, name: string): ts.SourceFile[] {
   const word = name.split('.').at(-1)!;
-  const files = globSync(`${libs}${library}/src/**/*.ts`).filter((file) => !file.endsWith('.test.ts'));
+  const files = listed.get(library) ?? globSync(`${libs}${library}/src/**/*.ts`).filter((file) => !file.endsWith('.test.ts'));
+  listed.set(library, files);
   return files.filter((file) => contentOf(file).includes(word)).map(parse);
 }
 

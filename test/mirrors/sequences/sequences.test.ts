@@ -1,26 +1,26 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
 import { expect, jest, test } from '@jest/globals';
 
 import { locateEdit } from '../../../libs/simulation/src/source-edit.ts';
 import { isFullRun } from '../../support/full-run.ts';
+import { plantedBugTests } from './planted-bug-tests.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import { brokenRuleOf, firstFailure } from './seeds.ts';
 
 jest.setTimeout(1_800_000);
 
 const seedCount = isFullRun ? 1_000 : 20;
+/** This many seeds also reach the rare fates of an object. */
+const rareSeedsMin = 1_000;
 const situations = [
   ...['mark', 'write', 'release', 'delete'].map((step) => `${step} of an older object`),
   ...['move', 'force', 'rejoin', 'copies'].map((request) => `${request}: done`),
-  ...['deleted', ...(isFullRun ? ['released', 'abandoned', 'unstamped'] : [])].map((fate) => `checked: ${fate}`),
+  ...['deleted', ...(seedCount >= rareSeedsMin ? ['released', 'abandoned', 'unstamped'] : [])].map((fate) => `checked: ${fate}`),
   'release of an older object without origin',
   'delete of a created object',
   'copy to dropping',
 ];
 
-test(`in ${seedCount} sequences, no object of a store in use is deleted or changed unless its variable was`, async () => {
+test('in random sequences, no object of a store in use is deleted or changed unless its variable was', async () => {
   const reached = new Set<string>();
   expect(await firstFailure(1, seedCount, reached)).toBeNull();
   expect(situations.filter((situation) => !reached.has(situation))).toEqual([]);
@@ -71,11 +71,4 @@ test('every planted bug of mirrors has exactly one place in the sources', () => 
   for (const { edit } of plantedBugs) expect(() => locateEdit(edit)).not.toThrow();
 });
 
-test.each(plantedBugs.slice(0, isFullRun ? undefined : 1))(
-  'the sequences find the planted bug: $name',
-  async ({ name, rule }) => {
-    const args = ['--conditions=@env-cli/source', 'test/mirrors/sequences/planted-child.ts', name];
-    const { stdout } = await promisify(execFile)(process.execPath, args);
-    expect(JSON.parse(stdout)).toMatchObject({ rule });
-  },
-);
+plantedBugTests(plantedBugs.slice(0, 1));

@@ -20,7 +20,7 @@ import {
 import type { InProcessApi } from './in-process-calls.ts';
 import { schemaPolicy } from './link-operations.ts';
 
-interface Place {
+export interface Place {
   readonly namespace: string;
   readonly name: string;
   /** 0 for the newest state. */

@@ -35,7 +35,7 @@ test('random writes, schemas and faults have the results of a model that resolve
     for (const name of [...bases, ...children]) world.history.checkPast(world.tables, name);
   });
   // The short run has a fixed seed, because not all seeds reach each situation.
-  fc.assert(property, isFullRun ? { numRuns: 1_000 } : { numRuns: 20, seed: 1 });
+  fc.assert(property, { numRuns: isFullRun ? 1_000 : 20, seed: isFullRun ? Date.now() : 1 });
   expect(situations.filter((situation) => !(situation in counts))).toEqual([]);
 }, 900_000);
 

@@ -1,6 +1,3 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
 import { expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../../test/support/full-run.ts';
@@ -20,6 +17,8 @@ const frequent = [
   'dropping to remote',
   'write refused: not-home',
 ];
+/** This many seeds also reach the rare situations. */
+const rareSeedsMin = 300;
 const rare = [
   ...Object.keys(faults).map((kind) => `fault ${kind}`),
   ...['lost', 'late', 'repeated', 'without result'].map((fault) => `proposal ${fault}`),
@@ -39,10 +38,10 @@ const rare = [
   'take-changes refused: regions-changed',
 ];
 
-test(`${seedCount} simulated federations break no rule, and reach the expected situations`, async () => {
+test('simulated federations break no rule, and reach the expected situations', async () => {
   const { failed, counts } = await runRegionSeeds(1, (runs) => runs < seedCount);
   expect(failed).toBeNull();
-  expect([...frequent, ...(isFullRun ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+  expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
 }, 900_000);
 
 test.each([2807, 3023])(
@@ -84,16 +83,3 @@ test('a seed determines the run of a federation', async () => {
 test('every planted bug of a federation has exactly one place in the sources', () => {
   for (const edit of regionMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
 });
-
-if (isFullRun)
-  test('the simulation of regions finds every planted bug', async () => {
-    const program = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning', 'libs/simulation/src/main.ts'];
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      ...program,
-      '--regions',
-      '--mutants',
-      '--within',
-      `${seedCount}`,
-    ]);
-    expect(stdout.match(/^seed \d+: /gm)).toHaveLength(regionMutants.length);
-  }, 900_000);

@@ -1,6 +1,3 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
 import { expect, test } from '@jest/globals';
 
 import { isFullRun } from '../../../../../test/support/full-run.ts';
@@ -25,6 +22,8 @@ const frequent = [
   'temporary value replaced',
   'second temporary value',
 ];
+/** This many seeds also reach the rare situations. */
+const rareSeedsMin = 40;
 const rare = [
   ...faultsOfRequests.map((kind) => `fault ${kind}`),
   ...['author-denied', 'expired', 'late', 'moved', 'no-space', 'protections-changed'].map((code) => `request failed: ${code}`),
@@ -41,25 +40,12 @@ const rare = [
   'force: done',
 ];
 
-test(`${seedCount} simulated federations with protections break no rule, and reach the expected situations`, async () => {
+test('simulated federations with protections break no rule, and reach the expected situations', async () => {
   const { failed, counts } = await runRequestSeeds(1, (runs) => runs < seedCount);
   expect(failed).toBeNull();
-  expect([...frequent, ...(isFullRun ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
+  expect([...frequent, ...(seedCount >= rareSeedsMin ? rare : [])].filter((situation) => !(situation in counts))).toEqual([]);
 }, 900_000);
 
 test('every planted bug of protections, requests and temporary values has exactly one place in the sources', () => {
   for (const edit of requestMutants.flatMap(({ edits }) => edits)) expect(() => locateEdit(edit)).not.toThrow();
 });
-
-if (isFullRun)
-  test('the simulation of requests finds every planted bug', async () => {
-    const program = ['--conditions=@env-cli/source', '--disable-warning=ExperimentalWarning', 'libs/simulation/src/main.ts'];
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      ...program,
-      '--requests',
-      '--mutants',
-      '--within',
-      `${seedCount}`,
-    ]);
-    expect(stdout.match(/^seed \d+: /gm)).toHaveLength(requestMutants.length);
-  }, 900_000);

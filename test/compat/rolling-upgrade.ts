@@ -1,0 +1,202 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+import { type Client, type ClientOptions, connect } from '@env-cli/client';
+import { featureLevelMax, writeBufferLevel } from '@env-cli/environments';
+import { until } from '@env-cli/support/testing';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { Ledger } from '../support/ledger.ts';
+import { expectOnlyStreams, MixedCluster, type Version, waitMs } from './mixed-cluster.ts';
+import { levelOf, serverOf } from './packed-build.ts';
+
+const execute = promisify(execFile);
+
+const loaded = ['load/a', 'load/b'];
+/** Pause between two writes of the load. It leaves processor time to start members. */
+const loadPauseMs = 40;
+
+const reasonOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'success',
+    (error: { readonly reason: string; readonly message: string }) => `${error.reason}: ${error.message}`,
+  );
+
+/** The tests continue with the state of the previous ones. */
+export function rollingUpgradeTests(build: string): void {
+  const levelBefore = levelOf(build);
+  let mixed: MixedCluster;
+  let client: Client;
+  const ledger = new Ledger();
+  const stop = new AbortController();
+  let load: Promise<unknown>;
+  let certificates: string;
+
+  function tlsOf(user: string): NonNullable<ClientOptions['tls']> {
+    const [certFile, keyFile] = [`user-${user}.pem`, `user-${user}-key.pem`].map((name) => join(certificates, name));
+    return { caFile: join(certificates, 'ca.pem'), certFile: certFile!, keyFile: keyFile! };
+  }
+
+  /**
+   * Writes values and reads each of them, until the test stops it. It makes one call at a time.
+   */
+  async function writeAndRead(environment: string): Promise<void> {
+    for (let next = 1; !stop.signal.aborted; next++) {
+      const write = { environment, value: `${environment}#${next}`, revision: null };
+      ledger.writes.push(write);
+      await ledger.note(write, client.environments.set(environment, { X: write.value }, { createIfAbsent: true }));
+      await ledger.read(client, environment, 'strong');
+      await pause(loadPauseMs);
+    }
+  }
+
+  /** Resolves once `count` writes that started after the call were acknowledged. */
+  async function waitForWrites(count = 20): Promise<void> {
+    const before = ledger.writes.length;
+    const done = (): number => ledger.writes.slice(before).filter(({ revision }) => revision !== null).length;
+    await until(() => done() >= count, waitMs);
+  }
+
+  /**
+   * Restarts a member with another version. Resolves once the cluster accepts writes again. Returns the exit code of the previous
+   * process.
+   */
+  async function restarted(memberId: number, version: Version): Promise<number | null> {
+    const exitCode = await mixed.change(memberId, version);
+    await mixed.cluster.ready();
+    await mixed.waitUntilApplied(client, memberId);
+    await waitForWrites();
+    return exitCode;
+  }
+
+  /** Calls `work` with a client that is connected to one member. */
+  async function withMember<T>(memberId: number, work: (one: Client) => Promise<T>): Promise<T> {
+    const one = await connect(mixed.cluster.member(memberId).apiAddress, { tls: tlsOf('alice') });
+    try {
+      return await work(one);
+    } finally {
+      await one.close();
+    }
+  }
+
+  beforeAll(async () => {
+    const earlier = serverOf(build);
+    certificates = mkdtempSync(join(tmpdir(), 'env-cli-compat-'));
+    await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'create', certificates, '--user', 'alice']);
+    await execute(process.execPath, ['apps/cli/bin/env-cli.js', 'certs', 'user', 'mallory', '--directory', certificates]);
+    mixed = await MixedCluster.start(3, earlier, (memberId) => [
+      `--tls-ca=${join(certificates, 'ca.pem')}`,
+      `--tls-cert=${join(certificates, `member-${memberId}.pem`)}`,
+      `--tls-key=${join(certificates, `member-${memberId}-key.pem`)}`,
+    ]);
+    client = await connect(mixed.cluster.addresses, { tls: tlsOf('alice') });
+    await client.environments.set('shop/prod', { URL: 'x', KEY: { value: 'hush', secret: true } }, { createIfAbsent: true });
+    load = Promise.all(loaded.map((environment) => writeAndRead(environment)));
+    await waitForWrites();
+  }, 600_000);
+  afterAll(async () => {
+    stop.abort();
+    await load;
+    await client?.close();
+    await mixed?.cluster.close();
+    rmSync(certificates, { recursive: true, force: true });
+  });
+
+  test('two members can be upgraded, and one of them can return to the earlier build', async () => {
+    expect(await restarted(1, 'present')).toBe(0);
+    expect(await restarted(2, 'present')).toBe(0);
+    await expectOnlyStreams(mixed);
+    expect(await mixed.metric(1, 'store_write_buffer_bytes')).toBeLessThanOrEqual(levelBefore < writeBufferLevel ? 0 : Infinity);
+    expect(await restarted(1, 'earlier')).toBe(0);
+    expect(await restarted(1, 'present')).toBe(0);
+  }, 600_000);
+
+  // After a release, the sources have the level of that release until a change needs the next one.
+  if (levelBefore < featureLevelMax) {
+    test('while one member runs the earlier build, every leader rejects commands that this build does not understand', async () => {
+      const unready = `member 3 supports only feature level ${levelBefore}, not ${featureLevelMax}: upgrade it`;
+      // The leader handles this call. A leader with the earlier build knows no higher level than its own.
+      for (const [leader, levelMax, raised] of [
+        [3, levelBefore, 'success'],
+        [1, featureLevelMax, unready],
+      ] as const) {
+        await client.cluster.transferLeader(leader);
+        expect(await withMember(2, ({ cluster }) => cluster.level())).toMatchObject({
+          level: levelBefore,
+          readyLevel: levelBefore,
+          levelMax,
+          raisesInMs: null,
+        });
+        const { members } = await withMember(2, ({ cluster }) => cluster.level());
+        expect(members.map((member) => member.featureLevelMax)).toEqual([featureLevelMax, featureLevelMax, levelBefore]);
+        expect(await reasonOf(withMember(2, ({ cluster }) => cluster.raiseLevel()))).toContain(raised);
+        await withMember(2, ({ environments }) => environments.set('shop/prod', { KEY: 'hush' }));
+        await waitForWrites();
+      }
+      // Member 3 would have stopped at the first command that it does not understand.
+      expect(await mixed.cluster.isReady(3)).toBe(true);
+    }, 600_000);
+
+    test('the feature level rises automatically after the upgrade of the last member, and new commands are accepted', async () => {
+      await restarted(3, 'present');
+      await Promise.all(
+        [1, 2, 3].map((memberId) =>
+          mixed.waitForLog(memberId, `the feature level was raised from ${levelBefore} to ${featureLevelMax}`),
+        ),
+      );
+      expect(await client.cluster.holdLevel(true)).toMatchObject({ level: featureLevelMax, held: true, missing: '' });
+      await waitForWrites();
+      await until(async () => (await mixed.metric(1, 'store_write_buffer_bytes')) > 0, waitMs);
+    }, 600_000);
+
+    test('a member with the earlier build does not start after the feature level has risen, and works again after its upgrade', async () => {
+      await mixed.change(3, 'earlier');
+      await mixed.waitForLog(
+        3,
+        // The released builds word the rest of the message differently.
+        `feature level ${featureLevelMax}, `,
+      );
+      await waitForWrites();
+      expect(await mixed.cluster.isReady(3)).toBe(false);
+      await restarted(3, 'present');
+    }, 600_000);
+  }
+
+  test('access control can be switched on under load, and denies only callers without a grant', async () => {
+    const admin = { subject: 'alice', role: 'admin', namespace: '*', environments: '' } as const;
+    const mallory = await connect(mixed.cluster.addresses, { tls: tlsOf('mallory') });
+    try {
+      expect(await reasonOf(mallory.environments.get('shop/prod'))).toBe('success');
+      await client.access.change([{ give: admin }, { setMode: 'on' }]);
+      expect(await reasonOf(mallory.environments.get('shop/prod'))).toContain('ACCESS_DENIED');
+    } finally {
+      await mallory.close();
+    }
+    await waitForWrites();
+  }, 600_000);
+
+  test('after the upgrade, every acknowledged write exists once, no strong read was stale, and all members have the same state', async () => {
+    stop.abort();
+    await load;
+    expect(await ledger.violations(client)).toEqual([]);
+    expect(ledger.staleReads).toEqual([]);
+    expect(ledger.strongReads).toBeGreaterThan(100);
+    const { environment } = await client.environments.get('shop/prod', { view: 'full' });
+    expect(environment.variables.map(({ name, value }) => [name, value])).toEqual([
+      ['KEY', 'hush'],
+      ['URL', 'x'],
+    ]);
+    const hashes = new Set<string>();
+    for (const { id, apiAddress } of mixed.cluster.members) {
+      await mixed.waitUntilApplied(client, id);
+      const status = await client.cluster.status({ address: apiAddress });
+      expect(status).toMatchObject({ featureLevel: featureLevelMax, alarms: [] });
+      hashes.add(JSON.stringify(status.hashes));
+    }
+    expect(hashes.size).toBe(1);
+  }, 600_000);
+}

@@ -1,0 +1,74 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { expect, test } from '@jest/globals';
+
+import { admin, viewer, viewerGrant, world, write } from './notified-cluster.ts';
+
+/** `count` changes wait for the receiver. With `waitsForLock`, the lock of the killed process expires in real time. */
+export function outageTest({ count, waitsForLock }: { readonly count: number; readonly waitsForLock: boolean }): void {
+  test('no change is missing after an outage of the receiver and kill -9, and a repeated event has the same id', async () => {
+    const notifier = await viewer('outage');
+    const { receiver } = notifier;
+    await notifier.start('--unhealthy-after=1ms');
+    receiver.reply = () => ({ status: 503 });
+    const revisions = await Promise.all(Array.from({ length: count }, () => write('payments/prod')));
+    await notifier.until(async () => (await notifier.readiness()) === 'not ready: deliveries\n');
+    await notifier.stop('SIGKILL');
+    revisions.push(await write('payments/prod'));
+    receiver.reply = () => ({ status: 204 });
+    if (!waitsForLock) notifier.ageLock();
+    await notifier.start();
+    await notifier.event('environment.changed', { revision: revisions.at(-1) });
+    expect(receiver.accepted.map(({ data }) => data['revision'])).toEqual(revisions.toSorted((a, b) => a - b));
+    expect(receiver.attempts[0]).toEqual(receiver.accepted[0]);
+  });
+}
+
+/** With `waitsForPoll`, a running notifier finds the events. Otherwise it is restarted, because a start polls at once. */
+export function polledEventsTest({ waitsForPoll }: { readonly waitsForPoll: boolean }): void {
+  test('requests, a failed mirror, an alarm and expiring secrets are sent once, also across a restart', async () => {
+    const flag = '--console-url=https://env.example.com/ui/';
+    const expireTime = new Date(Date.now() + 3_600_000);
+    await admin.environments.create('payments/live', { variables: { KEY: { value: 'hush', secret: true, expireTime } } });
+    await admin.environments.set('payments/live', { LEVEL: 'hush' }, { temporaryMs: 3_600_000 });
+    await write('payments/safe');
+    await admin.protections.put([{ scope: 'payments/safe', selfApproval: true }]);
+    const notifier = await viewer('all');
+    await admin.access.change([{ give: { ...viewerGrant('all'), role: 'auditor', namespace: '*', environments: '' } }]);
+    await notifier.start(flag);
+    const { data } = await notifier.event('secrets.expiring');
+    expect(data['variables']).toMatchObject([{ environment: 'payments/live', variable: 'KEY', kind: 'expiring' }]);
+    if (!waitsForPoll) await notifier.stop();
+
+    const { number } = (await admin.environments.set('payments/safe', { A: 'hush' }, { request: true })).request!;
+    await admin.requests.approve(number, (await admin.requests.show(number)).nonce);
+    await admin.requests.wait(number);
+    await admin.environments.set('payments/safe', { B: 'hush' }, { emergency: true, reason: 'outage' });
+    const directory = join(world.folder, 'files');
+    mkdirSync(join(directory, 'payments'), { recursive: true });
+    writeFileSync(join(directory, 'payments/live.env'), 'FOREIGN=hush\n');
+    await admin.mirrors.create({
+      name: 'files',
+      prefix: 'payments/live',
+      target: { provider: 'file', directory, format: 'dotenv' },
+    });
+    await notifier.until(async () => (await admin.mirrors.list()).mirrors[0]!.failedCount > 0);
+    if (!waitsForPoll) await notifier.start(flag);
+    await notifier.event('request.applied', { number, link: `https://env.example.com/ui/requests/${number}` });
+    await notifier.event('mirror.failed', { mirror: 'files', cause: 'dead-letter' });
+    await notifier.event('alarm.raised', { kind: 'emergency-write' });
+    await notifier.stop();
+
+    await admin.environments.set('payments/safe', { C: 'hush' }, { emergency: true, reason: 'again' });
+    await notifier.start(flag);
+    await notifier.event('environment.changed', { revision: await write('payments/prod') });
+    await notifier.until(() => notifier.events('alarm.raised').length > 1);
+    const types = notifier.receiver.accepted.map(({ type }) => type).filter((type) => type !== 'environment.changed');
+    expect(types.toSorted().join(' ')).toBe(
+      'alarm.raised alarm.raised mirror.failed request.applied request.approved request.submitted secrets.expiring',
+    );
+    await admin.environments.delete('payments/live');
+    await admin.mirrors.delete('files');
+  });
+}

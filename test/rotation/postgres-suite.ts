@@ -1,0 +1,64 @@
+import { type Client, connect } from '@env-cli/client';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+
+import { describeWhere } from '../support/capability.ts';
+import { LocalCluster } from '../support/cluster.ts';
+import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
+import { generatedPassword, Rotation } from './rotation.ts';
+
+export let server: PostgresServer;
+let cluster: LocalCluster;
+export let client: Client;
+
+/** Runs `tests` with a database and a member. */
+export function describePostgres(version: 15 | 18, tests: () => void): void {
+  describeWhere(`PostgreSQL ${version}`, postgresMissing(version), () => {
+    beforeAll(async () => {
+      server = new PostgresServer();
+      await server.start(version);
+      cluster = await LocalCluster.start({ memberCount: 1 });
+      client = await connect(cluster.addresses, { timeoutMs: 60_000 });
+    }, 120_000);
+    afterAll(async () => {
+      await client?.close();
+      await cluster?.close();
+      await server.close();
+    });
+    tests();
+  });
+}
+
+export async function started(name: string): Promise<Rotation> {
+  await client.environments.create(name);
+  const rotation = new Rotation(cluster.directory, name, { ENV_CLI_ENDPOINT: cluster.addresses });
+  await rotation.usePostgres(server, name);
+  await rotation.step();
+  return rotation;
+}
+
+export function wholeRotationTest(): void {
+  test('an open connection alone prevents the retirement, the users share tables, and no log has a password', async () => {
+    const rotation = await started('shop');
+    const first = await rotation.read(client);
+    const old = await server.connect(first);
+    await old.query('CREATE TABLE orders (id int)');
+    expect((await rotation.due()).waitsFor).toEqual([{ kind: 'connection', message: 'shop_a has 1 open connection' }]);
+    const second = await rotation.read(client);
+    const current = await server.connect(second);
+    await current.query('ALTER TABLE orders ADD total int');
+    await old.end();
+    expect((await rotation.step()).done).toEqual(['retire']);
+    await expect(server.connect(first)).rejects.toThrow('not permitted to log in');
+    await rotation.step('--unretire');
+    await (await server.connect(first)).end();
+
+    await rotation.step('--now');
+    await expect(current.query('SELECT 1')).rejects.toThrow(/terminat|not queryable/);
+    await expect(server.connect(first)).rejects.toThrow('password authentication failed');
+    await expect(server.connect(second)).rejects.toThrow('not permitted to log in');
+    await (await server.connect(await rotation.read(client))).end();
+    const logs = server.log + cluster.member(1).log;
+    expect(logs).toContain('ALTER ROLE "shop_b" LOGIN PASSWORD \'SCRAM-SHA-256$');
+    expect([generatedPassword.test(logs), logs.includes('hush')]).toEqual([false, false]);
+  });
+}

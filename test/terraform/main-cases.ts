@@ -1,0 +1,116 @@
+import { expect, test } from '@jest/globals';
+
+import { replaced } from '../support/examples.ts';
+import { examples } from './machine.ts';
+import { cli, environment, key, machine, resource, valuesOf, variables } from './provider-suite.ts';
+import { hasSecret, secret } from './workspace.ts';
+
+/** The last test stops a member. */
+export function mainCases(): void {
+  test('the examples of the manual work', async () => {
+    const [identity, configuration, commands] = examples('First configuration');
+    const workspace = machine.emptyWorkspace();
+    workspace.write(machine.ca, 'ca.pem');
+    workspace.write(secret, 'signing-key.pem');
+    workspace.write(
+      replaced(configuration!, Object.fromEntries(machine.origins.map((url, i) => [`https://env-${i + 1}:7391`, url]))),
+    );
+    workspace.write(examples('Secrets')[0]!, 'worker.tf');
+    expect(await workspace.run(`${identity}${commands}tofu show -json plan`)).toContain('5 added');
+    const log = workspace.read('trace.log');
+    expect([log.includes('tf_rpc=ApplyResourceChange'), log.includes(workspace.read('token').trim())]).toEqual([true, false]);
+    expect(await valuesOf('payments/prod')).toEqual({
+      DB_HOST: 'db.prod',
+      DB_URL: 'postgres://db.prod/pay',
+      LOG_LEVEL: 'info',
+      SIGNING_KEY: 'SECRET',
+    });
+    expect(await cli('can-i reveal payments/prod --as service:default/payments/api')).toMatch(/^yes/);
+
+    await cli('create payments/legacy PORT=8080 OTHER=1 --generate API_KEY');
+    workspace.write(examples('Import')[0]!, 'more.tf');
+    expect(await workspace.apply()).toContain('1 imported, 0 added, 0 changed');
+    expect(await valuesOf('payments/worker')).toEqual({ KEY: 'SECRET' });
+    expect(await workspace.run('tofu destroy -auto-approve')).toContain('6 destroyed');
+    expect((await cli('list payments/')).match(/payments\/\w+/g)).toEqual(['payments/legacy']);
+    expect(await valuesOf('payments/legacy')).toEqual({ OTHER: '1' });
+  });
+
+  test('the search finds a secret in a plan, a state, the output and the log', async () => {
+    const workspace = await machine.workspace('leak', 'editor');
+    const leaks = async (configuration: string, script: string): Promise<readonly string[]> => {
+      workspace.write(`variable "stored" {}\n${configuration}`);
+      return (await workspace.shell(`export TF_VAR_stored="$TF_VAR_secret"; ${script}`)).leaks;
+    };
+    expect(await leaks(environment('leak/a', key(1).replace('var.secret', 'var.stored')), 'tofu plan -out plan')).toEqual([
+      'plan',
+    ]);
+    const found = await leaks(
+      environment('leak/a', 'values = { KEY = base64encode(var.stored) }'),
+      'rm plan; tofu apply -auto-approve',
+    );
+    expect(found).toEqual(['output', 'terraform.tfstate']);
+    expect(await leaks('', 'tofu plan -var "stored=$TF_VAR_secret"')).toContain('trace.log');
+  });
+
+  test('an editor finds and corrects drift without the right reveal', async () => {
+    const workspace = await machine.workspace('drift', 'editor');
+    await workspace.apply(
+      environment('drift/a', 'values = { A = "1", B = "" }', 'labels = { a = "1" }', 'description = "text"', key(1)),
+    );
+    await cli('set drift/a A=2 KEY=other FOREIGN=1');
+    await cli('unset drift/a B');
+    await machine.admin.environments.write({ operations: [{ kind: 'label', environment: 'drift/a', set: { b: '2' } }] });
+    expect(await workspace.run('TF_VAR_secret= tofu apply -auto-approve', 1)).toContain('SECRET_MISSING');
+    expect(await valuesOf('drift/a')).toEqual({ A: '2', KEY: 'other', FOREIGN: '1' });
+    expect(await workspace.apply()).toMatch(/"b" = "2" -> null.*"KEY" = 0 -> 1/);
+    expect(await valuesOf('drift/a')).toEqual({ A: '1', B: '', KEY: 'SECRET', FOREIGN: '1' });
+
+    await cli('mark drift/a KEY --no-secret');
+    expect(await workspace.apply()).toContain('"KEY" = 0 -> 1');
+    expect(hasSecret(await cli('get drift/a -o json'))).toBe(false);
+    // The same value under a new version keeps its revision.
+    await workspace.apply(environment('drift/a', 'values = {}', key(2)));
+    expect(await workspace.refused('')).toMatch(/ENVIRONMENT_NOT_EMPTY.*FOREIGN/);
+    await cli('delete drift/a');
+    expect(await workspace.apply(environment('drift/a', key(2)))).toContain('1 added');
+    expect(
+      await workspace.refused('ephemeral "envcli_values" "a" { environment = "drift/a" }\n' + environment('drift/a', key(2))),
+    ).toContain('ACCESS_DENIED');
+  });
+
+  test('a state of the released provider plans without changes', async () => {
+    const workspace = await machine.workspace('released', 'maintainer');
+    await cli('grant service:default/released maintainer released/ --namespace staging');
+    workspace.write(
+      environment('released/base', 'values = { A = "1" }', 'templates = { T = "$${A}" }', 'link_grants = { "*" = ["*"] }') +
+        environment('released/a', 'parents = [envcli_environment.base.name]', 'labels = { a = "1" }', key(1)) +
+        variables('${envcli_environment.a.name}', 'values = { B = "2" }') +
+        resource('grant', 'it', 'subject = "bob"', 'role = "viewer"', 'scope = "released/"', 'expires = "2099-01-01T00:00:00Z"'),
+    );
+    const init = 'rm -r .terraform .terraform.lock.hcl; tofu init';
+    const home = await machine.homeWith('level-4-f1b3e8d');
+    // Only the released provider leaves the namespace unknown.
+    expect(await workspace.run(`export HOME='${home}' ENV_CLI_NAMESPACE=staging; ${init}; tofu apply -auto-approve`)).toMatch(
+      /namespace = \(known after apply\).*4 added/,
+    );
+    await workspace.run(`${init}; tofu plan -detailed-exitcode -refresh=false; tofu plan -detailed-exitcode`);
+    expect(await workspace.run('tofu plan -replace envcli_grant.it', 1)).toContain('NAMESPACE_AMBIGUOUS');
+  });
+
+  test('the provider calls the members also on a machine with an agent', async () => {
+    const workspace = await machine.workspace('agent', 'editor');
+    workspace.write(environment('agent/a'));
+    expect(await workspace.run('ENV_CLI_AGENT_URL=http://127.0.0.1:0 tofu apply -auto-approve')).toContain('1 added');
+  });
+
+  test('an apply works without the first member, and no member has logged the secret', async () => {
+    const workspace = await machine.workspace('outage', 'editor');
+    await machine.cluster.end(1);
+    // A write that is in progress during an election can have an unknown outcome.
+    await cli('create outage/a');
+    await workspace.apply(variables('outage/a', key(1)));
+    expect(await valuesOf('outage/a')).toEqual({ KEY: 'SECRET' });
+    expect(machine.cluster.members.some(({ log }) => hasSecret(log))).toBe(false);
+  });
+}
