@@ -5,10 +5,13 @@ import type { ChangeCause } from './change-cause.ts';
 export type ChangeRule = 'size' | 'links' | 'schema' | 'protection';
 
 /** What happens to a change that breaks a rule. A frozen environment keeps its values, and the rest of the command succeeds. */
-type Treatment = 'refuse' | 'freeze' | 'exempt';
+export type Treatment = 'refuse' | 'freeze' | 'exempt';
 
-/** The rules for all changes of environments. A new rule or cause does not compile until it has all treatments. */
-const treatments = {
+/**
+ * The rules for all changes of environments. A new rule or cause does not compile until it has all treatments.
+ * Some cells are not read, because the code has no alternative. The test of this file compares each cell with the state machine.
+ */
+export const treatments = {
   write: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'refuse' },
   import: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'refuse' },
   emergency: { size: 'refuse', links: 'refuse', schema: 'refuse', protection: 'exempt' },
