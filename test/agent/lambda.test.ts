@@ -133,7 +133,8 @@ describeWhere('the Lambda layer with a contract fake of AWS', linuxMissing, () =
     const consumer = await world.consumerOf('shop/d');
     lambda.parameters.set('/env-cli/shop/d', JSON.stringify({ KEY: secret, LEVEL: 'mirrored' }));
     await world.cluster.end(1);
-    const extension = await coldStart(consumer, { ENV_CLI_TTL: '0s' });
+    // The extension tries the cluster for this whole time.
+    const extension = await coldStart(consumer, { ENV_CLI_TTL: '0s', ENV_CLI_TIMEOUT: '5s' });
     expect(await wrapped()).toEqual([0, `${secret}\n`]);
     expect((await get()).headers.get('x-env-cli-source')).toBe('mirror');
     lambda.parameters.set('/env-cli/shop/d', 'hunter2');

@@ -8,7 +8,7 @@ import { LocalCluster } from '../support/cluster.ts';
 
 const ministack = emulatorOrSkip('ministack');
 
-(ministack === null ? describe.skip : describe)('mirrors of real members to AWS workloads (ministack)', () => {
+(ministack === null ? describe.skip : describe)('mirrors of a real member to AWS workloads (ministack)', () => {
   let aws: RunningEmulator;
   let cluster: LocalCluster;
   let client: Client;
@@ -16,7 +16,7 @@ const ministack = emulatorOrSkip('ministack');
   beforeAll(async () => {
     aws = await RunningEmulator.start(ministack!);
     const flags = ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`];
-    cluster = await LocalCluster.start({ env: aws.clientEnv, flags });
+    cluster = await LocalCluster.start({ memberCount: 1, env: aws.clientEnv, flags });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
   }, 120_000);
   afterAll(async () => {

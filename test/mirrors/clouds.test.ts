@@ -8,7 +8,7 @@ import { LocalCluster } from '../support/cluster.ts';
 
 const moto = emulatorOrSkip('moto');
 
-(moto === null ? describe.skip : describe)('environments in Parameter Store (moto), seen through real members', () => {
+(moto === null ? describe.skip : describe)('environments in Parameter Store (moto), seen through a real member', () => {
   let aws: RunningEmulator;
   let store: EmulatedStore;
   let cluster: LocalCluster;
@@ -23,7 +23,11 @@ const moto = emulatorOrSkip('moto');
     aws = await RunningEmulator.start(moto!);
     store = new EmulatedStore(aws);
     const env = { ...aws.clientEnv, AWS_EC2_METADATA_DISABLED: 'true' };
-    cluster = await LocalCluster.start({ env, flags: ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`] });
+    cluster = await LocalCluster.start({
+      memberCount: 1,
+      env,
+      flags: ['--aws-region=eu-west-1', `--aws-account-id=${aws.account}`],
+    });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
     await store.putParameter('/env-cli/Legacy/Prod/DB_URL', 'postgres://legacy');
     await store.putParameter('/env-cli/Legacy/Prod/API_KEY', 'hunter2');

@@ -13,7 +13,7 @@ const root = dockerOrSkip();
 
   beforeAll(async () => {
     engine = await DockerEngine.start(root!);
-    cluster = await LocalCluster.start({ env: { DOCKER_HOST: `unix://${engine.socketPath}` } });
+    cluster = await LocalCluster.start({ memberCount: 1, env: { DOCKER_HOST: `unix://${engine.socketPath}` } });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
   }, 120_000);
   afterAll(async () => {

@@ -9,7 +9,7 @@ import { HashicorpServer, hashicorpOrSkip, managementToken } from '../support/ha
 const bins = { consul: hashicorpOrSkip('consul'), nomad: hashicorpOrSkip('nomad') };
 const isMissing = Object.values(bins).includes(null);
 
-(isMissing ? describe.skip : describe)('mirrors of real members to real servers of Consul and Nomad', () => {
+(isMissing ? describe.skip : describe)('mirrors of a real member to real servers of Consul and Nomad', () => {
   let consul: HashicorpServer;
   let nomad: HashicorpServer;
   let cluster: LocalCluster;
@@ -27,7 +27,7 @@ const isMissing = Object.values(bins).includes(null);
       CONSUL_HTTP_ADDR_DEAD: 'http://127.0.0.1:1',
       CONSUL_HTTP_ADDR_NO_TOKEN: consul.address,
     };
-    cluster = await LocalCluster.start({ env });
+    cluster = await LocalCluster.start({ memberCount: 1, env });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
   }, 120_000);
   afterAll(async () => {

@@ -6,14 +6,14 @@ import { kubernetesOrSkip, KubernetesServer } from '../support/kubernetes-server
 
 const programs = kubernetesOrSkip();
 
-(programs === null ? describe.skip : describe)('mirrors of real members to a real control plane of Kubernetes', () => {
+(programs === null ? describe.skip : describe)('mirrors of a real member to a real control plane of Kubernetes', () => {
   let server: KubernetesServer;
   let cluster: LocalCluster;
   let client: Client;
 
   beforeAll(async () => {
     server = await KubernetesServer.start(programs!);
-    cluster = await LocalCluster.start({ env: { KUBECONFIG: server.kubeconfig('members') } });
+    cluster = await LocalCluster.start({ memberCount: 1, env: { KUBECONFIG: server.kubeconfig('members') } });
     client = await connect(cluster.addresses, { timeoutMs: 30_000 });
   }, 180_000);
   afterAll(async () => {

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 
 import { status } from '@grpc/grpc-js';
 import { expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 
 import { failureCodes } from '../../apps/server/src/base/observability/call-counts.ts';
 import { metricNameOf } from '../../apps/server/src/base/observability/catalogue.ts';
@@ -26,11 +27,16 @@ const operatorMetrics = readdirSync('apps/operator/src', { recursive: true, enco
   .flatMap((file) => namesIn(readFileSync(join('apps/operator/src', file), 'utf8'), /(?<=')env_cli_\w+(?=')/g))
   .filter((name) => !name.startsWith('env_cli_process_') && metricNameOf(name.slice('env_cli_'.length)) === null);
 
-/** Runs promtool on a file with this content. Returns its output if it fails. */
-function problemsOf(verb: 'check' | 'test', content: object): string {
+interface RuleGroup {
+  readonly rules: readonly { readonly alert?: string; readonly expr: string }[];
+}
+
+/** Runs promtool on a file with this content, beside `rules.yaml` with these groups. Returns its output if it fails. */
+function problemsOf(verb: 'check' | 'test', content: object, groups: readonly RuleGroup[] = []): string {
   const folder = mkdtempSync(join(tmpdir(), 'env-cli-rules-'));
   try {
     writeFileSync(join(folder, 'input.yaml'), JSON.stringify(content));
+    writeFileSync(join(folder, 'rules.yaml'), JSON.stringify({ groups }));
     const run = spawnSync(promtool.path, [verb, 'rules', join(folder, 'input.yaml')], { encoding: 'utf8' });
     return run.status === 0 ? '' : `${run.status}: ${run.stdout}${run.stderr}`;
   } finally {
@@ -89,12 +95,18 @@ describeWhere('promtool', promtool.missing, () => {
   });
 
   test('each alert fires exactly in its situations', () => {
-    const tests = alertCases.map(([alert, situation, fires, inputs]) =>
-      unitTest(inputs, {
-        [`count(ALERTS{alertname="EnvCli${alert}",alertstate="firing"}) or vector(0) # ${situation}`]: Number(fires),
-      }),
-    );
-    expect(problemsOf('test', { rule_files: [rulesFile], tests })).toBe('');
+    const [records, alerts] = (parse(rules) as { groups: [RuleGroup, RuleGroup] }).groups;
+    // promtool evaluates all rules that it gets for each minute of each case, and no alert depends on another one.
+    for (const [alert, cases] of Map.groupBy(alertCases, ([name]) => `EnvCli${name}`)) {
+      const own = { ...alerts, rules: alerts.rules.filter((rule) => rule.alert === alert) };
+      const groups = own.rules.some(({ expr }) => expr.includes('env_cli:')) ? [records, own] : [own];
+      const tests = cases.map(([, situation, fires, inputs]) =>
+        unitTest(inputs, {
+          [`count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0) # ${situation}`]: Number(fires),
+        }),
+      );
+      expect(problemsOf('test', { rule_files: ['rules.yaml'], tests }, groups)).toBe('');
+    }
   }, 120_000);
 
   test('recorded series describe the whole cluster, and streams do not count as latency', () => {

@@ -93,7 +93,9 @@ export class KubernetesServer {
     const processes: ChildProcess[] = [];
     const run = (program: string, args: Flags): ChildProcess => {
       const flags = Object.entries(args).map(([name, value]) => `--${name}=${value}`);
-      processes.push(spawn(program, flags, { stdio: process.env['ENV_CLI_TEST_KUBERNETES_LOG'] ? 'inherit' : 'ignore' }));
+      // Fewer garbage collections shorten the start.
+      const env = { ...process.env, GOGC: '400' };
+      processes.push(spawn(program, flags, { env, stdio: process.env['ENV_CLI_TEST_KUBERNETES_LOG'] ? 'inherit' : 'ignore' }));
       return processes.at(-1)!;
     };
     run(join(etcd, 'etcd'), {

@@ -358,7 +358,7 @@ describe('open connections', () => {
     mkdirSync(files);
     for (const part of ['', '-key']) cpSync(join(others, `user-mallory${part}.pem`), join(files, `user-bob${part}.pem`));
     for (const { apiAddress } of cluster.members)
-      while ((await problemOf({ tls: tlsOf('mallory', others, certs) }, apiAddress)) !== null);
+      await until(async () => (await problemOf({ tls: tlsOf('mallory', others, certs) }, apiAddress)) === null);
     // Two clients have certificates of the CA that will be removed. The files of one of them are replaced in time.
     const [bob, mallory] = await Promise.all(
       [tlsOf('bob', files, certs), tlsOf('mallory', others, certs)].map((tls) =>
