@@ -1,16 +1,24 @@
 /**
- * Installs the largest tools of the tiers `system` and `platforms`. Each suite installs its own tools, too. `.ci/run` starts this
- * program early, so that the downloads do not delay the tests, and two suites do not install the same tool at the same time.
+ * Installs the tools of the tiers `system` and `platforms` into the cache of the user. Each suite installs its own tools, too, and
+ * reports those that are missing. `.ci/run` starts this program early, so that downloads and builds do not delay the tests.
  */
+import { globSync, readFileSync } from 'node:fs';
+
+import { oldestNode } from '../client/oldest-node.ts';
 import { buildPorcupine } from '../faults/porcupine.ts';
+import { prometheusProgram } from '../observability/prometheus.ts';
 import { pythonTools } from '../sdks/tools.ts';
 import { emulator } from './aws-emulators.ts';
+import { condaPrograms } from './conda-programs.ts';
 import { dockerOrSkip } from './docker-engine.ts';
 import { goFindings } from './go-checks.ts';
 import { hashicorpOrSkip } from './hashicorp-servers.ts';
 import { kubernetesOrSkip } from './kubernetes-server.ts';
 import { Seaweed } from './object-stores.ts';
 import { postgresMissing } from './postgres-server.ts';
+
+/** Packages of conda-forge whose versions stand in files that only Jest can load. */
+const condaNames = 'actionlint jaeger-all-in-one kubernetes-client kubernetes-helm=4 lua nodejs powershell terraform'.split(' ');
 
 await buildPorcupine();
 emulator('ministack');
@@ -21,5 +29,12 @@ for (const name of ['consul', 'nomad', 'vault'] as const) hashicorpOrSkip(name);
 Seaweed.missing();
 postgresMissing(15);
 pythonTools();
-// This compiles the standard library once for all suites.
-await goFindings('sdk/go');
+prometheusProgram('promtool');
+oldestNode();
+const requirements = globSync('test/**/*.ts').flatMap(
+  (path) => readFileSync(path, 'utf8').match(/(?<=')[a-z-]+=[\d.]+(?=')/g) ?? [],
+);
+for (const requirement of new Set(requirements))
+  if (condaNames.some((name) => new RegExp(`^${name}[=.]`).test(requirement))) condaPrograms(requirement);
+// This downloads and compiles the libraries once for all suites.
+for (const module of ['sdk/go', 'sdk/terraform']) await goFindings(module);

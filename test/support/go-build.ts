@@ -4,6 +4,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { promisify } from 'node:util';
 
+import { goEnv } from './go-checks.ts';
 import { cachedToolAsync } from './tool-cache.ts';
 
 const run = promisify(execFile);
@@ -15,8 +16,6 @@ const buildMsMax = 15 * 60_000;
 export interface GoModule<Name extends string> {
   /** The directory of the module. It is built in a copy, because Go completes go.mod. */
   readonly source: string;
-  /** Unused. */
-  readonly directory?: string;
   /** The packages by program name. */
   readonly packages: Readonly<Record<Name, string>>;
   /** For large programs whose speed does not matter. The build is much shorter. */
@@ -43,7 +42,7 @@ export async function buildGo<Name extends string>(
         onBuild?.(name);
         await run('go', ['build', '-trimpath', ...flags, '-ldflags=-s -w', '-o', join(folder, 'bin', name), packages[name]], {
           cwd: copy,
-          env: { ...process.env, GOFLAGS: '-mod=mod -buildvcs=false', CGO_ENABLED: '0' },
+          env: { ...process.env, ...goEnv, GOFLAGS: '-mod=mod -buildvcs=false' },
           timeout: buildMsMax,
           killSignal: 'SIGKILL',
         });

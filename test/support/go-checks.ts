@@ -5,8 +5,8 @@ const execute = promisify(execFile);
 
 export const goMissing: string | null = spawnSync('go', ['version']).status === 0 ? null : 'Go is not installed';
 
-/** The settings of `buildGo`, so that all builds share the compiled standard library. */
-export const goEnv = { GOFLAGS: '-trimpath -buildvcs=false', CGO_ENABLED: '0' } as const;
+/** The settings of `buildGo`, so that all builds share the compiled standard library. `GOGC` trades memory for time. */
+export const goEnv = { GOFLAGS: '-trimpath -buildvcs=false', CGO_ENABLED: '0', GOGC: '400' } as const;
 
 /** Runs Go in a module, and returns its output. An error contains the output too. */
 export async function go(directory: string, ...args: readonly string[]): Promise<string> {

@@ -1,11 +1,22 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { closeSync, copyFileSync, linkSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { afterAll, expect, test } from '@jest/globals';
 
 import { describeWhere, missingOf } from '../support/capability.ts';
+import { packedFile } from '../support/packed.ts';
 import { cachedTool } from '../support/tool-cache.ts';
 
 /** Node.js 24 crashes at its start under Wine 8. */
@@ -14,11 +25,6 @@ const smokeMsMax = 400_000;
 
 const onDrive = (path: string): string => `Z:${resolve(path)}`;
 const node = (...args: string[]): string => execFileSync(process.execPath, args, { encoding: 'utf8' });
-
-/** The lock keeps out other suites that pack, because the scripts write to `dist`. */
-function packed(script: string, folder: string): string {
-  return execFileSync('flock', [script, process.execPath, script, folder], { encoding: 'utf8' }).split('\n')[0]!;
-}
 
 function installForWindows(folder: string, packages: readonly string[]): void {
   // Without --force, npm refuses a package for another system.
@@ -71,12 +77,9 @@ describeWhere('the packages under Wine', missingOf('wine', 'wineserver'), () => 
 
   test(
     'the command line, the agent, the SDK and the trial cluster work with Node.js for Windows',
-    () => {
+    async () => {
       const tools = windowsTools();
-      installForWindows(
-        folder,
-        ['pack', 'pack-client'].map((script) => packed(`tools/${script}.mjs`, folder)),
-      );
+      installForWindows(folder, [await packedFile('full'), await packedFile('client')]);
       const fixedMap = withFixedMap(folder);
       execFileSync('wine', ['winecfg', '-v', 'win10'], { env, stdio: 'ignore' });
 
