@@ -81,7 +81,9 @@ function addUnlocked(root, runtimeVersion, others) {
   const dependencies = { ...manifest.dependencies, [runtime]: runtimeVersion };
   writeFileSync(`${root}/package.json`, `${JSON.stringify({ ...manifest, dependencies }, null, 2)}\n`);
   const equal = others.find((other) =>
-    Object.keys(dependencies).every((name) => jsonOf(`${other}/node_modules/${name}/package.json`)?.version === dependencies[name]),
+    Object.keys(dependencies).every(
+      (name) => jsonOf(`${other}/node_modules/${name}/package.json`)?.version === dependencies[name],
+    ),
   );
   return equal === undefined ? npm('install', root, []) : mustRun('cp', '-al', `${equal}/node_modules`, root);
 }

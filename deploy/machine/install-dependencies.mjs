@@ -15,7 +15,8 @@ try {
   process.umask(0o022);
   await addDependencies(root);
   // With this folder on the path, the programs run on their own Node.js.
-  for (const [name, path] of Object.entries(jsonOf(`${root}/package.json`).bin)) symlinkSync(`../../${path}`, `${root}/node_modules/.bin/${name}`);
+  for (const [name, path] of Object.entries(jsonOf(`${root}/package.json`).bin))
+    symlinkSync(`../../${path}`, `${root}/node_modules/.bin/${name}`);
   console.log(`${root}/node_modules has the locked packages.`);
 } catch (error) {
   console.error(`install-dependencies: ${/** @type {Error} */ (error).message}`);

@@ -18,7 +18,9 @@ const installation = (): string => join(lab.machine(1).disk, 'opt/env-cli');
 
 function hashesIn(lockFile: string): string[] {
   const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as { packages: Record<string, { integrity?: string }> };
-  return Object.values(packages).map(({ integrity = '' }) => Buffer.from(integrity.replace('sha512-', ''), 'base64').toString('hex'));
+  return Object.values(packages).map(({ integrity = '' }) =>
+    Buffer.from(integrity.replace('sha512-', ''), 'base64').toString('hex'),
+  );
 }
 
 // The tests continue with the state of the previous ones. test/machines has the other jobs, and larger clusters.
@@ -58,7 +60,8 @@ describeWhere('the package on one machine', labMissing(), () => {
   });
 
   test('the bill of materials has the same packages for arm64 as for x64', () => {
-    const specsFor = (cpu: string): string[] => billedFor(installation(), `linux-${cpu}`).map((each) => specOf(each).replace(cpu, ''));
+    const specsFor = (cpu: string): string[] =>
+      billedFor(installation(), `linux-${cpu}`).map((each) => specOf(each).replace(cpu, ''));
     expect(specsFor('arm64')).toEqual(specsFor('x64'));
   });
 });

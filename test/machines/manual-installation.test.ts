@@ -31,7 +31,9 @@ describeWhere('the installation of docs/manual-cluster.md', labMissing(), () => 
   });
 
   test.each(['env-cli', 'env-cli-server'])('another user finds %s beside its Node.js, as the jobs for Nomad do', async (name) => {
-    expect(await lab.machine(1).sh(`setpriv --reuid=1000 env PATH=/opt/env-cli/node_modules/.bin ${name} --version`)).toContain(version);
+    expect(await lab.machine(1).sh(`setpriv --reuid=1000 env PATH=/opt/env-cli/node_modules/.bin ${name} --version`)).toContain(
+      version,
+    );
   });
 
   test('a manual installation keeps its packages if a new one is altered', async () => {

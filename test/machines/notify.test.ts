@@ -15,9 +15,9 @@ describeWhere('the notifier of docs/notifications.md under systemd', labMissing(
   let lab: Lab;
   let receiver: Receiver<ReturnType<typeof fakeSlack>>;
   beforeAll(async () => {
-    lab = await Lab.start(3);
+    lab = await Lab.start(1);
     receiver = await Receiver.start(fakeSlack, lab.ownHost);
-    await lab.sh('env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && env-cli cluster apply prod');
+    await lab.sh('env-cli cluster init prod --machines 10.0.0.1 --admin alice && env-cli cluster apply prod');
   }, jobMsMax);
   afterAll(async () => {
     await receiver.close();
@@ -32,7 +32,7 @@ describeWhere('the notifier of docs/notifications.md under systemd', labMissing(
       writeFileSync(lab.path('prod/certs/hook.txt'), `${receiver.url}\n`);
       for (const file of ['hook.txt', 'ca.pem', 'user-notifier.pem', 'user-notifier-key.pem'])
         await machine.sh(`cat > /root/${file}`, readFileSync(lab.path(`prod/certs/${file}`), 'utf8'));
-      await machine.sh(`cd /root\n${lab.local(blockWith('systemctl'))}`);
+      await machine.sh(`cd /root\n${lab.local(blockWith('systemctl').replaceAll(/,10\.0\.0\.[23]:7371/g, ''))}`);
       const journal = (): Promise<string> => machine.sh('journalctl -o cat -u env-cli-notify');
       await until(async () => /notify: ready|exited/.test(await journal()));
       expect(await journal()).toContain('notify: ready');

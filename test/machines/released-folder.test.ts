@@ -35,7 +35,8 @@ describeWhere('a folder and a member of 0.5.0', labMissing(), () => {
     // npm may have chosen the locked versions for 0.5.0. The upgrade would then download nothing.
     const record = '/opt/env-cli/node_modules/.package-lock.json';
     await lab.machine(1).sh(`mv ${record} /root/record`);
-    const state = (): Promise<string> => lab.machine(1).sh('systemctl show -p MainPID env-cli-server; find /opt/* /etc/env-cli* -printf "%C@ %p\n"');
+    const state = (): Promise<string> =>
+      lab.machine(1).sh('systemctl show -p MainPID env-cli-server; find /opt/* /etc/env-cli* -printf "%C@ %p\n"');
     const before = await state();
     const { stderr } = await withAlteredPackage(lab, () => lab.run(`env-cli cluster upgrade prod ${flags}`));
     expect(stderr).toMatch(alteredRefusal);

@@ -88,7 +88,7 @@ describeWhere('cluster renew with a folder and members of 0.4.0', labMissing(), 
       expect(await killed('', 'true')).toContain('cluster replace prod 3 HOST');
       expect(await lab.sh(get)).toContain('4711');
       await lab.machine(3).sh('systemctl start sshd');
-      await lab.sh('env-cli cluster apply prod --overwrite');
+      await lab.sh('env-cli cluster apply prod --overwrite --settle 0s');
       await expectFolderInUse();
     },
     jobMsMax,

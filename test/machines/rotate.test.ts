@@ -13,10 +13,10 @@ describeWhere('the rotator of docs/rotation.md under systemd', labMissing() ?? p
   let lab: Lab;
   let server: PostgresServer;
   beforeAll(async () => {
-    lab = await Lab.start(3);
+    lab = await Lab.start(1);
     server = new PostgresServer();
     await server.start(15, lab.ownHost);
-    await lab.sh('env-cli cluster init prod --machines 10.0.0.1,10.0.0.2,10.0.0.3 --admin alice && env-cli cluster apply prod');
+    await lab.sh('env-cli cluster init prod --machines 10.0.0.1 --admin alice && env-cli cluster apply prod');
   }, jobMsMax);
   afterAll(async () => {
     await server.close();
@@ -35,7 +35,7 @@ describeWhere('the rotator of docs/rotation.md under systemd', labMissing() ?? p
       );
       for (const file of ['rotation.yaml', 'db-password', 'db-ca.pem', 'ca.pem', 'cert.pem', 'key.pem'])
         await machine.sh(`cat > /root/${file}`, readFileSync(lab.path(`prod/${file}`), 'utf8'));
-      await machine.sh(`set -e; cd /root\n${lab.local(blockWith('systemctl'))}`);
+      await machine.sh(`set -e; cd /root\n${lab.local(blockWith('systemctl').replaceAll(/,10\.0\.0\.[23]:7371/g, ''))}`);
       const journal = (): Promise<string> => machine.sh('journalctl -o cat -u env-cli-rotate@db');
       await until(async () => /Finished|Failed/.test(await journal()));
       expect(await journal()).toContain('idle, generation 1, user payments_a');

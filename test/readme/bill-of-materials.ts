@@ -17,7 +17,9 @@ export const specOf = ({ name, version }: Component): string => `${name}@${versi
 
 /** The bill of the package in `root`. */
 export function componentsOf(root: string): Component[] {
-  const bill = JSON.parse(readFileSync(join(root, 'dist/sbom.cdx.json'), 'utf8')) as { components: (Component & { group?: string })[] };
+  const bill = JSON.parse(readFileSync(join(root, 'dist/sbom.cdx.json'), 'utf8')) as {
+    components: (Component & { group?: string })[];
+  };
   for (const each of bill.components) if (each.group !== undefined) Object.assign(each, { name: `${each.group}/${each.name}` });
   return bill.components;
 }
@@ -31,7 +33,10 @@ export function billedFor(root: string, platform = `${process.platform}-${proces
 
 /** The sorted names and versions that `npm install` of the package must choose. It adds no Node.js. */
 export function billedForNpm(root: string): string[] {
-  return billedFor(root).filter(({ name }) => !name.startsWith('node-linux-')).map(specOf).toSorted();
+  return billedFor(root)
+    .filter(({ name }) => !name.startsWith('node-linux-'))
+    .map(specOf)
+    .toSorted();
 }
 
 /** The sorted names and versions of the packages below a folder, at any depth and without env-cli. */

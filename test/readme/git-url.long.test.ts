@@ -24,19 +24,23 @@ function contentOf(user: string): Readonly<Record<string, string>> {
 }
 
 describeWhere('npm install from a Git URL', missingOf('git'), () => {
-const env = userEnv(process.execPath);
-let folder: string;
-let user: string;
+  const env = userEnv(process.execPath);
+  let folder: string;
+  let user: string;
 
-beforeAll(() => {
-folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-user = install(`git+file://${repositoryOfWorkingTree(folder)}`, folder, env);
-}, installMsMax);
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
+    user = install(`git+file://${repositoryOfWorkingTree(folder)}`, folder, env);
+  }, installMsMax);
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('an installation from a Git URL has the same files as one from the packed file', async () => {
-expect(contentOf(user)).toEqual(contentOf(install(await packedFile('full'), folder, env)));
-}, installMsMax);
+  test(
+    'an installation from a Git URL has the same files as one from the packed file',
+    async () => {
+      expect(contentOf(user)).toEqual(contentOf(install(await packedFile('full'), folder, env)));
+    },
+    installMsMax,
+  );
 
-describeInstalledPackage('a Git URL, with the Node.js of this repository', process.execPath, () => user);
+  describeInstalledPackage('a Git URL, with the Node.js of this repository', process.execPath, () => user);
 });

@@ -29,7 +29,7 @@ const dataBytesMax = 32e6;
 
 /** Tests the package that npm has installed into the directory `installed` of a user with the Node.js `node`. */
 export function describeInstalledPackage(source: string, node: string, installed: () => string): void {
-describe(`the package, installed from ${source}`, () => {
+  describe(`the package, installed from ${source}`, () => {
     let cluster: StartedCluster | null = null;
     let env: NodeJS.ProcessEnv;
     let user: string;
@@ -53,16 +53,16 @@ describe(`the package, installed from ${source}`, () => {
     });
 
     test('the bill of materials names every package with its licence', () => {
-const components = componentsOf(join(user, 'node_modules/env-cli'));
-const names = components.map(({ name }) => name);
+      const components = componentsOf(join(user, 'node_modules/env-cli'));
+      const names = components.map(({ name }) => name);
       // The programs contain the first package, the console the second, and npm installs the third.
       expect(names).toEqual(expect.arrayContaining(['@grpc/grpc-js', 'react', 'lmdb']));
       expect(components.filter(({ licenses = [] }) => licenses.length === 0)).toEqual([]);
     });
 
-test('npm installs exactly the versions of the bill of materials', () => {
-expect(installedBelow(join(user, 'node_modules'))).toEqual(billedForNpm(join(user, 'node_modules/env-cli')));
-});
+    test('npm installs exactly the versions of the bill of materials', () => {
+      expect(installedBelow(join(user, 'node_modules'))).toEqual(billedForNpm(join(user, 'node_modules/env-cli')));
+    });
 
     test('every verb of the installed package can be loaded', () => {
       const programs = join(user, 'node_modules', 'env-cli', 'dist', 'lib');
@@ -114,5 +114,5 @@ expect(installedBelow(join(user, 'node_modules'))).toEqual(billedForNpm(join(use
       await cluster!.stop();
       expect(cluster!.output).toContain('all members have stopped');
     }, 60_000);
-});
+  });
 }

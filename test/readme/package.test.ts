@@ -24,42 +24,48 @@ let folder: string;
 let user: string;
 
 beforeAll(async () => {
-folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
-user = install(await packedFile('full'), folder, env);
+  folder = mkdtempSync(join(tmpdir(), 'env-cli-readme-'));
+  user = install(await packedFile('full'), folder, env);
 }, installMsMax);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describeWhere('the oldest Node.js', node === null ? 'it needs Node.js 20' : null, () => {
-describeInstalledPackage('the file that npm run pack makes', node!, () => user);
+  describeInstalledPackage('the file that npm run pack makes', node!, () => user);
 
-    test('this Node.js can bundle the console, as the first start of a clone does', () => {
-      const code =
-        "const { bundleConsole } = await import('./tools/build/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
-      expect(execFileSync(node!, ['--input-type=module', '--eval', code], { encoding: 'utf8' })).toBe('true\n');
-    });
+  test('this Node.js can bundle the console, as the first start of a clone does', () => {
+    const code =
+      "const { bundleConsole } = await import('./tools/build/bundle-console.mjs'); console.log((await bundleConsole()).files.length > 0)";
+    expect(execFileSync(node!, ['--input-type=module', '--eval', code], { encoding: 'utf8' })).toBe('true\n');
+  });
 
-test('env-cli start refuses an altered Node.js, and keeps nothing of it', async () => {
-const { url, spec, close } = await startAlteredRegistry(`node-linux-${process.arch}`);
-const home = mkdtempSync(join(folder, 'home-'));
-const settings = { XDG_CACHE_HOME: home, npm_config_cache: join(folder, 'npm'), npm_config_registry: url, npm_config_noproxy: '127.0.0.1' };
-const cluster = await StartedCluster.start(home, { ...env, ...settings }, [join(user, 'node_modules/.bin/env-cli')]);
-try {
-await expect(cluster.ready()).rejects.toThrow(new RegExp(`EINTEGRITY.*could not install ${spec}`, 's'));
-expect(filesBelow(home)).toEqual([]);
-} finally {
-close();
-await cluster.stop();
-}
-});
+  test('env-cli start refuses an altered Node.js, and keeps nothing of it', async () => {
+    const { url, spec, close } = await startAlteredRegistry(`node-linux-${process.arch}`);
+    const home = mkdtempSync(join(folder, 'home-'));
+    const settings = {
+      XDG_CACHE_HOME: home,
+      npm_config_cache: join(folder, 'npm'),
+      npm_config_registry: url,
+      npm_config_fetch_retries: '0',
+      npm_config_noproxy: '127.0.0.1',
+    };
+    const cluster = await StartedCluster.start(home, { ...env, ...settings }, [join(user, 'node_modules/.bin/env-cli')]);
+    try {
+      await expect(cluster.ready()).rejects.toThrow(new RegExp(`EINTEGRITY.*could not install ${spec}`, 's'));
+      expect(filesBelow(home)).toEqual([]);
+    } finally {
+      close();
+      await cluster.stop();
+    }
+  });
 });
 
 describe('the slim package, installed globally', () => {
-let slim: GlobalPrefix;
+  let slim: GlobalPrefix;
 
-beforeAll(async () => {
-slim = new GlobalPrefix(folder, env);
-slim.install(await packedFile('slim'), '--offline');
-}, installMsMax);
+  beforeAll(async () => {
+    slim = new GlobalPrefix(folder, env);
+    slim.install(await packedFile('slim'), '--offline');
+  }, installMsMax);
 
   test('the slim package needs less than 5 MB, and has no native code, scripts or dependencies', () => {
     expect(allocatedBytes(slim.folder)).toBeLessThan(slimBytesMax);

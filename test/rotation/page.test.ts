@@ -38,7 +38,9 @@ describeWhere('docs/rotation.md', postgresMissing(15), () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   /** Installs a package, and runs the first block. Returns the shell of the administrator. Only the address of the database differs. */
-  async function setUp(name: PackageKind): Promise<{ readonly home: string; readonly shell: (lines: string) => Promise<string> }> {
+  async function setUp(
+    name: PackageKind,
+  ): Promise<{ readonly home: string; readonly shell: (lines: string) => Promise<string> }> {
     const user = new GlobalPrefix(folder, userEnv(process.execPath));
     user.install(await packedFile(name));
     const local = (text: string): string => text.replaceAll('db.internal', '127.0.0.1').replace('5432', String(server.port));

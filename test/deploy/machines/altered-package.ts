@@ -10,7 +10,8 @@ export const alteredRefusal: RegExp = new RegExp(`the package ${name}@\\S+ does 
 export async function withAlteredPackage<T>(lab: Lab, work: () => Promise<T>): Promise<T> {
   const { url, hash, close } = await startAlteredRegistry(name, lab.ownHost);
   const cached = `/.npm/cache/_cacache/content-v2/sha512/${hash.slice(0, 2)}/${hash.slice(2, 4)}/${hash.slice(4)}`;
-  const settings = `@lmdb:registry=${url}\noffline=false\nprefer-offline=true\n`;
+  // By default, npm repeats the download for more than two minutes.
+  const settings = `@lmdb:registry=${url}\noffline=false\nprefer-offline=true\nfetch-retries=0\n`;
   try {
     await lab.machine(1).sh(`cd /root && mv ${cached} true.tgz && cp .npmrc npmrc && cat >>.npmrc`, settings);
     return await work();

@@ -108,7 +108,8 @@ export class Lab {
 
   async #boot(ids: readonly number[], roots: Readonly<Record<string, string>>): Promise<void> {
     mkdirSync(this.path('bin'));
-    for (const [name, root] of Object.entries(roots)) this.#addCommand(name, `'${process.execPath}' '${root}/apps/cli/bin/env-cli.js'`);
+    for (const [name, root] of Object.entries(roots))
+      this.#addCommand(name, `'${process.execPath}' '${root}/apps/cli/bin/env-cli.js'`);
     const keyFile = this.#configureSsh();
     // The Node.js of the system can be too old for a member, like that of a distribution.
     const found = sh('command -v node; command -v npm; npm config get registry', this.folder, userEnv('/usr/bin/node'));

@@ -42,6 +42,9 @@ export function npmCacheFor(roots: readonly string[], registry: string): Promise
 }
 
 function dependenciesIn(manifest: string): string {
-  const { dependencies, optionalDependencies, lockedPackages } = JSON.parse(readFileSync(manifest, 'utf8')) as Record<string, unknown>;
+  const { dependencies, optionalDependencies, lockedPackages } = JSON.parse(readFileSync(manifest, 'utf8')) as Record<
+    string,
+    unknown
+  >;
   return JSON.stringify([dependencies, optionalDependencies, lockedPackages]);
 }
