@@ -9,14 +9,18 @@ permissions:
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    # The tests need Debian, and root for mounts and network namespaces.
-    container: { image: 'golang:1.26-bookworm', options: --privileged --init }
+    timeout-minutes: 90
+    # The tests need Debian, and root for mounts and network namespaces. Their Docker engine needs the root of the
+    # control groups, because cgroup v2 gives no controllers to the children of a group with processes, and a /tmp that is no overlay.
+    # Crash tests keep their data and a library in /dev/shm, which is otherwise small and not executable.
+    container:
+      { image: 'golang:1.26-bookworm', options: '--privileged --init --cgroupns=host --volume /tmp --tmpfs /dev/shm:exec' }
     steps:
       - uses: actions/checkout@v6
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/test-tools
-      - run: .ci/run
+      # The real node needs cgroup v1, and hosted runners have only v2.
+      - run: .ci/run --testPathIgnorePatterns=test/kubernetes/real-node
 
   macos:
     runs-on: macos-15

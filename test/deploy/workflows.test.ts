@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
@@ -10,7 +10,10 @@ import { condaPrograms } from '../support/conda-programs.ts';
 
 interface Job {
   readonly permissions?: object;
-  readonly steps?: readonly { readonly run?: string; readonly uses?: string }[];
+  readonly steps?: readonly { readonly run?: string; readonly uses?: string; readonly with?: object }[];
+  readonly container?: { readonly options: string };
+  readonly strategy?: { readonly matrix: { readonly part: readonly number[] } };
+  readonly 'timeout-minutes'?: number;
 }
 
 const paths = globSync('.github/workflows/*.yml');
@@ -33,8 +36,53 @@ test('every script that a workflow calls exists', () => {
   const called = namedBy(/^npm run (\S+)/).map((name) => [name, name in scripts]);
   const files = namedBy(/^(?:node )?(\S+\/\S+)/).map((path) => [path, existsSync(path)]);
   expect([...called, ...files]).toEqual(
-    ['pack', 'release', 'test:long', '.ci/run', 'test/windows/smoke.ts'].map((name) => [name, true]),
+    ['pack', 'release', 'test:all', '.ci/run', 'test/windows/smoke.ts'].map((name) => [name, true]),
   );
+});
+
+const jobOf = (command: string): Job => jobs.find(({ steps }) => steps?.some(({ run }) => run?.startsWith(command)))!;
+
+test.each(['.ci/run', 'npm run test:all'])(
+  'the job of %s has the Git history, the tools, the rights and the time for long suites',
+  (command) => {
+    const job = jobOf(command);
+    expect(job.steps!.slice(0, 2)).toMatchObject([{ with: { 'fetch-depth': 0 } }, { uses: './.github/actions/test-tools' }]);
+    for (const option of ['--privileged', '--cgroupns=host']) expect(job.container!.options).toContain(option);
+    expect(job['timeout-minutes']).toBeGreaterThan(75);
+  },
+);
+
+test('the workflows exclude only the real node', () => {
+  const excluded = namedBy(/--testPathIgnorePatterns=(.*)/).map((folder) => globSync(`${folder}/*.test.ts`).map(dirname));
+  expect(excluded.map((folders) => [...new Set(folders)])).toEqual([
+    ['test/kubernetes/real-node'],
+    ['test/kubernetes/real-node'],
+  ]);
+});
+
+test('the nightly workflow runs every part of the tests, also if one fails', () => {
+  const { strategy, steps } = jobOf('npm run test:all');
+  expect(strategy).toEqual({ 'fail-fast': false, matrix: { part: strategy!.matrix.part.map((_, at) => at + 1) } });
+  expect(steps!.at(-1)!.run).toContain('--shard=${{ matrix.part }}/${{ strategy.job-total }}');
+});
+
+test('the workflows install every program and Debian package that a suite names as its requirement', () => {
+  const action = readFileSync('.github/actions/test-tools/action.yml', 'utf8');
+  expect(action).toMatch(/^ +\.ci\/packages$/m);
+  const sources = globSync('{apps,libs,test}/**/*.ts', { exclude: ['**/node_modules', '**/dist'] });
+  const requirement = /(?<=missingOf\()'[^)]+|(?<=needs the Debian packages? |\(Debian packages: )[a-z\d, -]+?(?=, or |['")])/g;
+  const lists = sources.flatMap((path) => readFileSync(path, 'utf8').match(requirement) ?? []);
+  const required = new Set(lists.flatMap((list) => list.replaceAll("'", '').split(/, | and /)));
+  expect([...required]).toEqual(expect.arrayContaining(['firefox-esr', 'mvn', 'nftables']));
+  // The container of the jobs has the first two, and the package wine has the last one.
+  const installed = [
+    'go',
+    'util-linux',
+    'wineserver',
+    ...readFileSync('.ci/packages', 'utf8').split(/[^\w-]+/),
+    ...action.match(/(?<=setup-)\w+/g)!,
+  ];
+  expect([...required].filter((name) => !installed.includes(name))).toEqual([]);
 });
 
 test('only one job of the workflows can write, and it does not check out the repository', () => {

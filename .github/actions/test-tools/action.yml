@@ -5,10 +5,8 @@ runs:
   steps:
     - shell: sh
       run: |
-        git config --global --add safe.directory "$GITHUB_WORKSPACE"
-        apt-get update
-        apt-get install -y --no-install-recommends bzip2 chromium default-jdk-headless fish iproute2 jq less maven nftables wine wine64 \
-          python3-dev python3-venv systemd openssh-server sudo unzip xz-utils zip zsh
+        git config --system --add safe.directory "$GITHUB_WORKSPACE"
+        .ci/packages
     - uses: actions/setup-node@v6
       with: { node-version: 20 }
     - uses: mamba-org/setup-micromamba@v2
