@@ -1,27 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
-import { connect } from '@env-cli/client';
 import { eventually } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 
-import { isFullRun } from '../support/full-run.ts';
+import { deliverExample, leakedForms, manual, secret } from './support/manual-example.ts';
 import { Program } from './support/program.ts';
-import { adminTls, endpoints, envCli, installRelease, updated, voterPods } from './support/release.ts';
+import { envCli, installRelease, voterPods } from './support/release.ts';
 import { describeKubernetes, toolPath } from './support/requirements.ts';
-import { SteadyWrites } from './support/steady-writes.ts';
 import { TestCluster } from './support/test-cluster.ts';
 
 const testMsMax = 600_000;
-const secret = 'a-secret-that-no-log-contains';
 const values = parse(readFileSync('test/kubernetes/example-values.yaml', 'utf8')) as object;
 const oneOperator = { ...values, controller: { replicaCount: 1, image: { tag: 'latest' }, namespaces: ['shop'] } };
-const nextImage = { image: { tag: 'next' } };
-const writesPerSecond = 20;
-const manual = readFileSync('docs/kubernetes.md', 'utf8');
-/** The Environment and the Deployment of the manual. */
-const example = /<<'EOF'\n(.*?)\nEOF/s.exec(manual)![1]!;
 
 describeKubernetes('from helm install to the variables of a pod', { nodes: true }, () => {
   let cluster: TestCluster;
@@ -56,13 +48,8 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
   test(
     'the example of the manual delivers a variable and a secret to a pod',
     async () => {
-      await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=info', '--create']);
-      await envCli(cluster, ['set', 'shop/payments', '--secret', 'STRIPE_KEY=-'], secret);
-      await cluster.createNamespace('shop');
-      await cluster.run('kubectl', ['apply', '--namespace=shop', '--filename=-'], example);
-      await cluster.condition('Environment', 'shop/payments', 'Ready');
+      await deliverExample(cluster);
       expect(await cluster.secret('shop/payments')).toEqual({ LOG_LEVEL: 'info', STRIPE_KEY: secret });
-      await eventually('the output of the pod', () => cluster.kubelet.logs('shop/').includes('LOG_LEVEL is info'));
     },
     testMsMax,
   );
@@ -107,52 +94,7 @@ describeKubernetes('from helm install to the variables of a pod', { nodes: true 
     testMsMax,
   );
 
-  if (isFullRun) {
-    test(
-      'helm upgrade stops one voter at a time, and no write fails or is lost',
-      async () => {
-        const client = await connect(endpoints, { tls: await adminTls(cluster), timeoutMs: 60_000, connectTimeoutMs: 60_000 });
-        const writes = new SteadyWrites(client, writesPerSecond);
-        try {
-          await installRelease(cluster, { ...oneOperator, store: nextImage });
-          expect(await updated(cluster, 'next')).toBe(2);
-          await writes.stop();
-          expect(await writes.violations()).toEqual([]);
-        } finally {
-          await writes.stop();
-          await client.close();
-        }
-      },
-      testMsMax,
-    );
-
-    test(
-      'the steps of the manual restore the latest backup, with its secret and without later writes',
-      async () => {
-        const kubectl = (line: string): Promise<string> => cluster.run('kubectl', [...line.split(' '), '--namespace=env-cli']);
-        await kubectl('create job now --from=cronjob/main-backup');
-        await cluster.condition('Job', 'env-cli/now', 'Complete');
-        await envCli(cluster, ['set', 'shop/payments', 'LOG_LEVEL=trace']);
-        await installRelease(cluster, { ...oneOperator, store: { ...nextImage, restoreFrom: { file: 'latest' } } });
-        await cluster.condition('Store', 'env-cli/main', 'Stalled');
-        await kubectl('delete sts -l env-cli.io/store=main');
-        const exported = await eventually(
-          'the restored member',
-          () => cluster.kubelet.exec('env-cli/main-4-0', ['env-cli', 'export', 'shop/payments', '--reveal', '--output=json']),
-          testMsMax / 2,
-        );
-        const { LOG_LEVEL, STRIPE_KEY } = JSON.parse(exported) as Record<string, string>;
-        expect([LOG_LEVEL, STRIPE_KEY === secret]).toEqual(['debug', true]);
-      },
-      testMsMax,
-    );
-  }
-
   test('no log and no object except the Secret contains the secret', async () => {
-    const objects = await Promise.all(
-      ['Environment', 'Store', 'Event', 'Pod', 'Deployment', 'ConfigMap'].map((kind) => cluster.list(kind)),
-    );
-    const text = cluster.kubelet.logs() + JSON.stringify(objects);
-    expect([secret, btoa(secret)].filter((form) => text.includes(form))).toEqual([]);
+    expect(await leakedForms(cluster)).toEqual([]);
   });
 });

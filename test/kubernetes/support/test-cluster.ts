@@ -1,6 +1,7 @@
 import { type ControlPlaneOptions, kubernetesOrSkip, KubernetesServer } from '../../support/kubernetes-server.ts';
 import { renderChart } from './chart.ts';
 import { Kubelet } from './kubelet/kubelet.ts';
+import type { Images } from './kubelet/sandbox.ts';
 import { Objects } from './objects.ts';
 import { OperatorProcess } from './operator-process.ts';
 import { Program } from './program.ts';
@@ -9,6 +10,7 @@ import { type Tool, toolPath } from './requirements.ts';
 export interface TestClusterOptions extends Omit<ControlPlaneOptions, 'scheduler'> {
   /** The number of nodes. Without nodes, no pod runs. */
   readonly nodes?: number;
+  readonly images?: Images;
 }
 
 const controllersForPods = [
@@ -29,7 +31,7 @@ export class TestCluster extends Objects {
   #operatorConfig: string | null = null;
   #kubelet: Kubelet | null = null;
 
-  static async start({ nodes = 0, controllers = [], apiFlags }: TestClusterOptions = {}): Promise<TestCluster> {
+  static async start({ nodes = 0, images = {}, controllers = [], apiFlags }: TestClusterOptions = {}): Promise<TestCluster> {
     const server = await KubernetesServer.start(kubernetesOrSkip()!, {
       controllers: ['serviceaccount-controller', ...controllers, ...(nodes > 0 ? controllersForPods : [])],
       apiFlags: { ...(nodes > 0 && { 'disable-admission-plugins': '' }), ...apiFlags },
@@ -38,7 +40,7 @@ export class TestCluster extends Objects {
     const cluster = new TestCluster(server);
     try {
       await cluster.createNamespace('env-cli', { 'pod-security.kubernetes.io/enforce': 'restricted' });
-      if (nodes > 0) cluster.#kubelet = await Kubelet.start(cluster, nodes);
+      if (nodes > 0) cluster.#kubelet = await Kubelet.start(cluster, nodes, images);
       return cluster;
     } catch (error) {
       await cluster.stop();

@@ -9,6 +9,7 @@ import { addNode, reportNode } from './nodes.ts';
 import { PodWorker } from './pod-worker.ts';
 import type { Pod } from './pod.ts';
 import { addStorageClass, claimFolder, provision } from './provisioner.ts';
+import type { Images } from './sandbox.ts';
 
 const syncMs = 300;
 
@@ -16,6 +17,7 @@ const syncMs = 300;
 export class Kubelet {
   readonly names: Names;
   readonly #objects: Objects;
+  readonly #images: Images;
   /** By the uid of the pod. */
   readonly #workers = new Map<string, PodWorker>();
   readonly #history: PodWorker[] = [];
@@ -24,16 +26,17 @@ export class Kubelet {
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
 
-  private constructor(objects: Objects) {
+  private constructor(objects: Objects, images: Images) {
+    this.#images = images;
     this.#objects = objects;
     this.names = new Names(join(objects.server.folder, 'names'));
     this.#done = this.#run();
   }
 
-  static async start(objects: Objects, nodesCount: number): Promise<Kubelet> {
+  static async start(objects: Objects, nodesCount: number, images: Images): Promise<Kubelet> {
     await addStorageClass(objects);
     for (let number = 1; number <= nodesCount; number++) await addNode(objects, number);
-    return new Kubelet(objects);
+    return new Kubelet(objects, images);
   }
 
   /** The output of all pods whose key starts with `prefix`, including deleted ones. Without a prefix, also the errors of the kubelet. */
@@ -108,7 +111,7 @@ export class Kubelet {
     await this.#kill((pod) => !pods.some(({ metadata }) => metadata.uid === pod.metadata.uid));
     const placed = pods.filter(({ spec }) => spec.nodeName !== undefined && !this.#lostNodes.has(spec.nodeName));
     for (const pod of placed.filter(({ metadata }) => !this.#workers.has(metadata.uid))) {
-      const worker = new PodWorker(this.#objects, this.names, pod);
+      const worker = new PodWorker(this.#objects, this.names, this.#images, pod);
       this.#workers.set(pod.metadata.uid, worker);
       this.#history.push(worker);
     }

@@ -9,6 +9,7 @@ import type { Objects } from '../objects.ts';
 import { Container } from './container.ts';
 import type { Names } from './names.ts';
 import type { Pod } from './pod.ts';
+import type { Images } from './sandbox.ts';
 import { Volumes } from './volumes.ts';
 
 const refreshMs = 2000;
@@ -26,7 +27,7 @@ export class PodWorker {
   #reported = '';
   #refreshedAtMs = Infinity;
 
-  constructor(objects: Objects, names: Names, scheduled: Pod) {
+  constructor(objects: Objects, names: Names, images: Images, scheduled: Pod) {
     // Pods bind fixed ports, and several test clusters can run on one machine.
     const podIP = scheduled.status.podIP ?? `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
     const pod = { ...scheduled, status: { podIP, podIPs: [{ ip: podIP }], startTime: new Date().toISOString() } };
@@ -34,7 +35,7 @@ export class PodWorker {
     this.pod = pod;
     this.#objects = objects;
     this.#volumes = new Volumes(objects, pod, join(folder, 'volumes'));
-    const context = { objects, names, pod, folder, volumes: this.#volumes };
+    const context = { objects, names, images, pod, folder, volumes: this.#volumes };
     this.containers = pod.spec.containers.map((spec) => new Container(context, spec));
     this.initContainers = (pod.spec.initContainers ?? []).map((spec) => new Container(context, spec));
     this.#done = this.#run();

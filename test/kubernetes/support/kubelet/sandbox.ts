@@ -10,10 +10,14 @@ import type { Pod } from './pod.ts';
 import { expanded, variablesOf } from './sources.ts';
 import type { Volumes } from './volumes.ts';
 
+/** For the tag of an image, the built clone with its programs. All other tags get this clone. */
+export type Images = Readonly<Record<string, string>>;
+
 /** What the containers of a pod share. */
 export interface PodContext {
   readonly objects: Objects;
   readonly names: Names;
+  readonly images: Images;
   readonly pod: Pod;
   readonly folder: string;
   readonly volumes: Volumes;
@@ -29,13 +33,13 @@ const imageVariables = Object.fromEntries(
     .map((pair) => pair.split('=')),
 ) as Record<string, string>;
 const imageUser = 10_001;
-const imageMounts: readonly Mount[] = [
+const imageMounts = (clone: string): Mount[] => [
   ...['/usr', '/bin', '/lib', '/lib64', '/etc/alternatives'].filter(existsSync).map((path): Mount => [path, path, 'ro']),
-  ...['node_modules', 'apps', 'dist'].map((path): Mount => [resolve(path), `/opt/env-cli/${path}`, 'ro']),
+  ...['node_modules', 'apps', 'libs', 'dist'].map((path): Mount => [resolve(clone, path), `/opt/env-cli/${path}`, 'ro']),
 ];
 const devices = ['/dev/null', '/dev/urandom'];
 
-/** The file system, user and variables of a container. Each image consists of the programs of this machine and the build of this clone. */
+/** The file system, user and variables of a container. Each image consists of the programs of this machine and the build of a clone. */
 export class Sandbox {
   readonly #context: PodContext;
   readonly #container: IContainer;
@@ -96,10 +100,11 @@ export class Sandbox {
   }
 
   #create(): void {
-    const { names, volumes } = this.#context;
-    const { volumeMounts = [], securityContext } = this.#container;
+    const { names, images, volumes } = this.#context;
+    const { image = '', volumeMounts = [], securityContext } = this.#container;
+    const clone = images[image.split(':').at(-1)!] ?? '.';
     const root = this.#root;
-    const folders: Mount[] = [...imageMounts, [names.folder, '/.cluster', 'ro']];
+    const folders: Mount[] = [...imageMounts(clone), [names.folder, '/.cluster', 'ro']];
     for (const { name, mountPath, subPath = '', readOnly } of volumeMounts)
       folders.push([join(volumes.folders.get(name)!, subPath), mountPath, readOnly === true ? 'ro' : 'rw']);
     const files: Mount[] = [
@@ -109,7 +114,7 @@ export class Sandbox {
     for (const path of ['dev', 'proc', 'tmp', 'opt/env-cli']) mkdirSync(join(root, path), { recursive: true });
     for (const [, to] of files) writeFileSync(join(root, to), '');
     symlinkSync('/proc/self/fd', join(root, 'dev/fd'));
-    copyFileSync('package.json', join(root, 'opt/env-cli/package.json'));
+    copyFileSync(join(clone, 'package.json'), join(root, 'opt/env-cli/package.json'));
     // All other folders belong to root, so the user of the container cannot write them.
     if (securityContext?.readOnlyRootFilesystem !== true) chmodSync(join(root, 'tmp'), 0o1777);
     const lines = [...folders, ...files].map(([from, to, access]) => [
