@@ -2,9 +2,7 @@
 #   docker build -f deploy/Containerfile -t env-cli .
 #   docker compose -f deploy/compose.yaml up
 #   docker compose -f deploy/compose.yaml run --rm cli cluster status
-# Metrics of member 1; the CA certificate is in the volume `keys`: https://localhost:9091/metrics
-# Its HTTP API, with the certificate user-admin.pem of that volume: https://localhost:7391/v1/environments/NAME
-# In production, run each member on its own machine: docs/first-cluster.md.
+# docs/compose.md explains the ports and the console. In production, run each member on its own machine: docs/first-cluster.md.
 name: env-cli
 
 x-member: &member
@@ -16,7 +14,7 @@ x-member: &member
   environment: &environment
     ENV_CLI_SERVER_BOOTSTRAP: 'true'
     ENV_CLI_SERVER_MEMBERS: 1=member-1:7381,2=member-2:7381,3=member-3:7381
-    # After the first start, set this in the file .env to the id that 'cluster status' prints. Members then never bootstrap another, empty cluster.
+    # After the first start, set this in the file deploy/.env to the id that 'cluster status' prints. Members then never bootstrap another, empty cluster.
     ENV_CLI_SERVER_CLUSTER_ID: ${ENV_CLI_SERVER_CLUSTER_ID:-}
     ENV_CLI_SECURITY_MASTER_KEY_FILE: /keys/master.key
     ENV_CLI_SECURITY_TLS_CA_FILE: /keys/ca.pem
@@ -81,17 +79,27 @@ services:
     volumes: ['keys:/keys:ro', 'data-3:/var/lib/env-cli']
 
   # docker compose -f deploy/compose.yaml run --rm cli get payments/prod
-  cli:
+  cli: &cli
     image: env-cli
     profiles: ['cli']
     ulimits: *no-core
     entrypoint: ['env-cli']
-    environment:
+    environment: &admin
       ENV_CLI_ENDPOINT: member-1:7371,member-2:7371,member-3:7371
       ENV_CLI_CA: /keys/ca.pem
       ENV_CLI_CERT: /keys/user-admin.pem
       ENV_CLI_KEY: /keys/user-admin-key.pem
     volumes: ['keys:/keys:ro']
+
+  # docker compose -f deploy/compose.yaml run --rm console
+  console:
+    <<: *cli
+    command: ['console']
+    # The command listens only on 127.0.0.1, and such a port cannot be published.
+    network_mode: host
+    environment:
+      <<: *admin
+      ENV_CLI_ENDPOINT: 127.0.0.1:7371,127.0.0.1:7372,127.0.0.1:7373
 
 volumes:
   keys:

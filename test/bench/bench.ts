@@ -52,14 +52,14 @@ function noteLine(id: string, measured: Measurement): void {
 }
 
 async function requireGoPrograms(): Promise<GoPrograms> {
-  const programs = await buildGoPrograms(cache);
+  const programs = await buildGoPrograms();
   if ('missing' in programs) throw new Error(programs.missing);
   return programs;
 }
 
 async function measure(data: string, options: BenchOptions): Promise<void> {
   const hasPeer = [...options.only].some((work) => work !== 'M1' && work !== 'R3');
-  const built = hasPeer ? await buildGoPrograms(cache) : { missing: 'these lines need no other system' };
+  const built = hasPeer ? await buildGoPrograms() : { missing: 'these lines need no other system' };
   if ('missing' in built) printLine(`Only env-cli is measured: ${built.missing}`);
   const collected = new Results(results, options, note, stop.signal);
   await compare({ programs: 'missing' in built ? null : built, data, options, results: collected });
@@ -94,9 +94,7 @@ async function accessCost(data: string, options: BenchOptions): Promise<void> {
 }
 
 async function scale(data: string, { scale: environments, pauseMs, withEtcd }: BenchOptions): Promise<void> {
-  printLine(
-    await measureScale({ environments: environments!, pauseMs, withEtcd, cache, data, results: join(results, 'scale.json') }),
-  );
+  printLine(await measureScale({ environments: environments!, pauseMs, withEtcd, data, results: join(results, 'scale.json') }));
 }
 
 const options = readBenchOptions(process.argv.slice(2));

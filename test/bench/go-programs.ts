@@ -1,5 +1,3 @@
-import { join } from 'node:path';
-
 import { buildGo } from '../support/go-build.ts';
 
 /** Programs in Go: etcd for the comparison, and load generators that need little processor time. */
@@ -11,17 +9,15 @@ export interface GoPrograms {
   readonly unary: string;
 }
 
-/** Builds the programs in `directory`, unless they exist. Returns the reason if this machine cannot build them. */
-export async function buildGoPrograms(directory: string): Promise<GoPrograms | { readonly missing: string }> {
+/** Builds the programs, unless they exist. Returns the reason if this machine cannot build them. */
+export async function buildGoPrograms(): Promise<GoPrograms | { readonly missing: string }> {
   const built = await buildGo<'etcd' | 'unary'>({
     source: 'test/bench/etcd',
-    directory,
     packages: { etcd: 'go.etcd.io/etcd/server/v3', unary: './unary' },
     onBuild: announce,
   });
   const generator = await buildGo<'benchmark'>({
     source: 'test/bench/etcd-benchmark',
-    directory: join(directory, 'benchmark'),
     packages: { benchmark: 'go.etcd.io/etcd/v3/tools/benchmark' },
     onBuild: announce,
   });

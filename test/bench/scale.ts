@@ -27,8 +27,6 @@ export interface ScaleOptions {
   readonly environments: number;
   readonly pauseMs: number;
   readonly withEtcd: boolean;
-  /** Directory of the Go programs. */
-  readonly cache: string;
   /** The data of the clusters. */
   readonly data: string;
   /** The file for the results. It is written after each step, with the report and the chart next to it. */
@@ -36,7 +34,7 @@ export interface ScaleOptions {
 }
 
 /** Measures how env-cli and etcd behave with many environments. Returns the report, and sets the exit code if a step failed. */
-export async function measureScale({ environments, pauseMs, withEtcd, cache, data, results }: ScaleOptions): Promise<string> {
+export async function measureScale({ environments, pauseMs, withEtcd, data, results }: ScaleOptions): Promise<string> {
   assertDiskSpace(data, environments);
   const store = (progress: string): void => {
     writeFileSync(
@@ -50,7 +48,7 @@ export async function measureScale({ environments, pauseMs, withEtcd, cache, dat
   };
   const ours = new ScaleSteps('env-cli', store);
   const etcd = new ScaleSteps('etcd 3.7.4', store);
-  const programs = withEtcd ? await buildGoPrograms(cache) : { missing: 'skipped' };
+  const programs = withEtcd ? await buildGoPrograms() : { missing: 'skipped' };
   await ours.run('measurement', () => measureOurScale(data, { environments, few, pauseMs }, ours));
   if ('missing' in programs) etcd.row('measurement', programs.missing);
   else

@@ -18,12 +18,7 @@ describe('example configuration files', () => {
   test.each(examples)('the example configuration %s is valid with ids for its placeholders', async (example) => {
     const file = join(folder, basename(example));
     writeFileSync(file, readFileSync(example, 'utf8').replaceAll(/your-(?:subscription|tenant)-id/g, randomUUID()));
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      'dist/lib/main.js',
-      '--config',
-      file,
-      '--print-config',
-    ]);
+    const { stdout } = await promisify(execFile)(process.execPath, ['dist/lib/main.js', '--config', file, '--print-config']);
     expect(stdout).toContain('member_id = 1');
   });
 });

@@ -8,7 +8,7 @@ import { toolPath } from '../kubernetes/support/requirements.ts';
 import { installMsMax, repositoryOfWorkingTree, sh, userEnv, version } from '../readme/installation.ts';
 import { describeWhere, missingOf } from '../support/capability.ts';
 
-/** A real build would pull its base images from a registry. container.test.ts runs the steps of the Containerfile. */
+/** A real build would pull its base images from a registry. container.test.ts builds the image on substitutes. */
 const fakeDocker = `#!/bin/sh
 case "$1" in
   build) test -f "$3" && echo "$5" >"$0.built" ;;

@@ -1,13 +1,10 @@
-import { execFile } from 'node:child_process';
 import { chmodSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { join, resolve } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
 
 import { DockerEngine, dockerOrSkip } from '../support/docker-engine.ts';
 import { hashicorpOrSkip } from '../support/hashicorp-servers.ts';
-import { imageSettings, writeImageFiles } from './local-image.ts';
 
 const waitMs = 180_000;
 
@@ -19,12 +16,10 @@ export class IsolatedMachine {
 
   private constructor(engine: DockerEngine, path: readonly string[]) {
     this.engine = engine;
-    this.folder = dirname(engine.socketPath);
+    this.folder = engine.folder;
     this.#env = {
       PATH: [...path, resolve('node_modules/.bin'), process.env['PATH']].join(':'),
-      HOME: this.folder,
       DEPLOY: resolve('deploy'),
-      DOCKER_HOST: `unix://${engine.socketPath}`,
       ENV_CLI_ENDPOINT: '127.0.0.1:7371',
       ENV_CLI_CA: 'certs/ca.pem',
       ENV_CLI_CERT: 'certs/user-admin.pem',
@@ -32,15 +27,15 @@ export class IsolatedMachine {
     };
   }
 
-  static async start(): Promise<IsolatedMachine> {
+  /** `image` is a file of `docker save`. */
+  static async start(image: string): Promise<IsolatedMachine> {
     const [docker, nomad] = [dockerOrSkip(), hashicorpOrSkip('nomad')];
     if (docker === null || nomad === null) throw new Error('Docker or Nomad is not available');
     const machine = new IsolatedMachine(await DockerEngine.start(docker), [join(docker, 'usr/bin'), nomad]);
     try {
       // Tasks of Nomad run as other users.
       chmodSync(machine.folder, 0o711);
-      writeImageFiles(join(machine.folder, 'files'), join(docker, 'bin/busybox'));
-      await machine.sh('tar -c -C files . | docker import "$@" - env-cli:test; rm -r files', ...imageSettings());
+      await machine.engine.sh('docker load --input "$IMAGE"', { IMAGE: image });
       await machine.sh(`env-cli certs create certs --host 127.0.0.1 127.0.0.2 127.0.0.3
         env-cli certs user payments
         for name in master.key cache.key password; do head -c 32 /dev/urandom | base64 > $name; done`);
@@ -52,12 +47,8 @@ export class IsolatedMachine {
   }
 
   /** Runs a script in the folder. Returns both outputs. */
-  async sh(script: string, ...args: readonly string[]): Promise<string> {
-    const [program, ...flags] = this.engine.launcher;
-    const { stdout, stderr } = await promisify(execFile)(program!, [...flags, 'sh', '-ec', `cd\n${script}`, 'sh', ...args], {
-      env: this.#env,
-    });
-    return stdout + stderr;
+  sh(script: string): Promise<string> {
+    return this.engine.sh(script, this.#env);
   }
 
   /** Repeats a script until it succeeds. */

@@ -1,8 +1,10 @@
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 
+import { buildMsMax, saveImage } from '../deploy/image/build.ts';
 import { describeWhere, rootMissing } from '../support/capability.ts';
 import { IsolatedMachine } from './isolated-machine.ts';
 
@@ -34,8 +36,14 @@ const deployStack = (id: string): string => `"$DEPLOY/swarm/deploy-member.sh" ${
 
 describeWhere('members and the agent on real orchestrators', rootMissing, () => {
   let machine: IsolatedMachine;
+  let folder: string;
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'env-cli-image-'));
+    await saveImage(join(folder, 'image.tar'), ['env-cli:test']);
+  }, buildMsMax);
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
   beforeEach(async () => {
-    machine = await IsolatedMachine.start();
+    machine = await IsolatedMachine.start(join(folder, 'image.tar'));
   });
   afterEach(() => machine?.engine.stop());
 

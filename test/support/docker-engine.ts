@@ -1,13 +1,34 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
+import { machine, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
 import { debianPrograms } from './debian-programs.ts';
 
 /** BusyBox is the only program in the image of the tests. The engine has no network to pull another one. */
 const packages = ['docker.io', 'containerd', 'runc', 'busybox-static'];
+/** The name server in each container needs iptables. */
+const bridgePackages = 'iptables libip4tc2 libip6tc2 libmnl0 libnetfilter-conntrack3 libnfnetlink0 libnftnl11 libxtables12'.split(
+  ' ',
+);
+const withoutBridges = [
+  '--bridge=none',
+  ...['iptables', 'ip6tables', 'ip-forward', 'ip-masq', 'userland-proxy'].map((flag) => `--${flag}=false`),
+];
+/** The type of an overlay in statfs(2). It cannot hold the writable layer of another overlay. */
+const overlayType = 0x794c7630;
 const startMsMax = 180_000;
 const cgroups = '/sys/fs/cgroup';
 /** The image for services. */
@@ -26,24 +47,27 @@ export function dockerOrSkip(): string | null {
 }
 
 /**
- * A real Docker engine that manages a Swarm of one node. It has its own network, so only its socket in a temporary folder is reachable. It also has
+ * A real Docker engine. It has its own network, so only its socket in a temporary folder is reachable. It also has
  * its own processes and mounts, so that the kernel ends all of them with the engine, even if this process is killed.
  */
 export class DockerEngine {
   readonly socketPath: string;
+  /** A temporary folder that ends with the engine. */
+  readonly folder: string;
   readonly #process: ChildProcess;
   readonly #exited: Promise<void>;
-  readonly #folder: string;
+  readonly #path: string;
 
-  private constructor(process: ChildProcess, folder: string) {
+  private constructor(process: ChildProcess, folder: string, path: string) {
+    this.#path = path;
     this.socketPath = join(folder, 'docker.sock');
     this.#process = process;
     this.#exited = new Promise((done) => process.once('exit', () => done()));
-    this.#folder = folder;
+    this.folder = folder;
   }
 
-  /** `root` is the directory of the programs. */
-  static async start(root: string): Promise<DockerEngine> {
+  /** `root` is the directory of the programs. The engine manages a Swarm of one node with {@link testImage}, or has bridges for its containers. */
+  static async start(root: string, kind: 'swarm' | 'bridges' = 'swarm'): Promise<DockerEngine> {
     const folder = mkdtempSync(join(tmpdir(), 'env-cli-docker-'));
     const image = join(folder, 'image');
     mkdirSync(join(image, 'bin'), { recursive: true });
@@ -54,19 +78,20 @@ export class DockerEngine {
       ...Object.entries(paths).map(([flag, name]) => `--${flag}=${join(folder, name)}`),
       `--host=unix://${join(folder, 'docker.sock')}`,
       `--cgroup-parent=/${basename(folder)}`,
-      '--storage-driver=vfs',
-      '--bridge=none',
-      ...['iptables', 'ip6tables', 'ip-forward', 'ip-masq', 'userland-proxy'].map((flag) => `--${flag}=false`),
+      `--storage-driver=${statfsSync(folder).type === overlayType ? 'vfs' : 'overlay2'}`,
+      ...(kind === 'swarm' ? withoutBridges : []),
     ];
     const namespaces = ['--net', '--mount', '--pid', '--mount-proc', '--fork', '--kill-child'];
     const script = 'busybox ip link set lo up && exec dockerd "$@"';
+    const path = [...['usr/sbin', 'usr/bin', 'bin'].map((name) => join(root, name)), process.env['PATH']].join(':');
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...namespaces, 'sh', '-c', script, 'sh', ...flags], {
-      env: { PATH: `${['usr/sbin', 'usr/bin', 'bin'].map((name) => join(root, name)).join(':')}:${process.env['PATH']}` },
+      env: { PATH: `${folder}:${path}`, ...(kind === 'bridges' && linkIptables(folder)) },
       stdio: process.env['ENV_CLI_TEST_DOCKER_LOG'] ? 'inherit' : 'ignore',
     });
-    const engine = new DockerEngine(child, folder);
+    const engine = new DockerEngine(child, folder, path);
     try {
       await engine.#ready();
+      if (kind === 'bridges') return engine;
       const local = { AdvertiseAddr: '127.0.0.1', DataPathAddr: '127.0.0.1', ListenAddr: '127.0.0.1:2377' };
       // Tests read the logs of ended tasks.
       const Spec = { Orchestration: { TaskHistoryRetentionLimit: 100 } };
@@ -80,11 +105,17 @@ export class DockerEngine {
     }
   }
 
-  /** The start of a command that runs a program in the network of the engine. The program ends with the engine. */
-  get launcher(): readonly string[] {
+  /** Runs a script in the folder and the network of the engine, with the command `docker`. Returns both outputs. Its processes end with the engine. */
+  sh(script: string, variables: NodeJS.ProcessEnv = {}): Promise<string> {
     const { pid } = this.#process;
     const child = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
-    return ['nsenter', `--target=${child}`, '--net', '--mount', '--pid'];
+    const args = [`--target=${child}`, '--net', '--mount', '--pid', 'sh', '-ec', `cd "$0"\n${script}`, this.folder];
+    const env = { PATH: this.#path, HOME: this.folder, DOCKER_HOST: `unix://${this.socketPath}`, ...variables };
+    return new Promise((done, reject) => {
+      execFile('nsenter', args, { env }, (error, stdout, stderr) =>
+        error === null ? done(stdout + stderr) : reject(new Error(error.message + stdout)),
+      ).stdin?.end();
+    });
   }
 
   /** Makes a call of the API. Returns its JSON, or its text if that is not JSON; null for the status 404. Rejects if the call fails. */
@@ -108,8 +139,8 @@ export class DockerEngine {
       for (const child of children.filter((each) => each > 0)) process.kill(child, 'SIGKILL');
     }
     await this.#exited;
-    removeCgroups(basename(this.#folder));
-    rmSync(this.#folder, { recursive: true, force: true });
+    removeCgroups(basename(this.folder));
+    rmSync(this.folder, { recursive: true, force: true });
   }
 
   async #ready(): Promise<void> {
@@ -140,6 +171,15 @@ export class DockerEngine {
       sent.end(isFile || body === undefined ? body : JSON.stringify(body));
     });
   }
+}
+
+/** Puts the command `iptables` into a folder. Returns the variables that it needs. */
+function linkIptables(folder: string): NodeJS.ProcessEnv {
+  const found = debianPrograms('iptables', bridgePackages);
+  if ('missing' in found) throw new Error(found.missing);
+  symlinkSync(join(found.root, 'usr/sbin/xtables-nft-multi'), join(folder, 'iptables'));
+  const libraries = join(found.root, `usr/lib/${machine()}-linux-gnu`);
+  return { LD_LIBRARY_PATH: libraries, XTABLES_LIBDIR: join(libraries, 'xtables') };
 }
 
 /** Removes the empty control groups of an engine. They are directories in each hierarchy, or in a single one. */

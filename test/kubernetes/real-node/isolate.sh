@@ -11,6 +11,7 @@ mount --bind "$root" "$root"
 mkdir -p "$root/usr" "$root/src"
 mount --bind -o ro /usr "$root/usr"
 mount --bind -o ro . "$root/src"
+(IFS=:; for tool in $TOOLS; do mount --bind -o ro,X-mount.mkdir "$tool" "$root$tool"; done)
 cd "$root"
 mkdir -p dev etc old proc root run sys tmp var/lib var/log
 for name in bin sbin lib lib64; do ln -s "usr/$name" "$name"; done

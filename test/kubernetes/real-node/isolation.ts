@@ -27,24 +27,24 @@ export class Isolation {
   readonly #ended: Promise<unknown>;
   #pid: number | null = null;
 
-  private constructor() {
+  private constructor(tools: readonly string[]) {
     this.root = join(this.#folder, 'root');
     mkdirSync(this.root);
     // In its own process group, the supervisor survives Ctrl-C and cleans up.
     this.#supervisor = spawn('sh', [join(scripts, 'supervise.sh'), this.#folder, ...this.#cgroups], {
-      env: { PATH: systemPath },
+      env: { PATH: systemPath, TOOLS: tools.join(':') },
       detached: true,
     });
     this.#supervisor.stdin.on('error', () => {});
     this.#ended = once(this.#supervisor, 'close');
   }
 
-  /** Rejects, and leaves nothing behind, if the machine refuses a step. */
-  static async start(): Promise<Isolation> {
-    const isolation = new Isolation();
+  /** The folders in `tools` keep their paths, read-only. Rejects, and leaves nothing behind, if the machine refuses a step. */
+  static async start(tools: readonly string[]): Promise<Isolation> {
+    const isolation = new Isolation(tools);
     try {
       await isolation.#started();
-      await isolation.#verify();
+      await isolation.#verify(tools);
       return isolation;
     } catch (error) {
       await isolation.stop();
@@ -82,7 +82,7 @@ export class Isolation {
   }
 
   /** Checks the result of the scripts. No check writes anything. */
-  async #verify(): Promise<void> {
+  async #verify(tools: readonly string[]): Promise<void> {
     const checks = [
       ...namespaces.map((name) => `[ "$(readlink /proc/self/ns/${name})" != '${readlinkSync(`/proc/self/ns/${name}`)}' ]`),
       '[ -z "$(ip route show default; ip -6 route show default)" ]',
@@ -91,7 +91,7 @@ export class Isolation {
       // Only the root cgroup of the machine has this file.
       '[ -z "$(find /sys/fs/cgroup -name release_agent)" ]',
       '[ "$(cat /sys/fs/cgroup/memory/memory.limit_in_bytes)" = 8589934592 ]',
-      ...['/usr', '/src', '/sys', '/proc/sys'].map((path) => `findmnt -n -o VFS-OPTIONS ${path} | grep -q ^ro`),
+      ...['/usr', '/src', ...tools, '/sys', '/proc/sys'].map((path) => `findmnt -n -o VFS-OPTIONS '${path}' | grep -q ^ro`),
       '[ "$(stat -f -c %T /proc/sys/vm/overcommit_memory)" = tmpfs ]',
       `[ ! -e '${this.#folder}' ]`,
     ];

@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs';
 
 import { eventually } from '@env-cli/support/testing';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 
-import { isFullRun } from '../../support/full-run.ts';
 import type { Store } from '../../../apps/operator/src/stores/store-access.ts';
 import type { Condition } from '../../../apps/operator/src/stores/store-spec.ts';
 import { describeWhere } from '../../support/capability.ts';
@@ -24,13 +23,6 @@ seq 4000 | sed 's|.*|{"name":"large/&","variables":{"V":"'"$value"'"}}|' | env-c
 END`;
 
 let node: RealNode;
-
-/** A file pattern alone does not start a kubelet. */
-function describeOnRequest(title: string, tests: () => void): void {
-  const skip: (title: string, tests: () => void) => void = describe.skip;
-  if (isFullRun) describeWhere(title, isolationMissing(), tests);
-  else skip(`${title} (needs --full)`, tests);
-}
 
 /** The code block with this number after a heading. */
 function block(page: string, heading: string, number = 1): string {
@@ -84,7 +76,7 @@ function upgrade(values: string): string {
 }
 
 // The tests build on each other, in the order of the manual.
-describeOnRequest('the manual on a real kubelet', () => {
+describeWhere('the manual on a real kubelet', isolationMissing(), () => {
   beforeAll(async () => {
     node = await RealNode.start();
     await node.addVolumes('disk', 10, '20Gi');

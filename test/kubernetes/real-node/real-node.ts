@@ -1,13 +1,14 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { eventually } from '@env-cli/support/testing';
 
+import { saveImage } from '../../deploy/image/build.ts';
 import { condaPrograms } from '../../support/conda-programs.ts';
 import { debianPrograms } from '../../support/debian-programs.ts';
 import type { Program } from '../support/program.ts';
 import { toolPath } from '../support/requirements.ts';
-import { writeBusyboxImage, writeProductImage } from './images.ts';
+import { productImages, writeBusyboxImage } from './images.ts';
 import { Isolation } from './isolation.ts';
 import { firstPrograms, kubeconfig, laterPrograms, nodeFiles } from './settings.ts';
 
@@ -36,12 +37,18 @@ export class RealNode {
     const folders = [
       ...condaPackages.map((requirement) => found(condaPrograms(requirement)).bin),
       ...(['kubectl', 'helm4'] as const).map((tool) => dirname(toolPath(tool))),
-      ...['usr/bin', 'usr/sbin'].map((name) => join(debian, name)),
-      'node_modules/.bin',
     ];
-    const libraries = `${onNode(debian)}/usr/lib/${process.arch === 'x64' ? 'x86_64' : 'aarch64'}-linux-gnu`;
-    const node = new RealNode(await Isolation.start(), {
-      PATH: ['/opt/bin', ...folders.map(onNode), '/usr/sbin', '/usr/bin'].join(':'),
+    const libraries = `${debian}/usr/lib/${process.arch === 'x64' ? 'x86_64' : 'aarch64'}-linux-gnu`;
+    const node = new RealNode(await Isolation.start([debian, ...folders.map((bin) => dirname(bin))]), {
+      PATH: [
+        '/opt/bin',
+        ...folders,
+        `${debian}/usr/bin`,
+        `${debian}/usr/sbin`,
+        '/src/node_modules/.bin',
+        '/usr/sbin',
+        '/usr/bin',
+      ].join(':'),
       LD_LIBRARY_PATH: libraries,
       XTABLES_LIBDIR: `${libraries}/xtables`,
       HOME: '/root',
@@ -103,15 +110,15 @@ export class RealNode {
 
   async #boot(debian: string): Promise<void> {
     const { root } = this.#isolation;
-    for (const [path, text] of Object.entries(nodeFiles(onNode(debian)))) {
+    for (const [path, text] of Object.entries(nodeFiles(debian))) {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       writeFileSync(join(root, path), text, { mode: 0o600 });
     }
     mkdirSync(join(root, 'opt/bin'), { recursive: true });
     for (const name of ['iptables', 'ip6tables'].flatMap((family) => [family, `${family}-save`, `${family}-restore`]))
-      symlinkSync(`${onNode(debian)}/usr/sbin/xtables-nft-multi`, join(root, 'opt/bin', name));
+      symlinkSync(`${debian}/usr/sbin/xtables-nft-multi`, join(root, 'opt/bin', name));
     writeBusyboxImage(join(root, 'tmp'), join(debian, 'bin/busybox'));
-    writeProductImage(join(root, 'tmp'));
+    await saveImage(join(root, 'tmp/env-cli.tar'), productImages);
 
     await this.#startAll(firstPrograms, 'ctr version && kubectl get --raw /readyz');
     await this.run('for image in /tmp/*.tar; do ctr -n k8s.io images import "$image"; rm "$image"; done');
@@ -125,11 +132,6 @@ export class RealNode {
     await eventually(readyCommand, () => ended() ?? this.run(readyCommand), startMsMax);
     if (ended() !== undefined) throw new Error(`${ended()} has ended`);
   }
-}
-
-/** The path of a file of the clone on the node. */
-function onNode(path: string): string {
-  return join('/src', relative('.', path));
 }
 
 function found<T extends object>(result: T | { readonly missing: string }): T {
