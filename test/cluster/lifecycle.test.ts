@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
+import { environmentYaml } from '../gitops/manifests.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
 jest.setTimeout(120_000);
@@ -298,7 +299,10 @@ test('under a protection, each verb needs a request or an emergency, and nothing
 
 test('a rename and a move change nothing if the dependents do not fit into one write', async () => {
   await given('create k/base A=1', 'link grant k/base k/');
-  for (let at = 0; at < 150; at++) await output(`create k/${at} --parents k/base`);
+  for (const group of ['a', 'b', 'c', 'd', 'e']) {
+    const children = Array.from({ length: 30 }, (_, at) => environmentYaml(`k/${group}${at}`, {}, { parents: ['k/base'] }));
+    await output('apply -f -', 'root', { stdin: children.join('') });
+  }
   for (const command of ['rename k/base A B', 'move k/base k/new'])
     expect(await refusal(command)).toMatch(/^1 .*do not fit into one write/);
 });
