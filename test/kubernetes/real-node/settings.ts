@@ -50,6 +50,8 @@ export function nodeFiles(debian: string): Record<string, string> {
       clusterDNS: [nodeAddress],
       clusterDomain: 'cluster.local',
       resolvConf: '',
+      // By default, a changed Secret needs over a minute to reach a pod.
+      syncFrequency: '10s',
       oomScoreAdj: 0,
       failSwapOn: false,
       // The default percentages refer to the whole disk of the machine.
