@@ -72,6 +72,9 @@ describe('a refused write prints the command that submits it', () => {
   });
 });
 
+const revision = async (): Promise<number> =>
+  (JSON.parse(await output('root', 'get payments/dev -o json')) as { header: { revision: number } }).header.revision;
+
 test('each verb that writes submits a request, changes nothing before its approval, and then makes its change', async () => {
   await output('root', 'protect payments/live/ --approvers lea --authors dev');
   const editor = file('editor', '#!/bin/sh\necho EDITED=1 >> "$1"\n', 0o700);
@@ -83,8 +86,6 @@ test('each verb that writes submits a request, changes nothing before its approv
   };
   mkdirSync(join(folder, 'many'));
   file('many/a.env', 'FOLDER=1\n');
-  const revision = async (): Promise<number> =>
-    (JSON.parse(await output('root', 'get payments/dev -o json')) as { header: { revision: number } }).header.revision;
   const created = (await revision()) + 1;
   for (const command of [
     'create payments/live/a A=1 B=2',

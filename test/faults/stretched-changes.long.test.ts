@@ -12,6 +12,14 @@ import { cli, env, inUs, ledBy, readsAt, useStretchedCluster, waitMs, world } fr
 
 jest.setTimeout(2 * waitMs);
 
+const write = () => inUs.environments.set('load', { X: randomBytes(8_000).toString('hex') }, { createIfAbsent: true });
+
+async function joining(id: number): Promise<string> {
+  const member = world.cluster.joinMember(id, id);
+  await eventually(`the start of member ${id}`, () => member.log.includes('member add'), waitMs);
+  return member.peerAddress;
+}
+
 describeWhere('a cluster in three regions that are 100 ms apart', proxiesMissing(), () => {
   useStretchedCluster();
   beforeAll(async () => {
@@ -35,14 +43,6 @@ describeWhere('a cluster in three regions that are 100 ms apart', proxiesMissing
     world.cluster.startMember(2);
     await readsAt(inUs, 2);
   });
-
-  const write = () => inUs.environments.set('load', { X: randomBytes(8_000).toString('hex') }, { createIfAbsent: true });
-
-  async function joining(id: number): Promise<string> {
-    const member = world.cluster.joinMember(id, id);
-    await eventually(`the start of member ${id}`, () => member.log.includes('member add'), waitMs);
-    return member.peerAddress;
-  }
 
   test('a far learner serves local reads and receives each entry once, and no write waits for it', async () => {
     await cli('member', 'add', '4', await joining(4), '--learner');

@@ -15,6 +15,10 @@ const oneOfEach = (role: string, line = ''): string =>
   variables('${envcli_environment.it.name}', 'values = { A = "1" }', line);
 const importing = (to: string, id: string): string => `import {\nto = envcli_${to}\nid = "${id}"\n}\n`;
 
+const child = (...lines: readonly string[]): string => environment('link/a', 'parents = ["link/base"]', ...lines);
+const templates = (text: string): string =>
+  child('values = { A = "own" }', `templates = { URL = "${text}$\${HOST}", DSN = "${text}$\${KEY}" }`);
+
 export function rareCases(): void {
   test('a saved plan overwrites no later change, and ignores those of other variables', async () => {
     const workspace = await machine.workspace('late', 'editor');
@@ -64,9 +68,6 @@ export function rareCases(): void {
     const workspace = await machine.workspace('link', 'developer');
     await cli('create link/base A=base HOST=one --generate KEY');
     await cli('link grant link/base link/');
-    const child = (...lines: readonly string[]): string => environment('link/a', 'parents = ["link/base"]', ...lines);
-    const templates = (text: string): string =>
-      child('values = { A = "own" }', `templates = { URL = "${text}$\${HOST}", DSN = "${text}$\${KEY}" }`);
     expect(await workspace.refused(child('values = { KEY = "plain" }'))).toContain('VARIABLE_IS_SECRET');
     await workspace.apply(child());
     await workspace.apply(templates('a:'));
