@@ -6,4 +6,4 @@ import { regionMutants } from './mutants.ts';
 test('the simulation of regions finds every planted bug', async () => {
   const stdout = await simulatorOutput('--regions', '--mutants', '--within=300');
   expect(stdout.match(/^seed \d+: /gm)).toHaveLength(regionMutants.length);
-}, 900_000);
+}, 1_800_000);

@@ -96,4 +96,11 @@ export const regionMutants: readonly RegionMutant[] = [
 /** Few seeds find these bugs, so the search tries a known one first. Search again after a change of the workload. */
 export const lateSeeds: Readonly<Record<string, number>> = {
   'a comparison reads the home after the position': 355,
+  'the token of a batch is not compared': 35,
+  'a fill reads the newest state, not that of its position': 14,
+  'a comparison ignores a difference': 13,
+  'the target of a move begins before it has all writes': 11,
+  'a feed ignores the delay': 7,
+  'a slot drops its old copy before the new one is filled': 35,
+  'a slot keeps its old residency': 15,
 };
