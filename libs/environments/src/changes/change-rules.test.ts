@@ -109,7 +109,7 @@ function treatmentOf(cause: ChangeCause, breach: Breach): Treatment {
   const isFrozen = isMarkedFrozen(find(member, app)!.properties);
   if (!isFrozen && valueOf(member, app) === breach.value) return 'exempt';
   expect(valueOf(member, app)).toBe('old');
-  if (find(member, base) !== null) expect(valueOf(member, base)).toBe(isFrozen ? breach.value : 'old');
+  if (find(member, base) !== null) assert.equal(valueOf(member, base), isFrozen ? breach.value : 'old');
   return isFrozen ? 'freeze' : 'refuse';
 }
 
