@@ -63,6 +63,16 @@ test.each<[string, number, number[], Partial<PodFacts>]>([
   expect(decide(leaderless(beforeFirstRestart(voters), ids, fields)).reason).toBe('QuorumLost');
 });
 
+test.each([
+  ['an updated', 59, 'Rolling', 'b'],
+  ['an updated', 60, 'LeaderUnreached', 'b'],
+  ['an outdated', 0, 'LeaderUnreached', 'a'],
+])('%s voter that has been ready for %d s and does not respond is reported as %s', (_what, seconds, reason, revision) => {
+  const world = beforeFirstRestart(1);
+  const seen = leaderless(world, [1], { running: true, ready: true, revision, sinceMs: world.nowMs - seconds * 1000 });
+  expect(decide({ ...seen, responses: [] })).toMatchObject({ reason, step: null });
+});
+
 test('the only voter stalls the update if it does not start again', () => {
   const world = worldOf({ voters: 1 });
   world.intent.revision = 'broken';

@@ -5,6 +5,8 @@ import { hasWrongState } from './roll-order.ts';
 
 /** A pod that is not ready after this time needs an administrator. */
 const startMsMax = 600_000;
+/** CoreDNS returns the address of the previous pod for up to 30 s. A cache on the node can double that time. */
+const staleNameMsMax = 60_000;
 /** Only these reasons prove that the votes of a member are gone. A new member would have the other failures too. */
 const lostDiskFailures = new Set(['directory-wiped', 'other-disk']);
 const fullDiskFailures = new Set(['no-space', 'disk-full']);
@@ -37,6 +39,12 @@ function isRestarting(seen: Planned, id: number): boolean {
   const pod = byId(seen.pods, id);
   const wasStopped = !pod || pod.terminating || pod.revision === seen.intent.revision;
   return seen.plan.rolling === true && wasStopped && !hasLostDisk(seen, id);
+}
+
+/** Whether the update has restarted this member so recently that its name may not lead to its pod yet. */
+function hasJustReturned(seen: Planned, id: number): boolean {
+  const pod = byId(seen.pods, id);
+  return pod?.ready === true && isRestarting(seen, id) && seen.nowMs - pod.sinceMs < staleNameMsMax;
 }
 
 /** The data of such members is intact, so this comes before any advice to restore. */
@@ -72,6 +80,8 @@ export function withoutLeader(seen: Planned): Decision {
   if (full) return full;
   // The restart of the leader causes an election, or an outage if it is the only voter.
   if (absent.length === 1 && isRestarting(seen, absent[0]!.id)) return waitFor(seen, absent, 'Rolling', 'RollStalled');
+  const unreached = voters.filter(({ id }) => hasJustReturned(seen, id) && !byId(seen.responses, id));
+  if (absent.length === 0 && unreached.length > 0) return working('Rolling', `Waiting for ${named(unreached)}.`);
   if (hasMajority) return working('LeaderUnreached', 'The operator reaches no leader.');
   const waiting = waitFor(seen, absent, 'QuorumLost');
   return {
