@@ -15,6 +15,8 @@ const apply = 'env-cli cluster apply prod';
 let lab: Lab;
 
 const installation = (): string => join(lab.machine(1).disk, 'opt/env-cli');
+const specsFor = (cpu: string): string[] =>
+  billedFor(installation(), `linux-${cpu}`).map((each) => specOf(each).replace(cpu, ''));
 
 function hashesIn(lockFile: string): string[] {
   const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as { packages: Record<string, { integrity?: string }> };
@@ -60,8 +62,6 @@ describeWhere('the package on one machine', labMissing(), () => {
   });
 
   test('the bill of materials has the same packages for arm64 as for x64', () => {
-    const specsFor = (cpu: string): string[] =>
-      billedFor(installation(), `linux-${cpu}`).map((each) => specOf(each).replace(cpu, ''));
     expect(specsFor('arm64')).toEqual(specsFor('x64'));
   });
 });

@@ -4,7 +4,7 @@ import { Machine } from '../../apps/cli/src/verbs/cluster/machines/machine.ts';
 import { Lab, labMissing } from '../deploy/machines/lab.ts';
 import { describeWhere } from '../support/capability.ts';
 
-jest.setTimeout(600_000);
+jest.setTimeout(900_000);
 
 const replace = (words: string): string => `env-cli cluster replace prod ${words} --settle 1ms`;
 

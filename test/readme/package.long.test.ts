@@ -40,15 +40,15 @@ test('a global installation of the full package runs the session of the README',
 });
 
 test('every page that a program names is in the folder that help manual shows', () => {
-  const folder = full.sh('env-cli help manual').trim().split('\n  ').at(-1)!;
-  expect(folder).toBe(join(full.packageFolder, 'docs'));
+  const manual = full.sh('env-cli help manual').trim().split('\n  ').at(-1)!;
+  expect(manual).toBe(join(full.packageFolder, 'docs'));
   // The bundler continues long strings on the next line.
   const programs = filesBelow(join(full.packageFolder, 'dist/lib')).map((path) =>
     readFileSync(path, 'utf8').replaceAll('\\\n', ''),
   );
   const pages = programs.flatMap((program) => program.match(/(?<![\w/-])docs\/[\w/-]+\.md/g) ?? []);
   expect(pages).toContain('docs/mirrors-aws.md');
-  expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(folder, '..', page)))).toEqual([]);
+  expect([...pages, 'SECURITY.md', 'deploy/member.toml'].filter((page) => !existsSync(join(manual, '..', page)))).toEqual([]);
 });
 
 describe('the slim package with a cluster', () => {
