@@ -8,7 +8,14 @@ import { afterAll, expect, test } from '@jest/globals';
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-count-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const passing = { success: true, numPassedTests: 3, numFailedTests: 0, numPendingTests: 0, numRuntimeErrorTestSuites: 0 };
+const passing = {
+  success: true,
+  numPassedTests: 3,
+  numFailedTests: 0,
+  numPendingTests: 0,
+  numRuntimeErrorTestSuites: 0,
+  testResults: [],
+};
 
 test.each([
   ['passed', '6 passed, 0 failed', 0, passing],
@@ -24,4 +31,17 @@ test.each([
   if (results !== null) writeFileSync(paths[1], JSON.stringify(results));
   const { status, stdout } = spawnSync(process.execPath, ['tools/tests/count.mjs', ...paths], { encoding: 'utf8' });
   expect([stdout.trimEnd().split('\n').at(-1), status]).toEqual([line, code]);
+});
+
+test('CI names its 20 slowest suites, and each one that failed', () => {
+  const testResults = Array.from({ length: 30 }, (_, n) => ({
+    name: `suite-${n}`,
+    startTime: 0,
+    endTime: n * 1_000,
+    status: n === 2 ? 'failed' : 'passed',
+  }));
+  const path = join(folder, 'times.json');
+  writeFileSync(path, JSON.stringify({ ...passing, testResults }));
+  const lines = spawnSync(process.execPath, ['tools/tests/count.mjs', path], { encoding: 'utf8' }).stdout.split('\n');
+  expect([lines[1], lines[20], lines[21]]).toEqual(['    29 s  suite-29', '    10 s  suite-10', 'Failed: suite-2']);
 });

@@ -75,10 +75,8 @@ export interface ClusterOptions {
   readonly directory?: string;
 }
 
-/** The member as the package contains it. It starts in half the time of {@link compiledMember}. */
+/** The member as the package contains it. */
 export const bundledMember = 'dist/lib/main.js';
-/** The member as the container image contains it. Its profiles name the source files. */
-export const compiledMember = 'apps/server/dist/main.js';
 
 const loopbackHost = '127.0.0.1';
 

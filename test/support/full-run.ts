@@ -1,5 +1,5 @@
 /**
- * True with `npm test -- --full` and `npm run test:all`. A suite then adds its long tests, and uses its full number of seeds and
- * cases. tools/tests/test.mjs sets the variable.
+ * True with `npm test -- --full` and `npm run test:all`. It only chooses a size or a number of seeds, and never whether a test runs.
+ * tools/tests/test.mjs sets the variable.
  */
 export const isFullRun: boolean = process.env['ENV_CLI_TEST_FULL'] === 'true';
