@@ -1,20 +1,26 @@
-/** Runs Jest: `npm test -- [OPTION…] [FILE…]`, with the options of options.ts and those of Jest. */
+/**
+ * Runs Jest: `npm test -- [--tier=NAME,…|all] [--full] [FILE…] [options of Jest]`. Without a tier, it runs the given files, or
+ * else the tier `quick`. CONTRIBUTING.md describes the tiers.
+ */
 import { resolve } from 'node:path';
 
 import { buildArgv, run } from 'jest';
 
-import { problemOfOptions, testOptions } from './options.ts';
+import { tierNames } from '../../test/support/tiers.ts';
 
-const problem = problemOfOptions();
-if (problem !== null) {
-  process.stderr.write(`${problem}\n`);
+const given = process.argv.slice(2);
+const args = given.filter((arg) => !/^--(full$|tier\b)/.test(arg));
+const tierFlag = given.findLast((arg) => /^--tier\b/.test(arg));
+const { _: files } = await buildArgv(args);
+const chosen = tierFlag?.slice('--tier='.length) ?? (files.length > 0 ? 'all' : 'quick');
+
+if (chosen !== 'all' && !chosen.split(',').every((name) => tierNames.includes(name))) {
+  process.stderr.write(`${tierFlag} names no tier. Use --tier=NAME with ${tierNames.join(', ')} or all.\n`);
   process.exit(2);
 }
-const { tiers, isFull, jestArgs } = testOptions;
-const { _: files } = await buildArgv(jestArgs);
-
-if (isFull) process.env.ENV_CLI_TEST_FULL = 'true';
+if (given.includes('--full') || chosen === 'long') process.env.ENV_CLI_TEST_FULL = 'true';
 // Tests start thousands of processes and threads, which then compile each file only once.
 process.env.NODE_COMPILE_CACHE ??= resolve('.cache', 'compiled');
 process.env.NODE_ENV ??= 'test';
-await run([...jestArgs, ...(tiers === undefined && files.length > 0 ? [] : [`--filter=${import.meta.dirname}/tier-filter.cjs`])]);
+process.env.ENV_CLI_TEST_TIERS = chosen;
+await run([...args, ...(chosen === 'all' ? [] : ['--filter=<rootDir>/tools/tests/tier-filter.cjs'])]);
