@@ -32,9 +32,8 @@ test('npm test runs the tier quick, or the given files of any tier', () => {
   expect(listed('test/audit/collector')).toEqual(['test/audit/collector.test.ts']);
 });
 
-test('the tier long also runs the suites of which CI runs a part', () => {
-  expect(listed('--tier=long')).toEqual(expect.arrayContaining([...filesOf('long'), 'test/terraform/opentofu.test.ts']));
-  expect(filesOf('platforms')).toContain('test/terraform/opentofu.test.ts');
+test('the parts of the nightly run together contain each suite once', () => {
+  expect(['1/2', '2/2'].flatMap((part) => listed('--tier=all', `--shard=${part}`)).toSorted()).toEqual(files);
 });
 
 test('no suite of the tier quick can be skipped or names a program that a machine may lack', () => {

@@ -101,25 +101,6 @@ const patterns = {
   quick: ['{apps,libs}/**/src/**', 'test/{cluster,readme,repository,year}/*'],
 } as const;
 
-/** CI runs a part of these suites. The tier `long` runs them again, with all their tests. */
-const alsoLong = [
-  'test/access/approvals',
-  'test/backup/object-stores',
-  'test/cluster/lifecycle',
-  'test/compat/mirrored-files',
-  'test/compat/upgrade',
-  'test/console/console',
-  'test/kubernetes/end-to-end',
-  'test/mirrors/sequences/sequences',
-  'test/notify/notify',
-  'test/readme/package',
-  'test/regions/failures',
-  'test/rotation/command',
-  'test/rotation/postgres',
-  'test/rotation/simulation',
-  'test/terraform/opentofu',
-];
-
 export type Tier = keyof typeof patterns;
 
 export const tierNames = Object.keys(patterns) as readonly Tier[];
@@ -130,12 +111,10 @@ export function tierOf(path: string): Tier | null {
   return tierNames.find((tier) => patterns[tier].some((pattern) => matchesGlob(name, pattern))) ?? null;
 }
 
-export function runsIn(tier: string, path: string): boolean {
-  return tierOf(path) === tier || (tier === 'long' && alsoLong.some((name) => path === `${name}.test.ts`));
-}
-
 /** Returns the patterns that match none of these test files. */
 export function unusedPatterns(paths: readonly string[]): string[] {
   const names = paths.map((path) => path.replace(/\.test\.ts$/, ''));
-  return [...Object.values(patterns), alsoLong].flat().filter((pattern) => !names.some((name) => matchesGlob(name, pattern)));
+  return Object.values(patterns)
+    .flat()
+    .filter((pattern) => !names.some((name) => matchesGlob(name, pattern)));
 }

@@ -50,7 +50,9 @@ const commit = git('rev-parse', 'HEAD');
 const { outputFiles, metafile } = await build({
   entryPoints: {
     main: 'apps/server/src/main.ts',
-    ...Object.fromEntries(workers.map((worker) => [worker, join('apps/server', server.exports[`./${worker}`]['@env-cli/source'])])),
+    ...Object.fromEntries(
+      workers.map((worker) => [worker, join('apps/server', server.exports[`./${worker}`]['@env-cli/source'])]),
+    ),
     sdk: 'libs/client/src/index.ts',
     cli: 'apps/cli/src/main.ts',
   },

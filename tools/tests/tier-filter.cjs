@@ -1,11 +1,11 @@
 const path = require('node:path');
 
-const { runsIn } = require('../../test/support/tiers.ts');
+const { tierOf } = require('../../test/support/tiers.ts');
 
 /** Keeps the test files of the tiers that tools/tests/test.mjs has chosen. Jest loads a filter with `require`. */
 module.exports = (files) => {
   const tiers = process.env.ENV_CLI_TEST_TIERS.split(',');
   return {
-    filtered: files.filter((file) => tiers.some((tier) => runsIn(tier, path.relative(path.join(__dirname, '../..'), file)))),
+    filtered: files.filter((file) => tiers.includes(tierOf(path.relative(path.join(__dirname, '../..'), file)))),
   };
 };
