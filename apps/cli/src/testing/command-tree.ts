@@ -22,20 +22,18 @@ export function commandsOf(messages: string[] = []): Command[] {
   return withVerbs(createProgram({ io, invocation: null, verb: '', exitCode: 0, color: 'auto' }));
 }
 
-const called: Command[] = [];
-/** One program serves all lines, because Commander resets it before each of them. */
-const parser = commandsOf()[0]!;
-for (const verb of withVerbs(parser)) {
-  if (verb.commands.length === 0 || verb.registeredArguments.length > 0) verb.action(() => void called.push(verb));
-}
-
 /** Parses a command line without running its verb. Throws if the parser refuses it. */
 export function parseLine(line: string): {
   readonly verb: string;
   readonly operands: readonly unknown[];
   readonly flags: object;
 } {
-  parser.parse(line.split(' '), { from: 'user' });
-  const verb = called.pop()!;
+  const commands = commandsOf();
+  const called: Command[] = [];
+  for (const verb of commands) {
+    if (verb.commands.length === 0 || verb.registeredArguments.length > 0) verb.action(() => void called.push(verb));
+  }
+  commands[0]!.parse(line.split(' '), { from: 'user' });
+  const verb = called[0]!;
   return { verb: wordsOf(verb), operands: verb.processedArgs, flags: verb.optsWithGlobals() };
 }

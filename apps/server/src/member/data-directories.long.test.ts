@@ -83,7 +83,7 @@ describe('an outdated copy of a data directory', () => {
     await written('a', '3');
   });
 
-  test('an outdated copy of a data directory is refused after a restart of the other members', async () => {
+  test('an outdated copy of a data directory is refused after a restart of the other members (bug 28)', async () => {
     const others = [1, 2, 3].filter((memberId) => memberId !== old);
     await Promise.all(others.map((memberId) => members.stop(memberId)));
     await Promise.all(others.map((memberId) => members.start(memberId, { bootstrap: null })));
