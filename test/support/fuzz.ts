@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 
-import { test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 
 /** `FUZZ_SECONDS=N` runs each file of fuzz tests for N seconds, with a random seed. `FUZZ_SEED` repeats such a run. */
@@ -9,8 +9,8 @@ const seed = Number(process.env['FUZZ_SEED'] ?? (seconds > 0 ? randomInt(2 ** 31
 /** Time for the last input, and to shrink one that fails. */
 const graceMs = 60_000;
 
-/** Number of fuzz tests in the current file, which share its time. Jest loads this module once for each file. */
-let testCount = 0;
+/** Number of fuzz tests in each file. They share its time. */
+const testCounts = new Map<string | undefined, number>();
 
 /**
  * Defines a test that calls `check` with generated inputs. By default, it uses the same `runs` inputs each time.
@@ -23,11 +23,12 @@ export function fuzz<Input>(
   check: (input: Input) => void | Promise<void>,
   runs: number = 500,
 ): void {
-  testCount++;
+  const { testPath } = expect.getState();
+  testCounts.set(testPath, (testCounts.get(testPath) ?? 0) + 1);
   const run = async (): Promise<void> => {
     const limits =
       seconds > 0
-        ? { numRuns: Infinity, plugins: [fc.interruptAfterTimeLimit((seconds * 1_000) / testCount)] }
+        ? { numRuns: Infinity, plugins: [fc.interruptAfterTimeLimit((seconds * 1_000) / testCounts.get(testPath)!)] }
         : { numRuns: runs };
     let count = 0;
     const property = fc.asyncProperty(inputs, async (input) => {

@@ -1,5 +1,6 @@
-import * as childProcess from 'node:child_process';
+import childProcess from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
@@ -7,6 +8,15 @@ import { afterAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { Command } from 'commander';
 
 import { asPlatform } from '../../../test/support/platform.ts';
+import { ownerOf } from './verbs/agent/file-owner.ts';
+import { reloadOf } from './verbs/agent/reloader.ts';
+import { openBrowser } from './verbs/identities/open-browser.ts';
+import { commandEnvOf } from './verbs/run/command-env.ts';
+import { windowsProgram } from './verbs/run/program-path.ts';
+import { completeRunArguments } from './verbs/run/run-arguments.ts';
+import { SecretFiles } from './verbs/run/secret-files.ts';
+import { SignalForwarder } from './verbs/run/signal-forwarder.ts';
+import { killTreeOnWindows, unsafeBatchArgument } from './verbs/run/windows-process.ts';
 
 /** The forms of id(1) and dscacheutil(1) on macOS. */
 const outputs: Readonly<Record<string, string>> = {
@@ -18,16 +28,8 @@ function start(program: string, args: readonly string[]): object {
   started.push([basename(program), ...args].join(' '));
   return Object.assign(new childProcess.ChildProcess(), { status: 0, stdout: outputs[started.at(-1)!] ?? '' });
 }
-jest.unstable_mockModule('node:child_process', () => ({ ...childProcess, spawn: start, spawnSync: start }));
-const { ownerOf } = await import('./verbs/agent/file-owner.ts');
-const { reloadOf } = await import('./verbs/agent/reloader.ts');
-const { openBrowser } = await import('./verbs/identities/open-browser.ts');
-const { commandEnvOf } = await import('./verbs/run/command-env.ts');
-const { windowsProgram } = await import('./verbs/run/program-path.ts');
-const { completeRunArguments } = await import('./verbs/run/run-arguments.ts');
-const { SecretFiles } = await import('./verbs/run/secret-files.ts');
-const { SignalForwarder } = await import('./verbs/run/signal-forwarder.ts');
-const { killTreeOnWindows, unsafeBatchArgument } = await import('./verbs/run/windows-process.ts');
+Object.assign(childProcess, { spawn: start, spawnSync: start });
+syncBuiltinESMExports();
 
 const folder = mkdtempSync(join(tmpdir(), 'env-cli-systems-'));
 for (const name of ['npm', 'npm.js', 'npm.cmd', 'docker.exe', 'prod.cmd']) writeFileSync(join(folder, name), '');

@@ -1,12 +1,17 @@
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
+
 import { expect, jest, test } from '@jest/globals';
 
 import { asPlatform } from '../../../test/support/platform.ts';
+import { renameOver, renameOverSync } from './rename-over.ts';
 
 const rename = jest.fn();
-jest.unstable_mockModule('node:fs', () => ({ renameSync: rename }));
-jest.unstable_mockModule('node:fs/promises', () => ({ rename }));
-jest.unstable_mockModule('node:timers/promises', () => ({ setTimeout: () => Promise.resolve() }));
-const { renameOver, renameOverSync } = await import('./rename-over.ts');
+Object.assign(fs, { renameSync: rename });
+Object.assign(fs.promises, { rename });
+Object.assign(timers, { setTimeout: () => Promise.resolve() });
+syncBuiltinESMExports();
 
 test.each([
   [renameOver, 'win32', 'EPERM', 2, 3, 'renamed'],

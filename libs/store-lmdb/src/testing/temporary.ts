@@ -1,18 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll } from '@jest/globals';
 
 const made: string[] = [];
 
-/** Creates a directory that is deleted after the tests of the file. */
+/** Creates a directory that is deleted when the process exits. */
 export function temporaryDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'store-lmdb-'));
   made.push(path);
   return path;
 }
 
-// An exit handler is not enough, because jest kills its workers.
-afterAll(() => {
-  for (const path of made.splice(0)) rmSync(path, { recursive: true, force: true });
+process.once('exit', () => {
+  for (const path of made) rmSync(path, { recursive: true, force: true });
 });

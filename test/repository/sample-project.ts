@@ -1,0 +1,43 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+export interface SampleRun {
+  readonly status: number | null;
+  readonly output: string;
+  /** The names of the suites that were loaded, in their order. */
+  readonly started: readonly string[];
+}
+
+/** A repository with small suites, on which the tools of `npm test` run with one worker. */
+export class SampleProject implements Disposable {
+  readonly #folder = realpathSync(mkdtempSync(join(tmpdir(), 'env-cli-suites-')));
+
+  /** Takes the code of each suite by its name. Without durations, Jest starts with the largest file, which is the first one here. */
+  constructor(suites: Readonly<Record<string, string>>) {
+    const jest = { runner: resolve('tools/tests/runner.ts'), transform: {}, cache: false, cacheDirectory: '<rootDir>/.cache' };
+    this.write('package.json', JSON.stringify({ type: 'module', jest }));
+    this.write('.gitignore', '.cache\n*.log\n');
+    for (const [index, [name, code]] of Object.entries(suites).entries()) {
+      const head = `import fs from 'node:fs'; import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';`;
+      this.write(`${name}.test.ts`, `${head}\nfs.appendFileSync('started.log', '${name} ');\n${code}`.padEnd(2_000 - index));
+    }
+    execFileSync('git', ['init', '--quiet', this.#folder]);
+  }
+
+  write(file: string, text: string): void {
+    writeFileSync(join(this.#folder, file), text);
+  }
+
+  run(...options: readonly string[]): SampleRun {
+    this.write('started.log', '');
+    const args = [resolve('tools/tests/test.mjs'), 'test.ts', '--maxWorkers=1', '--reporters=default', '--no-colors', ...options];
+    const { status, stderr } = spawnSync(process.execPath, args, { cwd: this.#folder, encoding: 'utf8' });
+    return { status, output: stderr, started: readFileSync(join(this.#folder, 'started.log'), 'utf8').match(/\S+/g) ?? [] };
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}

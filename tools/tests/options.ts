@@ -1,0 +1,35 @@
+/** The options of `npm test` that Jest does not have. CONTRIBUTING.md describes them. */
+import { parseArgs } from 'node:util';
+
+import { type Tier, tierNames } from '../../test/support/tiers.ts';
+
+const args = process.argv.slice(2);
+const options = {
+  tier: { type: 'string' },
+  full: { type: 'boolean' },
+  turn: { type: 'string' },
+  minutes: { type: 'string' },
+  continue: { type: 'boolean' },
+} as const;
+const { values, tokens } = parseArgs({ args, options, strict: false, tokens: true });
+const ownIndexes = tokens.flatMap((token) =>
+  token.kind === 'option' && token.name in options ? [token.index, token.index + Number(token.inlineValue === false)] : [],
+);
+const tier = values.tier?.toString();
+
+export const testOptions = {
+  /** Undefined: the given files, or else the tier `quick`. */
+  tiers: tier === 'all' ? tierNames : (tier?.split(',') as readonly Tier[] | undefined),
+  isFull: values.full === true,
+  turn: values.turn?.toString(),
+  minutes: Number(values.minutes?.toString() ?? Infinity),
+  continues: values.continue === true,
+  jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
+};
+
+/** Null if the options are valid. */
+export function problemOfOptions(): string | null {
+  if (testOptions.tiers?.some((name) => !tierNames.includes(name)))
+    return `--tier=${tier} names no tier. Use --tier=NAME with ${tierNames.join(', ')} or all.`;
+  return testOptions.minutes >= 0 ? null : '--minutes needs a number that is not negative, such as --minutes 30.';
+}

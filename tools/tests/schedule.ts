@@ -1,0 +1,71 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+
+import { testOptions } from './options.ts';
+
+/** A turn starts this number of suites even if no time is left. */
+const turnSuitesMin = 5;
+
+const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** Chooses the next suite of a run, for the options `--turn`, `--minutes` and `--continue`. Suites are relative paths. */
+export class Schedule {
+  readonly #pending: string[];
+  /** The file that lists the suites which have passed. Null without `--continue`. */
+  readonly #record = testOptions.continues ? `.cache/passed/${hashOfSources()}${testOptions.isFull ? '-full' : ''}` : null;
+  #startedCount = 0;
+
+  constructor(suites: readonly string[]) {
+    const { turn } = testOptions;
+    const passed = this.#record !== null && existsSync(this.#record) ? readFileSync(this.#record, 'utf8').split('\n') : [];
+    this.#pending = (turn === undefined ? suites : inTurnOrder(suites, turn)).filter((suite) => !passed.includes(suite));
+    const passedCount = suites.length - this.#pending.length;
+    if (passedCount > 0) print(`Suites that have already passed: ${passedCount}. To repeat them, delete ${this.#record}.`);
+    if (turn !== undefined && this.#pending.length > 0) print(`To repeat this turn, pass --turn=${this.#pending[0]}.`);
+  }
+
+  next(): string | undefined {
+    const { turn, minutes } = testOptions;
+    const startedMin = turn === undefined ? 1 : turnSuitesMin;
+    return this.#startedCount++ < startedMin || process.uptime() < minutes * 60 ? this.#pending.shift() : undefined;
+  }
+
+  /** Records the suite at once, so that an interruption loses only the running suites. */
+  passed(suite: string): void {
+    if (this.#record === null) return;
+    mkdirSync(dirname(this.#record), { recursive: true });
+    appendFileSync(this.#record, `${suite}\n`);
+  }
+
+  /** Names the suites that did not start. Only a turn succeeds without them. */
+  end(): void {
+    if (this.#pending.length === 0) return;
+    print([`Suites that were not reached: ${this.#pending.length}`, ...this.#pending.toSorted()].join('\n  '));
+    if (testOptions.turn !== undefined) return;
+    if (this.#record !== null) print('To continue, run the same command again.');
+    process.exitCode = 3;
+  }
+}
+
+/** The suites form a ring in the order of their hashes, which mixes the subjects. `turn` is the first suite, or a commit that chooses it. */
+function inTurnOrder(suites: readonly string[], turn: string): string[] {
+  const ring = suites.toSorted((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
+  const first = /^[\da-f]{7,}$/.test(turn) ? Number.parseInt(turn.slice(0, 7), 16) % ring.length : ring.indexOf(turn);
+  if (first < 0) throw new Error(`--turn=${turn} is neither a commit nor a suite of this run. --listTests prints the suites.`);
+  return [...ring.slice(first), ...ring.slice(0, first)];
+}
+
+/** Covers all files that Git does not ignore, because tests also read the manual and the deployment files. */
+function hashOfSources(): string {
+  const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { encoding: 'utf8' });
+  const hash = createHash('sha256');
+  for (const file of files.split('\0').toSorted())
+    if (statSync(file, { throwIfNoEntry: false })?.isFile()) hash.update(`\0${file}\0`).update(readFileSync(file));
+  return hash.digest('hex').slice(0, 16);
+}
+
+function print(text: string): void {
+  process.stderr.write(`${text}\n`);
+}
