@@ -1,6 +1,6 @@
 /**
  * Reads an environment from the endpoint in its argument and prints the error. This program is a separate process, because Node.js
- * reads `NODE_EXTRA_CA_CERTS` only at its start, and because the AWS SDK loses the codes of connection errors in Jest.
+ * reads `NODE_EXTRA_CA_CERTS` only at its start.
  */
 import type { WriteCalls } from '@env-cli/outbox';
 import { awsDefinition, awsSsm } from '@env-cli/provider-aws';

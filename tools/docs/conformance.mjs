@@ -12,7 +12,6 @@ if (given === undefined) {
   const jest = [
     '--no-memory-protection-keys',
     '--disable-warning=ExperimentalWarning',
-    '--experimental-vm-modules',
     '--conditions=@env-cli/source',
     'tools/tests/test.mjs',
     '--json',

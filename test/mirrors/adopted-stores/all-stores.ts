@@ -1,4 +1,4 @@
-/** Checks stores at the same time, and names each one that fails. With `test.concurrent`, Jest refuses imports after the first test has ended. */
+/** Checks stores at the same time, and names each one that fails. */
 export async function inAllStores<Store extends { readonly name: string }>(
   stores: readonly Store[],
   check: (store: Store) => Promise<void>,

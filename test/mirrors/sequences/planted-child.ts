@@ -1,4 +1,4 @@
-/** Plants the bug whose name is the argument, and prints the first failure as JSON. Jest does not use the hooks that plant it. */
+/** Plants the bug whose name is the argument, and prints the first failure as JSON. The bug stays in the loaded modules of this process. */
 import { importPlanted } from '../../../libs/simulation/src/mutant-loader.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import type * as Seeds from './seeds.ts';

@@ -73,7 +73,7 @@ export function emptyModel(): RegionModel {
   return { revision: 0, views: new Map(), protections: [], requests: new Map(), submissions: new Set(), temporaryValues: [] };
 }
 
-/** Copies the parts that can change. In Jest, a copy by `structuredClone` would fail `isDeepStrictEqual`. */
+/** Copies the parts that can change. */
 export function copyOf(model: RegionModel): RegionModel {
   return {
     ...model,
