@@ -1,5 +1,5 @@
 // Installs the packages that a member needs beside its programs. Reasons: docs/decisions/0138-locked-packages.md.
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 
 import { jsonOf, mustRun, remove, run } from './system.mjs';
@@ -38,7 +38,8 @@ export async function addDependencies(root, others = []) {
  * @param {Wanted} wanted
  */
 async function installLocked(root, wanted) {
-  const work = `${root}/.dependencies`;
+  // npm rejects the lock file if its path contains a symbolic link, such as /opt on some systems.
+  const work = `${realpathSync(root)}/.dependencies`;
   // No entry is optional: npm would omit an optional package with a wrong hash, and report success.
   const manifest = { dependencies: Object.fromEntries(wanted.map(([name, { version }]) => [name, version])) };
   const entries = wanted.map(([name, { version, integrity, bin }]) => [`node_modules/${name}`, { version, integrity, bin }]);

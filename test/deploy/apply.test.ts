@@ -61,6 +61,15 @@ describeWhere('the package on one machine', labMissing(), () => {
     expect(await lab.machine(1).sh('/proc/$(systemctl show -P MainPID env-cli-server)/exe --version')).toBe(`v${version}\n`);
   });
 
+  test('the dependencies can be installed below a symbolic link', async () => {
+    const code = "import('/opt/env-cli/deploy/machine/dependencies.mjs').then((it) => it.addDependencies('/opt/link/copy'))";
+    await lab
+      .machine(1)
+      .sh(`cd /opt && mkdir -p real/copy/dist && ln -s real link && cp env-cli/dist/package.json real/copy/dist`);
+    await lab.machine(1).sh(`/opt/env-cli/node_modules/.bin/node --eval "${code}"`);
+    expect(installedBelow(join(installation(), '../real/copy'))).toEqual(installedBelow(installation()));
+  });
+
   test('the bill of materials has the same packages for arm64 as for x64', () => {
     expect(specsFor('arm64')).toEqual(specsFor('x64'));
   });
