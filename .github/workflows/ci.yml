@@ -19,8 +19,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/test-tools
-      # The real node needs cgroup v1, and hosted runners have only v2.
-      - run: .ci/run --testPathIgnorePatterns=test/kubernetes/real-node
+      - run: .ci/run
 
   macos:
     runs-on: macos-15

@@ -54,10 +54,7 @@ test.each(['.ci/run', 'npm run test:all'])(
 
 test('the workflows exclude only the real node', () => {
   const excluded = namedBy(/--testPathIgnorePatterns=(.*)/).map((folder) => globSync(`${folder}/*.test.ts`).map(dirname));
-  expect(excluded.map((folders) => [...new Set(folders)])).toEqual([
-    ['test/kubernetes/real-node'],
-    ['test/kubernetes/real-node'],
-  ]);
+  expect(excluded.map((folders) => [...new Set(folders)])).toEqual([['test/kubernetes/real-node']]);
 });
 
 test('the nightly workflow runs every part of the tests, also if one fails', () => {

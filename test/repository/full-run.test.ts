@@ -2,8 +2,8 @@ import { globSync, readFileSync } from 'node:fs';
 
 import { expect, test } from '@jest/globals';
 
-/** A size such as `40` or `2 * limit`, or a new seed. Zero is no size, because it would omit a step. */
-const number = String.raw`(?:[1-9][\d_]*(?: (?:\*\*?|[+/-]) \w+)*|Date\.now\(\))`;
+/** A size such as `40`, `2 * limit` or `seedsMin`, or a new seed. Zero is no size, because it would omit a step. */
+const number = String.raw`(?:[1-9][\d_]*(?: (?:\*\*?|[+/-]) \w+)*|\w+Min|Date\.now\(\))`;
 const allowed = new RegExp(String.raw`import \{ isFullRun \}|isFullRun\s+\? ${number}\s+: ${number}(?=\s*[,;)}\]])`, 'g');
 const exceptions = ['test/support/full-run.ts', 'test/repository/full-run.test.ts'];
 

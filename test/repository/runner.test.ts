@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs';
+
 import { expect, test } from '@jest/globals';
 
 import { SampleProject } from './sample-project.ts';
@@ -10,6 +12,7 @@ test('each kind of failure fails its own suite and the run, and the next suite s
     hang: "jest.setTimeout(1); test('a', () => new Promise(() => {}));",
     uncaught: "test('a', () => new Promise(() => setImmediate(() => { throw new Error('late'); })));",
     rejection: "test('a', () => new Promise(() => void Promise.reject(new Error('lost'))));",
+    unawaited: "test('a', () => void expect(Promise.resolve(1)).resolves.toBe(2));",
     hook: "test('a', () => {}); afterAll(() => { throw new Error('hook'); });",
     load: "throw new Error('not loadable');",
     exit: "test('a', () => process.exit(0));",
@@ -21,7 +24,8 @@ test('each kind of failure fails its own suite and the run, and the next suite s
   const { status, output } = project.run();
   expect([...new Set(output.match(/(?<=^FAIL \W*)[\w-]+/gm))]).toEqual(Object.keys(failing));
   for (const text of [
-    '10 failed, 10 passed',
+    '11 failed, 11 passed',
+    'Earlier suites in this process: before-count.test.ts',
     'Expected: 2n',
     'timeout of 1 ms',
     'not loadable',
@@ -32,7 +36,7 @@ test('each kind of failure fails its own suite and the run, and the next suite s
   expect(status).toBe(1);
 });
 
-test('suites share their modules, but not their spies, hooks, clock or working directory', () => {
+test('suites share their modules, but not their spies, hooks, clock, timers or working directory', () => {
   const seeing = (count: number): string =>
     `import { shared } from './shared.ts'; test('a', () => expect([++shared.count, shared.name()]).toEqual([${count}, 'real']));`;
   using project = new SampleProject({
@@ -40,8 +44,23 @@ test('suites share their modules, but not their spies, hooks, clock or working d
     second: seeing(2),
     clock: `${seeing(1)} jest.useFakeTimers();`,
     directory: `${seeing(3)} process.chdir('.git');`,
+    timer: `${seeing(1)} setInterval(() => {}, 1_000);`,
     last: seeing(1),
   });
   project.write('shared.ts', "export const shared = { count: 0, name: (): string => 'real' };");
-  expect(project.run()).toMatchObject({ status: 0, output: expect.stringContaining('5 passed, 5 total') });
+  expect(project.run()).toMatchObject({ status: 0, output: expect.stringContaining('6 passed, 6 total') });
+});
+
+test('a suite that hangs outside of its tests fails by its name', () => {
+  using project = new SampleProject({ hang: 'await new Promise(() => {});' });
+  const output = expect.stringMatching(/FAIL \S*hang.test.ts.*did not end within 0.02 minutes/s);
+  expect(project.run('--suite-minutes=0.02')).toMatchObject({ status: 1, output });
+});
+
+test('no shared module registers a test or a hook when it is loaded, because only the first suite would get it', () => {
+  const files = globSync('{apps,libs,test}/**/*.ts', { exclude: (path) => /\b(node_modules|dist)$/.test(path) });
+  const registration = /^((before|after)(All|Each)|describe\w*|test|jest)[.(]/m;
+  const registering = files.filter((file) => registration.test(readFileSync(file, 'utf8')));
+  expect(registering).toContain('test/repository/runner.test.ts');
+  expect(registering.filter((file) => !file.endsWith('.test.ts'))).toEqual([]);
 });

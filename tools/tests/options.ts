@@ -9,6 +9,7 @@ const options = {
   full: { type: 'boolean' },
   turn: { type: 'string' },
   minutes: { type: 'string' },
+  'suite-minutes': { type: 'string' },
   continue: { type: 'boolean' },
 } as const;
 const { values, tokens } = parseArgs({ args, options, strict: false, tokens: true });
@@ -22,7 +23,8 @@ export const testOptions = {
   tiers: tier === 'all' ? tierNames : (tier?.split(',') as readonly Tier[] | undefined),
   isFull: values.full === true,
   turn: values.turn?.toString(),
-  minutes: Number(values.minutes?.toString() ?? Infinity),
+  minutes: Number(values.minutes ?? Infinity),
+  suiteMinutes: Number(values['suite-minutes'] ?? 24 * 60),
   continues: values.continue === true,
   jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
 };
@@ -31,5 +33,6 @@ export const testOptions = {
 export function problemOfOptions(): string | null {
   if (testOptions.tiers?.some((name) => !tierNames.includes(name)))
     return `--tier=${tier} names no tier. Use --tier=NAME with ${tierNames.join(', ')} or all.`;
-  return testOptions.minutes >= 0 ? null : '--minutes needs a number that is not negative, such as --minutes 30.';
+  const wrong = ['minutes', 'suite-minutes'].find((name) => !/^\d{1,4}(\.\d+)?$/.test(String(values[name] ?? 0)));
+  return wrong === undefined ? null : `--${wrong} needs a number from 0 to 9999, such as --${wrong} 30.`;
 }

@@ -5,6 +5,7 @@ import { relative } from 'node:path';
 import type { SerializableError, Test, TestResult } from '@jest/test-result';
 
 import { tierOf } from '../../test/support/tiers.ts';
+import { testOptions } from './options.ts';
 import { Schedule } from './schedule.ts';
 import { WorkerProcess } from './worker-process.ts';
 
@@ -44,7 +45,7 @@ export default class Runner {
       const { config } = test.context;
       await onStart(test);
       const start = Date.now();
-      const response = await worker.run({ path: test.path, globalConfig: this.#globalConfig, config });
+      const response = await worker.run({ path: test.path, globalConfig: this.#globalConfig, config }, testOptions.suiteMinutes);
       if (response.kind === 'suite-error') {
         await onFailure(test, { message: '', stack: response.stack });
         return false;
@@ -54,7 +55,12 @@ export default class Runner {
       Object.assign(result.perfStats, { start, end: start + runtime, runtime, slow: runtime > config.slowTestThreshold * 1_000 });
       const hasFailed = result.numFailingTests > 0 || result.testExecError !== undefined || result.testResults.length === 0;
       result.skipped = !hasFailed && result.numPassingTests === 0;
-      if (!hasFailed && result.numPendingTests === 0) schedule.passed(suite);
+      if (!hasFailed) {
+        schedule.passed(suite, result.numPendingTests > 0);
+        worker.passedSuites.push(suite);
+      } else if (worker.passedSuites.length > 0) {
+        result.failureMessage += `\n  Earlier suites in this process: ${worker.passedSuites.join(' ')}\n`;
+      }
       await onResult(test, result);
       return response.isReusable && !hasFailed;
     };

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, relative } from 'node:path';
 
 import { testOptions } from './options.ts';
 
@@ -13,6 +13,7 @@ const hashOf = (text: string): string => createHash('sha256').update(text).diges
 /** Chooses the next suite of a run, for the options `--turn`, `--minutes` and `--continue`. Suites are relative paths. */
 export class Schedule {
   readonly #pending: string[];
+  readonly #incomplete: string[] = [];
   /** The file that lists the suites which have passed. Null without `--continue`. */
   readonly #record = testOptions.continues ? `.cache/passed/${hashOfSources()}${testOptions.isFull ? '-full' : ''}` : null;
   #startedCount = 0;
@@ -33,26 +34,30 @@ export class Schedule {
   }
 
   /** Records the suite at once, so that an interruption loses only the running suites. */
-  passed(suite: string): void {
+  passed(suite: string, hasSkippedTests: boolean): void {
     if (this.#record === null) return;
+    if (hasSkippedTests) return void this.#incomplete.push(suite);
     mkdirSync(dirname(this.#record), { recursive: true });
     appendFileSync(this.#record, `${suite}\n`);
   }
 
-  /** Names the suites that did not start. Only a turn succeeds without them. */
+  /** Names the suites that are left. Only a turn succeeds without them. */
   end(): void {
-    if (this.#pending.length === 0) return;
-    print([`Suites that were not reached: ${this.#pending.length}`, ...this.#pending.toSorted()].join('\n  '));
-    if (testOptions.turn !== undefined) return;
+    const left = Object.entries({ 'that were not reached': this.#pending, 'with skipped tests': this.#incomplete });
+    for (const [reason, suites] of left)
+      if (suites.length > 0) print([`Suites ${reason}: ${suites.length}`, ...suites.toSorted()].join('\n  '));
+    if (testOptions.turn !== undefined || left.every(([, suites]) => suites.length === 0)) return;
     if (this.#record !== null) print('To continue, run the same command again.');
-    process.exitCode = 3;
+    process.on('exit', () => (process.exitCode ||= 3));
   }
 }
 
 /** The suites form a ring in the order of their hashes, which mixes the subjects. `turn` is the first suite, or a commit that chooses it. */
 function inTurnOrder(suites: readonly string[], turn: string): string[] {
   const ring = suites.toSorted((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
-  const first = /^[\da-f]{7,}$/.test(turn) ? Number.parseInt(turn.slice(0, 7), 16) % ring.length : ring.indexOf(turn);
+  const first = /^[\da-f]{7,}$/.test(turn)
+    ? Number.parseInt(turn.slice(0, 7), 16) % ring.length
+    : ring.indexOf(relative('.', turn));
   if (first < 0) throw new Error(`--turn=${turn} is neither a commit nor a suite of this run. --listTests prints the suites.`);
   return [...ring.slice(first), ...ring.slice(0, first)];
 }

@@ -8,6 +8,8 @@ const exitMsMax = 10_000;
 
 /** Starts worker.ts, and sends it one suite at a time. */
 export class WorkerProcess {
+  /** The suites that have passed in this process. */
+  readonly passedSuites: string[] = [];
   // Pipes keep the terminal from the suites, so that they behave as in CI.
   readonly #child = fork(new URL('worker.ts', import.meta.url), { stdio: 'pipe' });
   readonly #exit = once(this.#child, 'exit') as Promise<[number | null, string | null]>;
@@ -17,18 +19,19 @@ export class WorkerProcess {
       stream.on('data', (bytes: Buffer) => process.stderr.write(bytes));
   }
 
-  run(request: SuiteRequest): Promise<SuiteResponse> {
-    return new Promise((resolve) => {
-      // The code under test can send messages too.
-      this.#child.removeAllListeners('message').on('message', (response: SuiteResponse) => {
-        if (response.kind === 'suite-result' || response.kind === 'suite-error') resolve(response);
-      });
-      void this.#exit.then(([code, signal]) =>
-        resolve({ kind: 'suite-error', stack: `The process of this suite ended with ${signal ?? `the exit code ${code}`}.` }),
-      );
-      // If the request cannot be sent, the exit reports the failure.
-      this.#child.send(request, () => undefined);
+  /** Fails a suite that takes more than `minutesMax`. The timeouts of tests cover neither imports nor blocking calls. */
+  run(request: SuiteRequest, minutesMax: number): Promise<SuiteResponse> {
+    const { promise, resolve } = Promise.withResolvers<SuiteResponse>();
+    const fail = (stack: string): void => resolve({ kind: 'suite-error', stack });
+    // The code under test can send messages too.
+    this.#child.removeAllListeners('message').on('message', (response: SuiteResponse) => {
+      if (response.kind === 'suite-result' || response.kind === 'suite-error') resolve(response);
     });
+    void this.#exit.then(([code, signal]) => fail(`The process of this suite ended with ${signal ?? `the exit code ${code}`}.`));
+    const timer = setTimeout(() => fail(`This suite did not end within ${minutesMax} minutes.`), minutesMax * 60_000);
+    // If the request cannot be sent, the exit reports the failure.
+    this.#child.send(request, () => undefined);
+    return promise.finally(() => clearTimeout(timer));
   }
 
   async end(): Promise<void> {

@@ -1,5 +1,6 @@
 /** A process that runs one suite after another with jest-circus. Node.js loads their modules, so it loads each of them only once. */
 import { createRequire } from 'node:module';
+import timers from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 import type { TestResult } from '@jest/test-result';
@@ -26,6 +27,8 @@ const { default: runCircus } = require('jest-circus/runner') as { default: (...a
 /** jest-circus adds handlers for each suite, and never removes them. */
 const handlers = Reflect.get(globalThis, Symbol.for('EVENT_HANDLERS')) as unknown[];
 const ownHandlerCount = handlers.length;
+/** Fake timers do not replace this copy. */
+const nextTurn = timers.setImmediate;
 let suiteCount = 0;
 
 /** The part of Jest's module loader that jest-circus calls. */
@@ -51,7 +54,12 @@ const environment = {
   },
 };
 
-const processState = (): string => JSON.stringify([process.cwd(), process.env]);
+/** The things that a suite could leave behind for the next one. */
+function processState(): string {
+  const running = process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout' || kind === 'ProcessWrap');
+  return JSON.stringify([process.cwd(), process.env, running]);
+}
+
 const initialState = processState();
 
 async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteResponse> {
@@ -60,6 +68,8 @@ async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteR
   jest.setTimeout(0);
   try {
     const result = await runCircus(globalConfig, config, environment, runtime, path);
+    // Node.js reports an unhandled rejection only now. It ends this process, which fails the suite that caused it.
+    await nextTurn();
     // The details can contain cycles and big integers, which a message cannot. The reporters use only the failure messages.
     for (const each of result.testResults) each.failureDetails = [];
     const isReusable = processState() === initialState && process.memoryUsage().heapUsed < heapBytesMax;

@@ -8,9 +8,9 @@ import { brokenRuleOf, firstFailure } from './seeds.ts';
 
 jest.setTimeout(1_800_000);
 
-const seedCount = isFullRun ? 1_000 : 20;
 /** This many seeds also reach the rare fates of an object. */
 const rareSeedsMin = 1_000;
+const seedCount = isFullRun ? rareSeedsMin : 20;
 const situations = [
   ...['mark', 'write', 'release', 'delete'].map((step) => `${step} of an older object`),
   ...['move', 'force', 'rejoin', 'copies'].map((request) => `${request}: done`),

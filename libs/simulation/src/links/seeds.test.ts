@@ -6,9 +6,9 @@ import { linkMutants } from './mutants.ts';
 import { runLinkSeeds } from './seeds.ts';
 import { steps } from './steps.ts';
 
-const seedCount = isFullRun ? 100 : 1;
 /** This many seeds also reach the rare situations. */
 const rareSeedsMin = 100;
+const seedCount = isFullRun ? rareSeedsMin : 1;
 const rare = [
   ...Object.keys(steps).map((step) => `${step} during a propagation`),
   'frozen by a propagation',

@@ -6,7 +6,9 @@ import { faults } from './faults.ts';
 import { regionMutants } from './mutants.ts';
 import { runRegionSeeds } from './seeds.ts';
 
-const seedCount = isFullRun ? 300 : 6;
+/** This many seeds also reach the rare situations. */
+const rareSeedsMin = 300;
+const seedCount = isFullRun ? rareSeedsMin : 6;
 
 const frequent = [
   'move: done',
@@ -17,8 +19,6 @@ const frequent = [
   'dropping to remote',
   'write refused: not-home',
 ];
-/** This many seeds also reach the rare situations. */
-const rareSeedsMin = 300;
 const rare = [
   ...Object.keys(faults).map((kind) => `fault ${kind}`),
   ...['lost', 'late', 'repeated', 'without result'].map((fault) => `proposal ${fault}`),

@@ -6,7 +6,9 @@ import { runRequestSeeds } from '../seeds.ts';
 import { requestMutants } from './mutants.ts';
 import { faultsOfRequests } from './protected-faults.ts';
 
-const seedCount = isFullRun ? 40 : 1;
+/** This many seeds also reach the rare situations. */
+const rareSeedsMin = 40;
+const seedCount = isFullRun ? rareSeedsMin : 1;
 
 const frequent = [
   'request applied',
@@ -22,8 +24,6 @@ const frequent = [
   'temporary value replaced',
   'second temporary value',
 ];
-/** This many seeds also reach the rare situations. */
-const rareSeedsMin = 40;
 const rare = [
   ...faultsOfRequests.map((kind) => `fault ${kind}`),
   ...['author-denied', 'expired', 'late', 'moved', 'no-space', 'protections-changed'].map((code) => `request failed: ${code}`),
