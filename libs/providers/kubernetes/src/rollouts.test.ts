@@ -1,6 +1,7 @@
 import type { WorkloadManifest } from '@env-cli/delivering';
 import type { OpenProvider } from '@env-cli/outbox';
 import { StoreHarness } from '@env-cli/provider-common/testing';
+import { until } from '@env-cli/support/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 
 import { kubernetesOrSkip, KubernetesServer } from '../../../../test/support/kubernetes-server.ts';
@@ -18,7 +19,7 @@ type Resource = 'deployments' | 'statefulsets';
   let kubelet: FakeKubelet;
   let harness: StoreHarness;
   /** The workloads of the test. */
-  let created: string[];
+  let created: (readonly [Resource, string])[];
   /** The deadline of Deployments. Tests of failures shorten it, but leave enough time for healthy pods. */
   let progressDeadlineSeconds: number;
 
@@ -57,7 +58,13 @@ type Resource = 'deployments' | 'statefulsets';
   /** Delivers the first content. Waits for all pods, because one that starts later would read later content. */
   const deliverFirst = async (variables: Readonly<Record<string, string>>) => {
     await deliver(variables);
-    await kubelet.untilRunning(Object.fromEntries(created.map((name) => [name, 2])));
+    await kubelet.untilRunning(Object.fromEntries(created.map(([, name]) => [name, 2])));
+    // The status of a workload follows its pods, and the mirror restarts healthy workloads first.
+    for (const workload of created)
+      await until(
+        async () => healthOf((await server.call<WorkloadManifest>('GET', pathOf(...workload)))!).state === 'healthy',
+        60_000,
+      );
   };
   const pathOf = (resource: Resource, name: string) => `/apis/apps/v1/namespaces/${store.namespace}/${resource}/${name}`;
   const patch = (path: string, spec: object): Promise<unknown> =>
@@ -78,7 +85,7 @@ type Resource = 'deployments' | 'statefulsets';
     const own = resource === 'deployments' ? { progressDeadlineSeconds } : { serviceName: name };
     const spec = { replicas: 2, selector: { matchLabels: labels }, template, ...own };
     await server.call('POST', pathOf(resource, '').slice(0, -1), { metadata: { name, annotations }, spec });
-    created.push(name);
+    created.push([resource, name]);
   };
 
   test('workloads that ask for it restart after a change, and the status names their revisions', async () => {
