@@ -36,3 +36,17 @@ describe.each([
     expect(definitionWith({}, current)).toEqual(current);
   });
 });
+
+test('names without an environment need an adoption that names it, and another option for adoptions is not enough', () => {
+  const target = { provider: { case: 'consulKv', value: { nameTemplate: '{variable}' } } } as const;
+  const settings = { ...testProviderSettings, hashicorp: { enabled: true, env: { CONSUL_HTTP_ADDR: 'https://a.test' } } };
+  const definitionWith = (omittedPrefix: string): MirrorDefinition =>
+    definitionOf(
+      create(MirrorSchema, { name: 'keys', prefix: 'shop', target, adoption: { managed: true, omittedPrefix } }),
+      null,
+      settings,
+    );
+  expect(definitionWith('shop').adoption?.omittedPrefix).toBe('shop');
+  const refusal = expect.objectContaining({ problem: expect.stringContaining('Use {environment}/{variable}') });
+  expect(() => definitionWith('')).toThrow(expect.objectContaining({ refusal }));
+});

@@ -25,10 +25,20 @@ const listedRowsMax = 50;
  * a new mirror.
  */
 export function definitionOf(mirror: Mirror, current: MirrorDefinition | null, settings: ProviderSettings): MirrorDefinition {
+  const definition = unsurveyedDefinitionOf(mirror, current, settings);
+  if (!definition.adoption?.omittedPrefix) requireEnvironmentInNames(definition);
+  return definition;
+}
+
+/** As {@link definitionOf}, for an adoption that has yet to choose the environment for names without one. */
+export function unsurveyedDefinitionOf(
+  mirror: Mirror,
+  current: MirrorDefinition | null,
+  settings: ProviderSettings,
+): MirrorDefinition {
   const brake = mirror.deleteBrakePercent ?? deleteBrakePercentDefault;
   if (brake < 0 || brake > 100) throw invalid('mirror.delete_brake_percent', 'must be 0 to 100');
   const target = targetDefinitionFor(mirror.target, current && targetDefinitionOf(current), settings);
-  if ((mirror.adoption ?? current?.adoption) === undefined) requireEnvironmentInNames(target);
   return {
     name: mirror.name,
     prefix: mirror.prefix,

@@ -6,7 +6,7 @@ import type { Mirror } from '@env-cli/wire';
 import { invalid, Refused } from '../../calls/errors/refusal.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { namePrefix, namespaceOf } from '../../calls/requests/requested-names.ts';
-import { definitionOf } from './definition.ts';
+import { unsurveyedDefinitionOf } from './definition.ts';
 import { requireControl, requireDefinition, requirePlace } from './mirror-rights.ts';
 import { requireFollowedPlacement } from './region-policy.ts';
 import { targetAdapters } from './target-adapters.ts';
@@ -26,7 +26,7 @@ export function requestedMirrorOf(snapshot: Snapshot, mirror: Mirror | undefined
   const violation = validateMirrorName(name);
   if (violation?.kind === 'invalid') throw invalid('mirror.name', violation.problem);
   namePrefix(mirror.prefix, 'mirror.prefix');
-  const definition = definitionOf(mirror, null, settings);
+  const definition = unsurveyedDefinitionOf(mirror, null, settings);
   const { provider, targetKey } = definition;
   if (targetAdapters.hasWorkloads(definition) || provider === 'file')
     throw invalid(
