@@ -26,6 +26,8 @@ export interface ObservedKey {
   readonly remark?: string;
   readonly manager?: Manager;
   readonly form?: StoredForm;
+  /** Why no secret may be written to this key while it keeps its properties, and what to do. Absent if it protects secrets. */
+  readonly exposure?: string;
   /** Set if the value expires soon, so that the mirror must write it again. */
   readonly needsRenewal?: true;
 }

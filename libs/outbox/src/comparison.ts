@@ -11,7 +11,7 @@ import {
 
 import { type DeliveryContext, type Job, SourceUnavailable } from './job.ts';
 import { contentHash, type ReadCalls } from './provider.ts';
-import { inStoredForm } from './stored-form.ts';
+import { inStoredForm, withoutExposure } from './stored-form.ts';
 
 /** A plan, and the facts from which it was made. */
 export interface Comparison {
@@ -59,7 +59,9 @@ async function planRequestOf(context: DeliveryContext, environment: string, job:
   );
   const secrets = new Set(job.variables?.flatMap((variable) => (variable.secret ? variable.name : [])));
   const rules = { hash, secrets, adoptsOtherForms: !job.isBelowAdoptionLevel, encrypts: adoption?.encrypt ?? false };
-  const keys = wanted.map((key) => inStoredForm(key, adopted.get(key.key), rules));
+  const keys = wanted.map((key) =>
+    withoutExposure(inStoredForm(key, adopted.get(key.key), rules), adopted.get(key.key), secrets),
+  );
   const driftedKeys = await driftedKeysOf(
     context,
     environment,

@@ -57,6 +57,14 @@ export function inStoredForm(
   };
 }
 
+/** Refuses to write secrets to an adopted key that would expose them. A key with the wanted content needs no write. */
+export function withoutExposure(wanted: WantedKey, found: ObservedKey | undefined, secrets: ReadonlySet<string>): WantedKey {
+  const { content, variables } = wanted;
+  if (found?.exposure === undefined || content.kind !== 'value' || content.hash === found.valueHash) return wanted;
+  if (!variables.some((name) => secrets.has(name))) return wanted;
+  return { ...wanted, content: { kind: 'refused', reason: found.exposure, refusals: [], skipped: false } };
+}
+
 /** Gives a JSON object of strings the order and the types of existing fields. New fields follow as strings. */
 function withFields(
   rendered: Uint8Array,

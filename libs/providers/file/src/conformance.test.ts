@@ -55,6 +55,7 @@ function folder(format: FileFormatName): TargetUnderTest {
           environment,
           all.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
         ),
+        { mode: 0o640 },
       );
     },
     deleteExternally: async (environment) => rmSync(pathOf(environment)),

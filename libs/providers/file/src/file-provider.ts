@@ -1,3 +1,5 @@
+import { constants } from 'node:fs';
+
 import {
   isOwn,
   type MirrorDefinition,
@@ -54,6 +56,9 @@ const fileBytesMax = 16 * 1024 * 1024;
 const filesMax = 20_000;
 
 const extensionPattern = /\.(?:env|env-file|json)$/;
+
+const exposure =
+  'the environment has a secret, and all users can read the adopted file: give its readers access by its owner or group, run chmod o-r on it, and retry';
 
 /** Stands for the hash of a path that cannot be a mirrored file. No real hash is equal to it. */
 const noValue = 'no-file-of-ours';
@@ -344,7 +349,14 @@ class FileProvider implements CloudProvider {
   async #observe(file: string): Promise<ObservedKey | null> {
     const entry = await this.#manifest.read(file);
     const found = (await this.#tree.reaches(file)) ? await this.#disk.read(this.#tree.pathOf(file), fileBytesMax) : null;
-    const head = { key: file, landed: entry?.landed ?? false, version: found?.status.version ?? '' };
+    // On Windows, the mode does not say who can read a file.
+    const isPublic = found !== null && process.platform !== 'win32' && (found.status.access.mode & constants.S_IROTH) !== 0;
+    const head = {
+      key: file,
+      landed: entry?.landed ?? false,
+      version: found?.status.version ?? '',
+      ...(isPublic && { exposure }),
+    };
     const stamps = entry?.stamps ?? [];
     if (found === null) return entry === null ? null : { ...head, stamps, valueHash: null };
     // A link or a folder has no value. The program that put it there owns it.

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { chmodSync, rmSync, statSync } from 'node:fs';
 
 import { afterEach, describe, expect, test } from '@jest/globals';
 
@@ -98,6 +98,7 @@ describe('files of the first release, which have quotes around all values', () =
   test('without its manifest, a file of the first release is adopted, and keeps its quotes until a variable changes', async () => {
     const harness = newHarness();
     harness.changeExternally('prod.env', written);
+    chmodSync(`${harness.directory}/prod.env`, 0o600);
     harness.define({ onDrift: 'report' });
     harness.cluster.write('prod', values);
     const { events } = await harness.startLeader();
@@ -109,6 +110,25 @@ describe('files of the first release, which have quotes around all values', () =
     await harness.settled();
     expect(harness.environments()).toEqual(harness.wanted());
   });
+});
+
+test('an adopted file that all users can read gets plain values, and a secret only after its mode has changed', async () => {
+  const harness = newHarness('json');
+  const path = `${harness.directory}/prod.json`;
+  harness.changeExternally('prod.json', '{"PORT":"1"}');
+  chmodSync(path, 0o644);
+  harness.define();
+  harness.cluster.plainNames.add('PORT');
+  const { events } = await harness.startLeader();
+  for (const variables of [{ PORT: '1' }, { PORT: '2' }, { PORT: '2', KEY: 'hush' }]) {
+    harness.cluster.write('prod', variables);
+    await harness.settled();
+  }
+  expect(harness.environments()).toEqual({ prod: { PORT: '2' } });
+  expect(events.at(-1)?.status.reason).toContain('chmod o-r');
+  chmodSync(path, 0o640);
+  await harness.until(() => harness.cluster.heldOf(1).every(({ failed }) => !failed));
+  expect([harness.environments(), statSync(path).mode & 0o777]).toEqual([harness.wanted(), 0o640]);
 });
 
 test('an environment is written after a foreign file with its name was moved away', async () => {

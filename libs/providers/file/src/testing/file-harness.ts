@@ -182,7 +182,7 @@ export class FileHarness {
       stat: (path) => wait(disk.stat(path)),
       read: (path, bytesMax) => wait(disk.read(path, bytesMax)),
       list: (path) => wait(disk.list(path)),
-      create: (path, bytes) => wait(disk.create(path, bytes)),
+      create: (path, bytes, access) => wait(disk.create(path, bytes, access)),
       makeFolder: (path) => wait(disk.makeFolder(path)),
       makeRoot: (path) => wait(disk.makeRoot(path)),
       realPath: (path) => wait(disk.realPath(path)),
