@@ -87,17 +87,16 @@ describe('members with equal states', () => {
     const { appliedIndex } = await leader.propose(setProposal('a', 'V', '1'), testDeadline());
     // The mark may be in the same entry as the write. It covers the whole entry.
     await until(async () => (await agreedIndexOf(leader)) >= appliedIndex);
-    // The last mark and the reports of three members cause no further mark.
-    await until(async () => {
-      const { marks } = await leader.read(readNeed('any'), readIntegrity);
-      return marks.at(-1)!.reports.length === 3;
-    });
     const appliedIndexOf = () => leader.read(readNeed('any'), (tables) => positionOf(tables).appliedIndex);
-    const quiet = await appliedIndexOf();
-    // Each check and each mark starts with a read, so this waits for several of them.
-    const before = reads;
-    await until(() => reads > before + 60);
-    expect(await appliedIndexOf()).toBe(quiet);
+    // A late or repeated report causes another mark. Afterwards, the last mark and its three reports must cause none.
+    await until(async () => {
+      const quiet = await appliedIndexOf();
+      const { marks } = await leader.read(readNeed('any'), readIntegrity);
+      // Each check and each mark starts with a read, so this waits for several of them.
+      const before = reads;
+      await until(() => reads > before + 60);
+      return marks.at(-1)!.reports.length === 3 && (await appliedIndexOf()) === quiet;
+    });
     expect([...stopped.keys(), ...(await alarmsOf(leader))]).toEqual([]);
     const figures = await watches[0]!.figures();
     expect(figures).toMatchObject({ 'alarms{kind="state-diverged"}': 0, integrity_agreed_index: await agreedIndexOf(leader) });
