@@ -12,12 +12,13 @@ import type { Client as Session } from 'pg';
 import { cliProgram } from '../agent/guarded-cluster.ts';
 import { describeWhere } from '../support/capability.ts';
 import { LocalCluster } from '../support/cluster.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { postgresMissing, PostgresServer } from '../support/postgres-server.ts';
 import { Random } from '../support/random.ts';
 import { generatedPassword, Rotation } from './rotation.ts';
 
 /** For each version of PostgreSQL. */
-const rotations = Number(process.env['ROTATIONS'] ?? 100);
+const rotations = Number(process.env['ROTATIONS'] ?? (isFullRun ? 100 : 20));
 const waitMs = 120_000;
 const loginIntervalMs = 100;
 const pausedRotatorsMax = 2;
