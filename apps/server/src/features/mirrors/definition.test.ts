@@ -38,7 +38,7 @@ describe.each([
 });
 
 test('names without an environment need an adoption that names it, and another option for adoptions is not enough', () => {
-  const target = { provider: { case: 'consulKv', value: { nameTemplate: '{variable}' } } } as const;
+  const target = { provider: { case: 'consulKv', value: { objects: { nameTemplate: '{variable}' } } } } as const;
   const settings = { ...testProviderSettings, hashicorp: { enabled: true, env: { CONSUL_HTTP_ADDR: 'https://a.test' } } };
   const definitionWith = (omittedPrefix: string): MirrorDefinition =>
     definitionOf(
