@@ -36,9 +36,11 @@ test('each kind of failure fails its own suite and the run, and the next suite s
   expect(status).toBe(1);
 });
 
+/** A suite that expects to be the user of a shared module with this number. */
+const seeing = (count: number): string =>
+  `import { shared } from './shared.ts'; test('a', () => expect([++shared.count, shared.name()]).toEqual([${count}, 'real']));`;
+
 test('suites share their modules, but not their spies, hooks, clock, timers or working directory', () => {
-  const seeing = (count: number): string =>
-    `import { shared } from './shared.ts'; test('a', () => expect([++shared.count, shared.name()]).toEqual([${count}, 'real']));`;
   using project = new SampleProject({
     spy: `${seeing(1)} afterAll(() => void jest.spyOn(shared, 'name').mockReturnValue('spy'));`,
     second: seeing(2),
