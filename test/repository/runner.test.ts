@@ -55,8 +55,8 @@ test('suites share their modules, but not their spies, hooks, clock, timers or w
 
 test('a suite that hangs outside of its tests fails by its name', () => {
   using project = new SampleProject({ hang: 'await new Promise(() => {});' });
-  const output = expect.stringMatching(/FAIL \S*hang.test.ts.*did not end within 0.02 minutes/s);
-  expect(project.run('--suite-minutes=0.02')).toMatchObject({ status: 1, output });
+  const output = expect.stringMatching(/FAIL \S*hang.test.ts.*had not ended at minute 0.02/s);
+  expect(project.run('--minutes-max=0.02')).toMatchObject({ status: 1, output });
 });
 
 test('no shared module registers a test or a hook when it is loaded, because only the first suite would get it', () => {

@@ -9,8 +9,8 @@ import { cachedToolAsync } from './tool-cache.ts';
 
 const run = promisify(execFile);
 
-/** Maximum duration of one build. A first build of etcd includes all of its modules. */
-const buildMsMax = 15 * 60_000;
+/** Maximum duration of one build. Beside other suites on two cores, the first build of Flux takes more than 15 minutes. */
+const buildMsMax = 35 * 60_000;
 
 /** A Go module of this repository and its programs. */
 export interface GoModule<Name extends string> {

@@ -9,7 +9,7 @@ const options = {
   full: { type: 'boolean' },
   turn: { type: 'string' },
   minutes: { type: 'string' },
-  'suite-minutes': { type: 'string' },
+  'minutes-max': { type: 'string' },
   continue: { type: 'boolean' },
 } as const;
 const { values, tokens } = parseArgs({ args, options, strict: false, tokens: true });
@@ -24,7 +24,7 @@ export const testOptions = {
   isFull: values.full === true,
   turn: values.turn?.toString(),
   minutes: Number(values.minutes ?? Infinity),
-  suiteMinutes: Number(values['suite-minutes'] ?? 24 * 60),
+  minutesMax: Number(values['minutes-max'] ?? 24 * 60),
   continues: values.continue === true,
   jestArgs: args.filter((_, index) => !ownIndexes.includes(index)),
 };
@@ -33,6 +33,6 @@ export const testOptions = {
 export function problemOfOptions(): string | null {
   if (testOptions.tiers?.some((name) => !tierNames.includes(name)))
     return `--tier=${tier} names no tier. Use --tier=NAME with ${tierNames.join(', ')} or all.`;
-  const wrong = ['minutes', 'suite-minutes'].find((name) => !/^\d{1,4}(\.\d+)?$/.test(String(values[name] ?? 0)));
+  const wrong = ['minutes', 'minutes-max'].find((name) => !/^\d{1,4}(\.\d+)?$/.test(String(values[name] ?? 0)));
   return wrong === undefined ? null : `--${wrong} needs a number from 0 to 9999, such as --${wrong} 30.`;
 }

@@ -45,7 +45,7 @@ export default class Runner {
       const { config } = test.context;
       await onStart(test);
       const start = Date.now();
-      const response = await worker.run({ path: test.path, globalConfig: this.#globalConfig, config }, testOptions.suiteMinutes);
+      const response = await worker.run({ path: test.path, globalConfig: this.#globalConfig, config }, testOptions.minutesMax);
       if (response.kind === 'suite-error') {
         await onFailure(test, { message: '', stack: response.stack });
         return false;

@@ -19,7 +19,7 @@ export class WorkerProcess {
       stream.on('data', (bytes: Buffer) => process.stderr.write(bytes));
   }
 
-  /** Fails a suite that takes more than `minutesMax`. The timeouts of tests cover neither imports nor blocking calls. */
+  /** Fails a suite that has not ended `minutesMax` after the start of the run. The timeouts of tests cover neither imports nor blocking calls. */
   run(request: SuiteRequest, minutesMax: number): Promise<SuiteResponse> {
     const { promise, resolve } = Promise.withResolvers<SuiteResponse>();
     const fail = (stack: string): void => resolve({ kind: 'suite-error', stack });
@@ -28,7 +28,8 @@ export class WorkerProcess {
       if (response.kind === 'suite-result' || response.kind === 'suite-error') resolve(response);
     });
     void this.#exit.then(([code, signal]) => fail(`The process of this suite ended with ${signal ?? `the exit code ${code}`}.`));
-    const timer = setTimeout(() => fail(`This suite did not end within ${minutesMax} minutes.`), minutesMax * 60_000);
+    const leftMs = Math.max(0, minutesMax * 60_000 - performance.now());
+    const timer = setTimeout(() => fail(`This suite had not ended at minute ${minutesMax} of the run.`), leftMs);
     // If the request cannot be sent, the exit reports the failure.
     this.#child.send(request, () => undefined);
     return promise.finally(() => clearTimeout(timer));
