@@ -1,5 +1,7 @@
 import type { RunningEmulator } from './aws-emulators.ts';
 
+const readAttemptsMax = 5;
+
 interface Parameter {
   readonly Name: string;
   readonly Value: string;
@@ -84,7 +86,7 @@ export class EmulatedStore {
     return (events as { message: string }[]).map(({ message }) => message).join('\n');
   }
 
-  async call(service: string, target: string, body: object): Promise<Record<string, unknown>> {
+  async call(service: string, target: string, body: object, attempt = 1): Promise<Record<string, unknown>> {
     const credential = `Credential=AKIAIOSFODNN7EXAMPLE/20260101/${this.#region}/${service}/aws4_request`;
     const response = await fetch(this.#endpoint, {
       method: 'POST',
@@ -95,6 +97,9 @@ export class EmulatedStore {
       },
       body: JSON.stringify(body),
     });
+    // moto has no locks, so a read can fail while another call adds an object.
+    if (response.status === 500 && /\.(Get|List|Describe)/.test(target) && attempt < readAttemptsMax)
+      return this.call(service, target, body, attempt + 1);
     if (!response.ok) throw new Error(`${target}: HTTP ${response.status}`);
     return (await response.json()) as Record<string, unknown>;
   }
