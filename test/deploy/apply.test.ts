@@ -62,11 +62,11 @@ describeWhere('the package on one machine', labMissing(), () => {
   });
 
   test('the dependencies can be installed below a symbolic link', async () => {
-    const code = "import('/opt/env-cli/deploy/machine/dependencies.mjs').then((it) => it.addDependencies('/opt/link/copy'))";
+    const code = "import(process.argv[1]).then((it) => it.addDependencies('/opt/link/copy'))";
     await lab
       .machine(1)
       .sh(`cd /opt && mkdir -p real/copy/dist && ln -s real link && cp env-cli/dist/package.json real/copy/dist`);
-    await lab.machine(1).sh(`/opt/env-cli/node_modules/.bin/node --eval "${code}"`);
+    await lab.machine(1).sh(`/opt/env-cli/node_modules/.bin/node --eval "${code}" /opt/env-cli/deploy/machine/dependencies.mjs`);
     expect(installedBelow(join(installation(), '../real/copy'))).toEqual(installedBelow(installation()));
   });
 
