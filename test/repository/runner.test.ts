@@ -36,7 +36,7 @@ test('each kind of failure fails its own suite and the run, and the next suite s
   expect(status).toBe(1);
 });
 
-/** A suite that expects to be the user of a shared module with this number. */
+/** A suite that increments the counter of a shared module, and expects `count`. */
 const seeing = (count: number): string =>
   `import { shared } from './shared.ts'; test('a', () => expect([++shared.count, shared.name()]).toEqual([${count}, 'real']));`;
 

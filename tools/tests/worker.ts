@@ -65,6 +65,7 @@ const initialState = processState();
 async function run({ path, globalConfig, config }: SuiteRequest): Promise<SuiteResponse> {
   suiteCount++;
   handlers.length = ownHandlerCount;
+  // Zero restores the configured timeout.
   jest.setTimeout(0);
   try {
     const result = await runCircus(globalConfig, config, environment, runtime, path);
