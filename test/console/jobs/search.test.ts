@@ -38,6 +38,16 @@ describeWhere('the search of the console', chromiumMissing, () => {
     expect(visitor.page.url()).toMatch(/shop\/dev$/);
   });
 
+  test('a shortcut right after Escape works before the browser reports the closed dialog', async () => {
+    const visitor = await stage.person('/');
+    await visitor.page.evaluate("addEventListener('close', (event) => event.stopPropagation(), { capture: true })");
+    await find(visitor, 'billing');
+    await visitor.press('Escape');
+    await find(visitor, 'p/de\n');
+    await visitor.row('DB_URL').waitFor();
+    expect(visitor.page.url()).toMatch(/shop\/dev$/);
+  });
+
   test('a part of a variable shows plain values, masks secrets, and leads to the variable', async () => {
     const visitor = await stage.person('/');
     await find(visitor, 'db_url');

@@ -52,6 +52,8 @@ export function Modal({ label, look, onClose = closeDialog, closesOutside = fals
       ref={ref}
       className={look}
       aria-label={label}
+      // The event `close` can come after the next key press. A file field also sends `cancel`.
+      onCancel={({ target }) => target === ref.current && onClose?.()}
       onClose={() => (onClose === null ? ref.current?.showModal() : onClose())}
       onMouseDown={({ target }) => closesOutside && target === ref.current && onClose?.()}
     >
