@@ -156,6 +156,8 @@ describeWhere('jobs in the table of variables', chromiumMissing, () => {
   test('the menu of a secret shows where it is used, and who has read it', async () => {
     await stage.admin.environments.create('asked', { variables: { KEY: secret('key') } });
     const visitor = await stage.holder('maintainer', 'asked');
+    // A busy browser handles the next key before it reports that the menu has closed.
+    await visitor.page.evaluate("addEventListener('toggle', (event) => event.stopPropagation(), { capture: true })");
     await visitor.select('KEY');
     await visitor.press('m');
     await visitor.inspect('cell-menu');

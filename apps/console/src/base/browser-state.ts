@@ -1,4 +1,4 @@
-import { useEffect, useEffectEvent, useState } from 'react';
+import { useEffect, useEffectEvent, useLayoutEffect, useState } from 'react';
 
 import { Store } from './store.ts';
 
@@ -29,7 +29,8 @@ export function useWindowEvent<Name extends keyof WindowEventMap>(
   { capture = false } = {},
 ): void {
   const onEvent = useEffectEvent(handle);
-  useEffect(() => {
+  // A shortcut must work as soon as its screen is visible.
+  useLayoutEffect(() => {
     const listener = (event: WindowEventMap[Name]): void => onEvent(event);
     addEventListener(name, listener, capture);
     return () => removeEventListener(name, listener, capture);

@@ -47,7 +47,9 @@ export function Menu({
     const items = [...ref.current!.querySelectorAll('button')];
     const at = items.indexOf(document.activeElement as HTMLButtonElement);
     const next = { ArrowDown: (at + 1) % items.length, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
-    if (event.key === 'Tab') close();
+    // The browser would also close the menu on Escape, but its event `toggle` can come after the next key press.
+    if (event.key === 'Escape') event.preventDefault();
+    if (event.key === 'Escape' || event.key === 'Tab') close();
     if (next === undefined) return;
     event.preventDefault();
     items.at(next)!.focus();
