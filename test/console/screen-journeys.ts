@@ -28,7 +28,7 @@ export function screenJourneys(stage: Stage): void {
     await visitor.sees('Folders');
     await visitor.inspect('environments');
     await visitor.press('Control+k', 'p', 'a');
-    await visitor.page.getByRole('option', { name: 'payments/', selected: true }).waitFor();
+    await visitor.page.getByRole('option', { name: 'payments/', exact: true, selected: true }).waitFor();
     await visitor.press('Tab');
     await visitor.sees('payments/staging');
     await visitor.inspect('palette');
