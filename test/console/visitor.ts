@@ -155,6 +155,8 @@ export class Visitor {
   }
 
   async submit(reason = ''): Promise<void> {
+    // The shortcuts do nothing while a dialog still stages its changes.
+    await this.page.locator('dialog:not(.review)').waitFor({ state: 'detached' });
     await this.button(/^Save [\d,]+ change/).waitFor();
     await this.press('Control+s');
     await this.page.keyboard.insertText(reason);

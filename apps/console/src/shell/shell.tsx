@@ -1,5 +1,5 @@
 import { Compass, Menu, Search } from 'lucide-react';
-import { Component, type ReactNode, useEffect, useRef, useState } from 'react';
+import { Component, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 
 import { AccessPage } from '../access/access-page.tsx';
@@ -75,7 +75,8 @@ export function Shell(): ReactNode {
   useDroppedFiles();
   useTrueCopies();
   useMirrors(slowPollMs);
-  useEffect(() => {
+  // This must run before the effect in which a grid takes the focus.
+  useLayoutEffect(() => {
     setOpen(false);
     main.current!.focus();
   }, [route]);
