@@ -134,8 +134,10 @@ export function clipboardJourneys(stage: Stage): void {
       await stage.admin.environments.create(`wide/${name}`, { variables: { CART_TTL: '25d' } });
     const visitor = await stage.holder('developer', 'wide/');
     await visitor.page.setViewportSize({ width: 1366, height: 768 });
-    await visitor.row('CART_TTL').waitFor();
-    // After such a quick return, the values are still cached, and the grid appears together with its page.
+    await visitor.visit('/requests');
+    await visitor.visit('/environments/wide/');
+    await visitor.page.locator('[role=grid]:focus').waitFor();
+    // After an immediate return, the values are still cached, and the grid appears together with its page.
     await visitor.page.evaluate(`
       history.pushState(null, '', '/ui/requests');
       queueMicrotask(() => history.pushState(null, '', '/ui/environments/wide/'));
