@@ -52,15 +52,58 @@ test('a write that a power loss ends at any byte leaves the whole previous state
   }
 }, 60_000);
 
-test('a write after a hole in the file is not lost', async () => {
+test('after a power loss, zeros can take the place of the last write, and the next write is not lost', async () => {
   const journal = opened();
   const before = await save(journal, { a: 'old', b: 'old' });
   await save(journal, { a: 'lost', b: 'lost' });
-  writeFileSync(journal.path, readFileSync(journal.path).fill(0, before + 20, before + 40));
-  const next = opened();
-  expect(await loaded(next)).toBe('old,old');
-  await save(next, { a: 'new', b: 'new' });
-  expect(await loaded()).toBe('new,new');
+  const whole = readFileSync(journal.path);
+  for (const from of [before, before + 20, whole.length - 20]) {
+    writeFileSync(journal.path, Buffer.from(whole).fill(0, from));
+    const next = opened();
+    expect(await loaded(next)).toBe('old,old');
+    await save(next, { a: 'new', b: 'new' });
+    expect(await loaded()).toBe('new,new');
+  }
+});
+
+test('no flipped bit yields an earlier state', async () => {
+  const journal = opened();
+  for (const a of ['1', '2', '3']) await save(journal, { a });
+  const whole = readFileSync(journal.path);
+  const lengthBytes = new Set<number>();
+  for (let at = 0; at < whole.length; at += 4 + whole.readUInt32BE(at))
+    for (const byte of [0, 1, 2, 3]) lengthBytes.add(at + byte);
+  const results = new Set<string>();
+  for (let bit = 0; bit < whole.length * 8; bit++) {
+    if (!lengthBytes.has(bit >> 3) && bit % 61 !== 0) continue;
+    const damaged = Buffer.from(whole);
+    damaged[bit >> 3]! ^= 1 << (bit & 7);
+    writeFileSync(journal.path, damaged);
+    const next = opened();
+    results.add((await loaded(next)) || next.problem!.replace(/.*: /, ''));
+  }
+  // The last record needs no length.
+  expect([...results].toSorted()).toEqual(['3', 'it is damaged, or was encrypted with another key']);
+}, 60_000);
+
+test.each([
+  ['a removed variable', [], false],
+  ['a replaced secret', [{ name: 'KEY', value: 'new', secret: true }], false],
+  ['a value that a secret replaces', [{ name: 'KEY', value: 'new', secret: true }], true],
+])('%s leaves the file', async (_what, after, wasPlain) => {
+  const journal = opened();
+  const sizeWith = async (list: readonly object[]): Promise<number> => {
+    const environment = { name: 'a', variables: list } as Environment;
+    journal.save(
+      new Map([['a', environment]]),
+      { changed: [environment], removed: [] },
+      { history: 'h', addresses, confirmedMs: 1 },
+    );
+    await journal.flush();
+    return statSync(journal.path).size;
+  };
+  await sizeWith([{ name: 'KEY', value: 'x'.repeat(1000), secret: !wasPlain }]);
+  expect(await sizeWith(after)).toBeLessThan(1000);
 });
 
 test('a change appends only itself, the file stays bounded, and a removed environment leaves it', async () => {

@@ -3,8 +3,8 @@ import { open, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { type Environment, withDates } from '../environments/environment.ts';
-import { removeFile, replaceFile } from '../live/cache/replace-file.ts';
-import { seal, unseal } from '../live/cache/seal.ts';
+import { afterFailedWrite, removeFile, replaceFile } from '../live/cache/replace-file.ts';
+import { firstPosition, JournalRecords, type Position } from './prefix-journal-records.ts';
 import type { Scope } from './region-link.ts';
 import type { EnvironmentMap, ScopeUpdate } from './scope-update.ts';
 
@@ -19,32 +19,35 @@ export interface JournalState {
 
 type JournalRecord = { readonly environment: Environment } | { readonly state: JournalState };
 
-/** An environment has at most 2 MiB of values, and JSON needs up to 6 bytes for one byte. */
-const recordBytesMax = 32 * 1024 * 1024;
 /** The file is replaced when it exceeds twice its first write by this much. */
 const slackBytes = 64 * 1024;
-const lengthBytes = 4;
 
 /**
- * The cache of a prefix: a file of encrypted records, each after its length. A change appends only its environments, which spares
- * flash memory. Each record is bound to the previous one, so a damaged file yields an earlier complete state, or none.
+ * The cache of a prefix. A change appends only its environments, which spares flash memory. The file yields the newest complete
+ * state or none: a damaged file is refused, and one that cannot be updated is removed.
  */
 export class PrefixJournal {
   readonly path: string;
   /** Why the file was not used or could not be written. */
   problem: string | null = null;
-  readonly #key: Uint8Array;
-  readonly #binding: string;
+  readonly #records: JournalRecords;
+  /** The environments in the file. */
+  #stored: EnvironmentMap = new Map();
   /** The end of the last complete write. Null: the next write replaces the file. */
-  #end: { readonly bytes: number; readonly firstBytes: number; readonly link: string } | null = null;
+  #end: (Position & { readonly firstBytes: number }) | null = null;
   #pending: { readonly all: EnvironmentMap; readonly state: JournalState } | 'removal' | null = null;
   readonly #dirty = new Set<string>();
   #working: Promise<void> | null = null;
 
   constructor(directory: string, key: Uint8Array, { namespace, name }: Scope) {
-    this.#binding = JSON.stringify(['prefix cache 1', namespace, name]);
-    this.path = join(directory, `${createHash('sha256').update(this.#binding).digest('hex').slice(0, 32)}.prefix`);
-    this.#key = key;
+    const binding = JSON.stringify(['prefix cache 1', namespace, name]);
+    this.path = join(directory, `${createHash('sha256').update(binding).digest('hex').slice(0, 32)}.prefix`);
+    this.#records = new JournalRecords(key, binding);
+  }
+
+  /** Resolves when the requested writes are complete or have failed. Null if there are none. */
+  get pending(): Promise<void> | null {
+    return this.#working;
   }
 
   /** Returns the last complete state, if it was written through one of the addresses. */
@@ -54,8 +57,16 @@ export class PrefixJournal {
     const environments = new Map<string, Environment>();
     let why: string;
     try {
-      const state = await withFile(this.path, 'r', (file) => this.#read(file, environments));
-      if (state?.addresses.some((address) => addresses.includes(address)) === true) return { environments, state };
+      const { state, hasRemovedSecrets } = await withFile(this.path, 'r', (file) => this.#read(file, environments));
+      if (state?.addresses.some((address) => addresses.includes(address)) === true) {
+        this.#stored = new Map(environments);
+        // Earlier versions kept them in the file.
+        if (hasRemovedSecrets) {
+          this.#end = null;
+          this.save(this.#stored, { changed: [], removed: [] }, state);
+        }
+        return { environments, state };
+      }
       why = state === null ? 'it is damaged, or was encrypted with another key' : 'it was written through other addresses';
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
@@ -85,30 +96,27 @@ export class PrefixJournal {
     await this.#working;
   }
 
-  async #read(file: FileHandle, environments: Map<string, Environment>): Promise<JournalState | null> {
-    const { size } = await file.stat();
-    const take = async (at: number, length: number): Promise<Buffer> =>
-      (await file.read(Buffer.alloc(length), 0, length, at)).buffer;
+  async #read(
+    file: FileHandle,
+    environments: Map<string, Environment>,
+  ): Promise<{ readonly state: JournalState | null; readonly hasRemovedSecrets: boolean }> {
     const unfinished: Environment[] = [];
     let state: JournalState | null = null;
-    for (let bytes = 0, link = ''; bytes + lengthBytes < size;) {
-      const length = (await take(bytes, lengthBytes)).readUInt32BE();
-      if (length > Math.min(recordBytesMax, size - bytes - lengthBytes)) break;
-      const sealed = await take(bytes + lengthBytes, length);
-      const content = unseal(sealed, this.#key, this.#binding + link);
-      if (content.kind === 'refused') break;
-      bytes += lengthBytes + length;
-      link = linkOf(sealed);
-      const record = JSON.parse(content.text) as JournalRecord;
+    let hasRemovedSecrets = false;
+    const isIntact = await this.#records.read(file, (text, end) => {
+      const record = JSON.parse(text) as JournalRecord;
       if ('environment' in record) {
         unfinished.push(withDates(record.environment));
-        continue;
+        return;
       }
-      for (const environment of unfinished.splice(0)) environments.set(environment.name, environment);
+      for (const environment of unfinished.splice(0)) {
+        hasRemovedSecrets ||= removesSecret(environments.get(environment.name), environment);
+        environments.set(environment.name, environment);
+      }
       ({ state } = record);
-      this.#end = { bytes, link, firstBytes: this.#end?.firstBytes ?? bytes };
-    }
-    return state;
+      this.#end = { ...end, firstBytes: this.#end?.firstBytes ?? end.bytes };
+    });
+    return { state: isIntact ? state : null, hasRemovedSecrets };
   }
 
   async #run(): Promise<void> {
@@ -116,12 +124,16 @@ export class PrefixJournal {
       const dirty = [...this.#dirty];
       this.#dirty.clear();
       this.#pending = null;
+      const all = new Map(work === 'removal' ? [] : work.all);
       try {
-        await (work === 'removal' ? removeFile(this.path) : this.#write(new Map(work.all), dirty, work.state));
+        await (work === 'removal' ? removeFile(this.path) : this.#write(all, dirty, work.state));
+        this.#stored = all;
         this.problem = null;
       } catch (error) {
+        const stored = this.#stored;
+        const isOutdated = all.size !== stored.size || [...all].some(([name, each]) => stored.get(name) !== each);
         this.#end = null;
-        this.problem = `the cache file ${this.path} could not be written (${(error as NodeJS.ErrnoException).code})`;
+        this.problem = await afterFailedWrite(this.path, error, isOutdated);
       }
     }
     this.#working = null;
@@ -130,33 +142,31 @@ export class PrefixJournal {
   async #write(all: EnvironmentMap, dirty: readonly string[], state: JournalState): Promise<void> {
     const size = (await stat(this.path).catch(() => null))?.size;
     const end = this.#end;
-    // A removal replaces the file, so that the secrets of that environment leave it.
-    const appends =
-      end !== null && end.bytes === size && size < 2 * end.firstBytes + slackBytes && dirty.every((name) => all.has(name));
-    let { bytes, link } = appends ? end : { bytes: 0, link: '' };
+    // Only a new file lacks the earlier records.
+    const keepsSecrets = dirty.every((name) => all.has(name) && !removesSecret(this.#stored.get(name), all.get(name)!));
+    const appends = end !== null && end.bytes === size && size < 2 * end.firstBytes + slackBytes && keepsSecrets;
+    let position = appends ? end : firstPosition;
     const environments = appends ? dirty.map((name) => all.get(name)!) : [...all.values()];
     const write = async (file: FileHandle): Promise<void> => {
-      for (const record of [...environments.map((environment) => ({ environment })), { state }]) {
-        const sealed = seal(JSON.stringify(record), this.#key, this.#binding + link);
-        const framed = Buffer.concat([Buffer.alloc(lengthBytes), sealed]);
-        framed.writeUInt32BE(sealed.length);
-        await file.writeFile(framed);
-        bytes += framed.length;
-        link = linkOf(sealed);
-      }
+      for (const record of [...environments.map((environment) => ({ environment })), { state }])
+        position = await this.#records.append(file, position, JSON.stringify(record));
     };
     if (appends) {
       await withFile(this.path, 'a', (file) => write(file).then(() => file.sync()));
     } else {
       await replaceFile(this.path, write);
     }
-    this.#end = { bytes, link, firstBytes: appends ? end.firstBytes : bytes };
+    this.#end = { ...position, firstBytes: appends ? end.firstBytes : position.bytes };
   }
 }
 
-/** The authentication tag of a record. */
-function linkOf(sealed: Buffer): string {
-  return sealed.subarray(-16).toString('hex');
+/** Any removed variable counts, because a secret can lack its mark. */
+function removesSecret(before: Environment | undefined, after: Environment): boolean {
+  const variables = new Map(after.variables.map((variable) => [variable.name, variable]));
+  return (before?.variables ?? []).some(({ name, value, secret }) => {
+    const now = variables.get(name);
+    return now === undefined || (now.value !== value && (secret || now.secret));
+  });
 }
 
 async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
@@ -40,6 +40,19 @@ export async function removeFile(path: string): Promise<void> {
     await syncDirectoryIfSupported(dirname(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+}
+
+/** Describes a failed write. `isOutdated`: the file has older values than the client, so that the next start must not use it. */
+export async function afterFailedWrite(path: string, error: unknown, isOutdated: boolean): Promise<string> {
+  const problem = `the cache file ${path} could not be written (${(error as NodeJS.ErrnoException).code ?? 'unknown'})`;
+  if (!isOutdated) return problem;
+  try {
+    // A file in a directory without the right to write can still be emptied.
+    await removeFile(path).catch(() => truncate(path));
+    return `${problem}, so the next start needs the cluster`;
+  } catch {
+    return `${problem}. Remove it, because the next start could use its older values`;
   }
 }
 
