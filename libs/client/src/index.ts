@@ -127,6 +127,7 @@ export type { RolloutOptions, WorkloadOptions } from './mirrors/mirror-workloads
 export type { ConsulKvOptions, NomadVariablesOptions } from './mirrors/mirror-hashicorp.ts';
 export type { DockerSwarmOptions } from './mirrors/mirror-docker.ts';
 export type { ObjectDrift } from './mirrors/mirror-drift.ts';
+export type { Lag } from './environments/lag.ts';
 export type { MirrorChange, MirrorForecast, MirrorProgress, MirrorRepair, MirrorRepairOptions } from './mirrors/mirror-run.ts';
 export type { MirrorTestAnswer, MirrorTestStep } from './mirrors/mirror-test.ts';
 export type { FileFormat, MirrorTarget } from './mirrors/mirror-target.ts';

@@ -9,11 +9,14 @@ import type { Sent } from '../instances/sent-wait.ts';
 import type { StuckMirror } from '../mirrors/mirror.ts';
 import type { Updates } from './operation.ts';
 import type { CallOptions, ReadOptions, View, WriteOptions } from '../calls/options.ts';
+import type { Lag } from './lag.ts';
 
 /** One environment. The header can be from a later state, because several responses can share it. */
 export interface GetAnswer {
   readonly header: Header;
   readonly environment: Environment;
+  /** Present if the state can be old. Never after a strong read. */
+  readonly lag?: Lag;
 }
 
 export interface BatchGetAnswer {
@@ -24,6 +27,8 @@ export interface BatchGetAnswer {
   readonly missing: readonly string[];
   /** Present if an eventual read can show only a part of a write, because the copy of this region is being filled. */
   readonly mixed?: true;
+  /** Present if the state can be old. Never after a strong read. */
+  readonly lag?: Lag;
 }
 
 export interface ListOptions extends ReadOptions {
