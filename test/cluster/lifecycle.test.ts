@@ -3,11 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Environment } from '@env-cli/client';
+import { EnvCliError, type Environment } from '@env-cli/client';
 import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 
 import { run, type RunOptions, type RunResult } from '../../apps/cli/src/testing/run-program.ts';
+import { ChangeRequests } from '../../libs/client/src/change-requests/change-requests.ts';
 import { Environments } from '../../libs/client/src/environments/environments.ts';
+import { Mirrors } from '../../libs/client/src/mirrors/mirrors.ts';
+import { Schemas } from '../../libs/client/src/schemas/schemas.ts';
 import { environmentYaml } from '../gitops/manifests.ts';
 import { LocalCluster } from '../support/cluster.ts';
 
@@ -271,6 +274,23 @@ describe('move', () => {
     await output('undelete g/two --wait mirrored');
     expect(file('g/two')).toEqual({ A: '1', B: '1' });
   });
+});
+
+const fail = (): never => {
+  throw new EnvCliError({ reason: 'DEADLINE_EXCEEDED', message: 'no response' });
+};
+const unread = (subject: string): string => `Not checked, because the ${subject} could not be read: no response\n`;
+
+test('a rename and a move say what they could not read, and a move needs the list of mirrors', async () => {
+  await given('create unread/one A=1');
+  jest.spyOn(Environments.prototype, 'list').mockImplementation(fail);
+  jest.spyOn(ChangeRequests.prototype, 'list').mockImplementation(fail);
+  expect(await output('move unread/one unread/two')).toContain(unread('open requests') + unread('rotations'));
+  jest.spyOn(Schemas.prototype, 'list').mockImplementation(fail);
+  expect(await output('rename unread/two A B')).toContain(unread('schemas') + unread('open requests') + unread('rotations'));
+  jest.spyOn(Mirrors.prototype, 'list').mockImplementation(fail);
+  expect(await output('delete unread/two --dry-run')).toContain(unread('mirrors'));
+  expect(await refusal('move unread/two unread/three')).toMatch(/^5 /);
 });
 
 test('under a protection, each verb needs a request or an emergency, and nothing expires', async () => {

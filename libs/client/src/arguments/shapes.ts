@@ -1494,6 +1494,7 @@ export const methodSignatures = {
       },
     },
     placements: { rejects: true, parameters: { 'options?': callOptionsShape } },
+    isShared: { rejects: true, parameters: { name: 'string', 'options?': callOptionsShape } },
     setPlacement: { rejects: true, parameters: { prefix: 'string', 'options?': placementOptionsShape } },
     removePlacement: { rejects: true, parameters: { prefix: 'string', 'options?': callOptionsShape } },
     movePlacement: { rejects: true, parameters: { prefix: 'string', to: 'string', 'options?': moveOptionsShape } },

@@ -1,6 +1,6 @@
 import { create, type DescMessage, type DescMethodUnary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
-import { type RegionsSetPlacementResponse, Regions as Service } from '@env-cli/wire';
+import { type RegionsSetPlacementResponse, Regions as Service, Routes } from '@env-cli/wire';
 
 import type { Calls } from '../calls/calls.ts';
 import { type Header, headerOf } from '../calls/header.ts';
@@ -140,6 +140,18 @@ export class Regions {
   async placements(options: CallOptions = {}): Promise<{ readonly header: Header; readonly placements: readonly Placement[] }> {
     const { header, placements } = await this.#read(method.listPlacements, {}, options);
     return { header: headerOf(header), placements: placements.map(placementOf) };
+  }
+
+  /** Whether an environment is in a shared placement. Unlike {@link placements}, it needs only the right `list` for that name. */
+  async isShared(name: string, options: CallOptions = {}): Promise<boolean> {
+    if ((await this.list(options)).regions.length === 0) return false;
+    const { shared, local, epochs } = await this.#read(
+      Routes.method.locate,
+      { namespace: this.#calls.namespace(options), name },
+      options,
+    );
+    // An earlier member has no such field, but reports no epoch for its copy of a shared placement.
+    return shared || (!local && epochs.length === 0);
   }
 
   /** Creates or changes a placement. Fills and recalls continue afterwards, until no copy in {@link status} is `pending`. */

@@ -41,18 +41,9 @@ export async function expiryObstacle(client: Client, environment: string): Promi
   } catch (error) {
     if ((error as EnvCliError).reason !== 'EARLIER_VERSION') throw error;
   }
-  return (await isShared(client, environment))
+  return (await client.regions.isShared(environment))
     ? 'a deletion in a shared placement can miss a later time from another region'
     : null;
-}
-
-/** The list of placements needs the right `inspect`. Each writer can preview a temporary value, which a shared placement refuses. */
-async function isShared({ regions, environments }: Client, environment: string): Promise<boolean> {
-  if ((await regions.list()).regions.length === 0) return false;
-  return await environments.set(environment, { PROBE: '' }, { createIfAbsent: true, temporaryMs: 1_000, dryRun: true }).then(
-    () => false,
-    (error: EnvCliError) => error.message.includes('shared placement'),
-  );
 }
 
 /** For a write that restores labels. */

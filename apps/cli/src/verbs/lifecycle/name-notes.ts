@@ -17,10 +17,25 @@ import { formatLinkScope } from '../../output/link-text.ts';
 /** An earlier version has no rules of a kind that it does not know. */
 const ifListed = (error: EnvCliError): [] | null => (error.reason === 'EARLIER_VERSION' ? [] : null);
 
+/** Returns the notes of `read`. If it fails, one note says what was not checked. */
+async function notesOr(subject: string, read: () => Promise<readonly string[]>): Promise<string[]> {
+  try {
+    return [...(await read())];
+  } catch (error) {
+    return (
+      ifListed(error as EnvCliError) ?? [`Not checked, because the ${subject} could not be read: ${(error as Error).message}`]
+    );
+  }
+}
+
 /** The rules and targets that select only one of the two names of a moved environment. Throws if the move would empty a store. */
 export async function notesOfMove({ settings }: Invocation, client: Client, moved: Environment, to: string): Promise<string[]> {
   const { name: from } = moved;
-  const deleting = await deletingMirrors(client, from);
+  // Without the right to list mirrors, the notes name them as not compared. After another error, the move could empty a store.
+  const deleting = await deletingMirrors(client, from).catch((error: EnvCliError) => {
+    if (error.code !== 'PERMISSION_DENIED') throw error;
+    return [];
+  });
   const problem = mirrorProblemOfMove({ from, to }, deleting);
   if (problem !== null) throw refusedError(problem);
   const inNamespace = ({ namespace }: { readonly namespace: string }): boolean => [settings.namespace, '*'].includes(namespace);
@@ -50,12 +65,12 @@ export async function notesOfMove({ settings }: Invocation, client: Client, move
 }
 
 export async function notesOfRemoval(client: Client, name: string): Promise<string[]> {
-  return notesOfWithdrawal(name, await deletingMirrors(client, name));
+  return await notesOr('mirrors', async () => notesOfWithdrawal(name, await deletingMirrors(client, name)));
 }
 
-/** The mirrors that delete the objects of an environment together with it. Empty if they cannot be listed. */
+/** The mirrors that delete the objects of an environment together with it. */
 async function deletingMirrors(client: Client, name: string): Promise<Mirror[]> {
-  return (await selectingMirrors(client, name, name).catch(() => [])).filter(({ withdrawal }) => withdrawal === 'delete');
+  return (await selectingMirrors(client, name, name)).filter(({ withdrawal }) => withdrawal === 'delete');
 }
 
 /** The mirrors that select a name with the labels of the environment `labelled`. */
@@ -73,17 +88,22 @@ export async function notesOfRename(
   family: readonly Environment[],
   uses: readonly Use[],
 ): Promise<string[]> {
-  const found = await Promise.all(family.map(({ name }) => allOf(client.schemas.list({ environment: name })).catch(() => [])));
-  const withRule = (variable: string): string[] =>
-    found.flat().flatMap(({ name, variables }) => (Object.hasOwn(variables, variable) ? `the schema ${name}` : []));
+  const schemaNotes = await notesOr('schemas', async () => {
+    const found = await Promise.all(family.map(({ name }) => allOf(client.schemas.list({ environment: name }))));
+    const withRule = (variable: string): string[] =>
+      found.flat().flatMap(({ name, variables }) => (Object.hasOwn(variables, variable) ? `the schema ${name}` : []));
+    return [
+      ...listNote(`These have a rule for ${from}, which no longer applies to the value`, withRule(from)),
+      ...listNote(`These have a rule for ${to}`, withRule(to)),
+    ];
+  });
   const mirrors = uses
     .filter(({ environment }) => family.some(({ name }) => name === environment))
     .flatMap((use) => use.mirrors.map(({ mirror }) => `the mirror ${mirror}`));
   return [
-    ...listNote(`These have a rule for ${from}, which no longer applies to the value`, withRule(from)),
-    ...listNote(`These have a rule for ${to}`, withRule(to)),
+    ...schemaNotes,
     ...listNote(`These replace ${from} by ${to} at their targets`, mirrors),
-    ...(await Promise.all(family.map((each) => notesOfOldName(client, each, from)))).flat(),
+    ...new Set((await Promise.all(family.map((each) => notesOfOldName(client, each, from)))).flat()),
     ...(await notesOfRotation(client, family[0]!.name, `If it writes ${from}, name ${to} in its field variables`)),
   ];
 }
@@ -91,18 +111,20 @@ export async function notesOfRename(
 /** The requests and declarations that would write the old name again. */
 async function notesOfOldName({ requests }: Client, environment: Environment, variable?: string): Promise<string[]> {
   const { name } = environment;
-  const open = (await allOf(requests.list({ scope: name })).catch(() => [])).filter(({ targets }) =>
-    targets.some((each) => each.environment === name && (variable === undefined || each.variables.includes(variable))),
-  );
-  return notesOfWriters(
-    environment,
-    open.map(({ number }) => String(number)),
-  );
+  const open: string[] = [];
+  const unread = await notesOr('open requests', async () => {
+    for await (const { number, targets } of requests.list({ scope: name }))
+      if (targets.some((each) => each.environment === name && (variable === undefined || each.variables.includes(variable))))
+        open.push(String(number));
+    return [];
+  });
+  return [...unread, ...notesOfWriters(environment, open)];
 }
 
 async function notesOfRotation({ environments }: Client, name: string, advice: string): Promise<string[]> {
-  const states = await allOf(environments.list({ selector: stateLabel, home: false })).catch(() => []);
-  return notesOfRotations(states, name, advice);
+  return await notesOr('rotations', async () =>
+    notesOfRotations(await allOf(environments.list({ selector: stateLabel, home: false })), name, advice),
+  );
 }
 
 /** Lets the cluster evaluate the selector. The environment is the first one with its name as a prefix. */

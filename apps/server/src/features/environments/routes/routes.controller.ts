@@ -52,6 +52,7 @@ export class RoutesController {
         local,
         formerHome: local && federation !== null && wasHomeOf(federation, namespace, name),
         forwards: placed.some((each) => lackOf(federation!, each) !== null),
+        shared: placed.some(({ placement }) => placement.settings.merge !== null),
         // The state of a shared environment does not depend on its home.
         epochs: placed
           .filter(({ holding }) => holding.kind !== 'shared')
