@@ -26,6 +26,27 @@ describeWhere('the history of a variable in the console', chromiumMissing, () =>
     ]);
   });
 
+  test('a rollback keeps the values of a rotation, and a rotated variable cannot be restored alone', async () => {
+    const { environments } = stage.admin;
+    const { revision } = await environments.create('db', { variables: { POOL: '1', PASSWORD: secret('old') } });
+    const rotation = await environments.set('db', { PASSWORD: secret('new') }, { reason: 'rotation 2: draining' });
+    await environments.set('db', { POOL: '2' });
+    const visitor = await stage.holder('developer', 'db');
+    await visitor.visit('/environments/db?tab=history');
+    await visitor.button(`Undo this change: PASSWORD, revision ${rotation.revision}`).click();
+    await visitor.sees('To restore it anyway');
+    await visitor.press('Escape');
+    await visitor.push(`Restore all to here: revision ${revision}`);
+    await visitor.sees('The rollback keeps the values of the last rotation');
+    await visitor.inspect('rollback-rotated');
+    await visitor.push('Roll back');
+    await visitor.sees('Rolled back db');
+    expect((await environments.get('db', { view: 'full' })).environment.variables).toMatchObject([
+      { name: 'PASSWORD', value: 'new-not-real', secret: true, modifyRevision: rotation.revision },
+      { name: 'POOL', value: '1' },
+    ]);
+  });
+
   test('the newest change is undone for a secret, a template, an override, a deletion and an addition', async () => {
     const { environments } = stage.admin;
     await environments.create('undo/base', { variables: { TTL: '1m' } });

@@ -2,6 +2,7 @@ import { Environments } from '@env-cli/wire';
 import { until } from '@env-cli/support/testing';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 
+import { setOperation } from '../../../apps/server/src/testing/operations.ts';
 import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
 import { OperatedRegions } from './operated-regions.ts';
 
@@ -51,6 +52,15 @@ test('a copy restores a variable by its own revisions, and leaves a value that m
   expect(await failure('us', 'rename pay/one B C')).toMatch(/^1 .*may be temporary/);
 }, 120_000);
 
+test('a rollback at a copy keeps the values of a rotation at the home', async () => {
+  const revision = /revision (\d+)/.exec(await cli.run('us', 'create pay/db POOL=1 PASSWORD=first'))![1]!;
+  const operations = [setOperation('pay/db', { PASSWORD: 'second' })];
+  await regions.get('eu').client.call(Environments, 'write', { operations, reason: 'rotation 2: draining' });
+  await cli.run('eu', 'set pay/db POOL=2');
+  await cli.run('us', `rollback pay/db ${revision}`);
+  expect(await cli.run('eu', 'export pay/db')).toBe('PASSWORD=second\nPOOL=1\n');
+}, 120_000);
+
 test('a move names a change of the placement, and cannot change the home', async () => {
   await cli.run('us', 'placement set west/');
   await cli.run('eu', 'create pay/two A=1');
@@ -62,6 +72,7 @@ test('a shared placement allows a rename, a move and an undelete, but no expiry'
   await cli.run('eu', 'placement set flags/ --shared --copies us');
   await cli.run('us', 'create flags/a A=1 --label expiry/time=20200101T000000Z');
   expect(await failure('us', 'create flags/b --delete-after 1d')).toMatch(/^1 .*shared placement/);
+  expect(await failure('ap', 'create flags/b --delete-after 1d')).toMatch(/^1 .*shared placement/);
   expect(await cli.run('us', 'delete --expired flags/ --yes')).toMatch(/flags\/a stays: .*shared placement/);
   for (const command of ['rename flags/a A B', 'move flags/a flags/b', 'delete flags/b', 'undelete flags/b'])
     await cli.run('us', command);

@@ -1,4 +1,4 @@
-import { type Edit, keyOf, planVariableRollback, startOf, type Update } from '@env-cli/editing';
+import { type Edit, keyOf, planVariableRollback, rotatedProblem, startOf, type Update } from '@env-cli/editing';
 import type { Variable } from '@env-cli/wire/messages';
 
 import { definedOf, definedVariableOf, typeOf } from '../api/definitions.ts';
@@ -6,6 +6,7 @@ import type { Shown } from '../api/environments.ts';
 import { readRevealed } from '../api/revealed.ts';
 import { announce } from '../controls/notice.tsx';
 import { pending, stage } from '../editing/pending.ts';
+import { readRotated } from './rotated-values.ts';
 
 /** An update keeps the mark that it omits, but a pending change would make a new variable a secret. */
 function editOf(update: Update, now: Variable | undefined): Edit {
@@ -22,6 +23,11 @@ function editOf(update: Update, now: Variable | undefined): Edit {
 export async function restore(present: Shown, name: string, masked: Variable | undefined, revision: bigint): Promise<void> {
   if (pending.get().has(keyOf(startOf(present, name))))
     throw new Error(`${name} has a pending change. Save or discard it first.`);
+  const rotated = (await readRotated(present, revision)).filter((each) => each.name === name);
+  if (rotated.length > 0)
+    throw new Error(
+      `${rotatedProblem(rotated, Number(revision))}. To restore it anyway, use env-cli rollback --include-rotated.`,
+    );
   const isHidden = masked !== undefined && masked.origin === undefined && masked.value === undefined;
   const past = isHidden ? await readRevealed(present.name, name, { home: present.home, revision }) : masked;
   const [set] = planVariableRollback([name], definedOf(present), past ? [definedVariableOf(past)] : []);

@@ -1,4 +1,4 @@
-import { isDerived } from '@env-cli/editing';
+import { isDerived, rotatedProblem } from '@env-cli/editing';
 import type { DiffResponse, Links } from '@env-cli/wire/messages';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
@@ -10,7 +10,7 @@ import { obstacleOf, usePreview } from '../api/preview.ts';
 import { problemOf } from '../api/problem.ts';
 import { requestAction, useNeedsRequest } from '../api/protections.ts';
 import { read } from '../api/read.ts';
-import { writeIfUnchanged } from '../api/write.ts';
+import { type ActionInit, writeIfUnchanged } from '../api/write.ts';
 import { namespace } from '../base/place.ts';
 import { formatNumber } from '../base/wording.ts';
 import { Dialog } from '../controls/dialog.tsx';
@@ -20,6 +20,7 @@ import { Callout, Loaded } from '../controls/states.tsx';
 import { Effects } from '../editing/effects.tsx';
 import { DifferenceList, type Differences } from '../values/difference-list.tsx';
 import { PastDifference, type Revisions } from './past-difference.tsx';
+import { readRotated, rollbackActions } from './rotated-values.ts';
 
 function compare({ name, home, from, to }: Revisions): Promise<DiffResponse> {
   return read(
@@ -72,15 +73,19 @@ export function RollbackDialog({
     queryFn: async () => {
       const [seen] = await readEnvironments([name]);
       if (seen!.home !== home) throw new Error('The home of the environment has moved. Open its history again.');
-      return { seen: seen!, differences: await compare({ name, home, from: seen!.modifyRevision, to: revision }) };
+      const rotated = await readRotated(seen!, revision);
+      const compared = await compare({ name, home, from: seen!.modifyRevision, to: revision });
+      const variables = compared.variables.filter((variable) => !rotated.some((each) => each.name === variable.name));
+      return { seen: seen!, rotated, differences: { ...compared, variables } };
     },
   });
-  const action = { case: 'restore', value: { revision } } as const;
+  const rotated = query.data?.rotated ?? [];
+  const actions = (): Promise<ActionInit[]> => rollbackActions({ name, home }, revision, rotated);
   const isRequest = useNeedsRequest([name])();
   const canPreview = useMissingRight()('reveal', name) === null && query.isSuccess;
   const preview = usePreview(
     `rollback ${name} ${revision} ${query.data?.seen.modifyRevision}`,
-    canPreview ? () => ({ operations: [{ environment: name, action }], home }) : null,
+    canPreview ? async () => ({ operations: (await actions()).map((action) => ({ environment: name, action })), home }) : null,
   );
   // Links are resolved with the present sources, so only the preview has the real result.
   const previewed =
@@ -90,7 +95,7 @@ export function RollbackDialog({
   const hasLinks = links !== undefined || [...(query.data?.seen.variables.values() ?? [])].some(isDerived);
   const submit = async (fields: FormFields): Promise<void> => {
     try {
-      await writeIfUnchanged(query.data!.seen, [action], fields('reason'), { freezes: preview.freezes, isRequest });
+      await writeIfUnchanged(query.data!.seen, await actions(), fields('reason'), { freezes: preview.freezes, isRequest });
     } catch (error) {
       if (problemOf(error).reason !== 'CONDITION_FAILED') throw error;
       await query.refetch();
@@ -122,6 +127,11 @@ export function RollbackDialog({
           />
         )}
       </Loaded>
+      {rotated.length > 0 && (
+        <Callout tone="neutral">
+          {rotatedProblem(rotated, Number(revision))}. The rollback keeps the values of the last rotation.
+        </Callout>
+      )}
       {hasLinks && (
         <Callout tone="neutral">
           It restores own variables and parents ({links?.parents.join(', ') || 'none'}), but no link grants. Inherited variables

@@ -18,6 +18,7 @@ beforeAll(async () => {
   member = await FakeMember.start({
     'Environments.Get': () => ({ environment: { name: 'a', modifyRevision: 3n } }),
     'Environments.BatchGet': () => ({}),
+    'Environments.History': () => ({}),
     'Environments.Preview': () => ({}),
   });
 });

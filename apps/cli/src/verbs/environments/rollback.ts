@@ -1,4 +1,5 @@
 import type { DiffAnswer, EnvCliError, Environment, Environments, LinkGrant, WriteAnswer } from '@env-cli/client';
+import { rotatedProblem, type RotatedVariable } from '@env-cli/editing';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { proposedCommand } from '../../errors/link-advice.ts';
@@ -9,16 +10,27 @@ import { noteIfFrozen } from '../../output/frozen-notices.ts';
 import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { expiryWarnings } from '../lifecycle/expiry.ts';
+import { keepRotated, readRotated, type RotatedFlags } from '../lifecycle/rotated-values.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
 import { endWrite, type WaitFlags, writeModeOf } from './mirror-wait.ts';
 import { markAdvice } from './secret-marks-hint.ts';
+import { revisionConditions } from './write.ts';
 
-export interface RollbackFlags extends WaitFlags {
+export interface RollbackFlags extends WaitFlags, RotatedFlags {
   readonly ifRevision?: number;
   readonly reason?: string;
 }
+
+interface Rollback {
+  readonly environment: string;
+  readonly revision: number;
+  readonly flags: RollbackFlags;
+  readonly rotated: readonly RotatedVariable[];
+}
+
+type Write = (environments: Environments, rotated: readonly RotatedVariable[]) => Promise<WriteAnswer>;
 
 /** `env-cli rollback ENVIRONMENT REVISION [--dry-run]`. */
 export async function rollback(
@@ -29,41 +41,64 @@ export async function rollback(
 ): Promise<void> {
   const { dryRun = false, ifRevision, reason = `rollback to revision ${revision}` } = flags;
   invocation.attempt = { environment, ifRevision, atRevision: revision };
-  const write = (environments: Environments): Promise<WriteAnswer> =>
-    environments.write(
+  const findRotated = async (environments: Environments): Promise<readonly RotatedVariable[]> => {
+    const rotated = await readRotated(environments, environment, revision, flags);
+    if (rotated.length > 0)
+      await printMessage(
+        invocation.io,
+        `${rotatedProblem(rotated, revision)}. The rollback keeps the values of the last rotation.`,
+      );
+    return rotated;
+  };
+  const write: Write = async (environments, rotated) => {
+    const kept = await keepRotated(environments, environment, rotated);
+    return await environments.write(
       {
-        operations: [{ kind: 'restore', environment, revision }],
-        conditions: ifRevision === undefined ? [] : [{ kind: 'at-revision', environment, revision: ifRevision }],
+        operations: [{ kind: 'restore', environment, revision }, ...kept.operations],
+        conditions: [...revisionConditions(environment, flags), ...kept.conditions],
       },
       { reason, ...writeModeOf(flags) },
     );
-  if (dryRun) return await showRollback(invocation, { environment, revision, flags }, write);
+  };
+  if (dryRun)
+    return await withClient(invocation, async ({ environments }) =>
+      showRollback(invocation, environments, { environment, revision, flags, rotated: await findRotated(environments) }, write),
+    );
   if (submits(flags))
-    return await printSubmission(invocation, await withClient(invocation, ({ environments }) => write(environments)));
-  const { response, unmarked, differing, past, present } = await withClient(invocation, async ({ environments }) => {
-    const written = await write(environments);
-    // The rollback is done, so an error in the hint does not matter.
-    const read = (at: number): Promise<Environment | null> =>
-      environments.get(environment, { revision: at }).then(
-        (found) => found.environment,
-        () => null,
-      );
-    return {
-      past: await read(revision),
-      present: await read(0),
-      response: written,
-      differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
-      unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
-    };
-  });
+    return await printSubmission(
+      invocation,
+      await withClient(invocation, async ({ environments }) => write(environments, await findRotated(environments))),
+    );
+  const { response, unmarked, differing, past, present, keepsRotated } = await withClient(
+    invocation,
+    async ({ environments }) => {
+      const rotated = await findRotated(environments);
+      const written = await write(environments, rotated);
+      // The rollback is done, so an error in the hint does not matter.
+      const read = (at: number): Promise<Environment | null> =>
+        environments.get(environment, { revision: at }).then(
+          (found) => found.environment,
+          () => null,
+        );
+      return {
+        past: await read(revision),
+        present: await read(0),
+        response: written,
+        keepsRotated: rotated.length > 0,
+        differing: await environments.diff(environment, { otherRevision: revision }).then(derivedNamesOf, () => []),
+        unmarked: written.changed ? await unmarkedBy(environments, environment, written.revision).catch(() => []) : [],
+      };
+    },
+  );
   const lost = present === null ? [] : (past?.links?.grants ?? []).filter((grant) => !hasGrant(present, grant));
   const restored = differing.length === 0 && lost.length === 0 ? 'state' : 'definition';
+  const exception = keepsRotated ? ', except for the rotated variables' : '';
   if (!(await printAsData(invocation, response)))
     await printMessage(
       invocation.io,
       response.changed
-        ? `${environment} has the ${restored} of revision ${revision} again. Its new revision is ${writtenRevision(response)}.`
-        : `${environment} already has the ${restored} of revision ${revision}. Nothing was changed.`,
+        ? `${environment} has the ${restored} of revision ${revision} again${exception}. Its new revision is ${writtenRevision(response)}.`
+        : `${environment} already has the ${restored} of revision ${revision}${exception}. Nothing was changed.`,
     );
   if (differing.length > 0)
     await printMessage(
@@ -90,39 +125,43 @@ export async function rollback(
 /** Prints a comparison, which also works for a viewer and at an earlier member. With links, only the preview shows the real effect. */
 async function showRollback(
   invocation: Invocation,
-  { environment, revision, flags }: { readonly environment: string; readonly revision: number; readonly flags: RollbackFlags },
-  preview: (environments: Environments) => Promise<WriteAnswer>,
+  environments: Environments,
+  { environment, revision, flags, rotated }: Rollback,
+  preview: Write,
 ): Promise<void> {
   const { ifRevision } = flags;
   const sides = { name: environment, revision: 0, otherName: environment, otherRevision: revision };
-  await withClient(invocation, async ({ environments }) => {
-    const view = invocation.settings.reveal ? 'full' : 'masked';
-    const difference = await environments.diff(environment, { otherName: environment, otherRevision: revision, view });
-    const tried = difference.rightExists
-      ? await preview(environments).catch((error: EnvCliError) => skipPreview(invocation, error))
-      : null;
-    if (tried === null && ifRevision !== undefined) {
-      const present = difference.leftExists
-        ? (await environments.get(environment, { home: false })).environment.modifyRevision
-        : 0;
-      if (present !== ifRevision)
-        throw new CliError(exitCodes.conflict, `${environment} is at revision ${present}, not ${ifRevision}.`);
-    }
-    for (const warning of expiryWarnings(invocation, environment, difference.labelsAfter))
-      await printMessage(invocation.io, warning);
-    const isDerived = derivedNamesOf(difference).length > 0;
-    if (
-      tried?.preview &&
-      (isDerived || tried.dependents || tried.preview.changes.some((each) => each.linksBefore ?? each.linksAfter))
-    ) {
-      if (!(await printAsData(invocation, { ...difference, ...tried }))) await printDryRun(invocation, tried, flags);
-      return;
-    }
-    await printDiff(invocation, sides, difference);
-    if (isDerived)
-      await printMessage(invocation.io, 'This compares resolved values. A rollback keeps the present values of sources.');
-    if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');
-  });
+  const view = invocation.settings.reveal ? 'full' : 'masked';
+  const compared = await environments.diff(environment, { otherName: environment, otherRevision: revision, view });
+  const difference = {
+    ...compared,
+    variables: compared.variables.filter(({ name }) => !rotated.some((each) => each.name === name)),
+  };
+  const tried = difference.rightExists
+    ? await preview(environments, rotated).catch((error: EnvCliError) => skipPreview(invocation, error))
+    : null;
+  if (tried === null && ifRevision !== undefined) {
+    const present = difference.leftExists ? (await environments.get(environment, { home: false })).environment.modifyRevision : 0;
+    if (present !== ifRevision)
+      throw new CliError(exitCodes.conflict, `${environment} is at revision ${present}, not ${ifRevision}.`);
+  }
+  for (const warning of expiryWarnings(invocation, environment, difference.labelsAfter))
+    await printMessage(invocation.io, warning);
+  const isDerived = derivedNamesOf(difference).length > 0;
+  if (
+    tried?.preview &&
+    (isDerived ||
+      rotated.length > 0 ||
+      tried.dependents ||
+      tried.preview.changes.some((each) => each.linksBefore ?? each.linksAfter))
+  ) {
+    if (!(await printAsData(invocation, { ...difference, ...tried }))) await printDryRun(invocation, tried, flags);
+    return;
+  }
+  await printDiff(invocation, sides, difference);
+  if (isDerived)
+    await printMessage(invocation.io, 'This compares resolved values. A rollback keeps the present values of sources.');
+  if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');
 }
 
 async function skipPreview({ io }: Invocation, error: EnvCliError): Promise<null> {

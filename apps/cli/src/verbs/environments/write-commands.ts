@@ -151,7 +151,8 @@ export function addRollbackVerb(program: Command, state: ProgramState): void {
     .argument('<environment>')
     .argument('<revision>', 'revision to restore', requiredRevisionArgument)
     .argument('[names...]', 'restore only these variables')
-    .description('Restore an environment or variables to an earlier revision; this creates a new revision');
+    .description('Restore an environment or variables to an earlier revision; this creates a new revision')
+    .option('--include-rotated', 'also restore variables that a rotation has replaced; their login may be disabled');
   addDryRunOption(addOutputOption(addRevealOption(addWaitOption(addWriteOptions(rollback)))));
   addExamples(rollback, [
     'env-cli rollback payments/prod 12 --dry-run',

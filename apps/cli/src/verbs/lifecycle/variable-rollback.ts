@@ -1,12 +1,13 @@
 import type { Condition, Environment, View } from '@env-cli/client';
-import { planVariableRollback } from '@env-cli/editing';
+import { planVariableRollback, rotatedProblem } from '@env-cli/editing';
 
-import { CliError, exitCodes } from '../../errors/cli-error.ts';
+import { CliError, exitCodes, refusedError } from '../../errors/cli-error.ts';
 import { type Invocation, withClient } from '../../invocation.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { writeModeOf } from '../environments/mirror-wait.ts';
 import { assertOnlyNames, revisionConditions, type WriteFlags } from '../environments/write.ts';
 import { confirmWithNotes } from './linked-write.ts';
+import { readRotated, type RotatedFlags } from './rotated-values.ts';
 
 /** `env-cli rollback ENVIRONMENT REVISION NAME…`. */
 export async function rollbackVariables(
@@ -14,7 +15,7 @@ export async function rollbackVariables(
   environment: string,
   revision: number,
   given: readonly string[],
-  flags: WriteFlags,
+  flags: WriteFlags & RotatedFlags,
 ): Promise<void> {
   assertOnlyNames('rollback', given);
   const names = [...new Set(given)];
@@ -29,6 +30,12 @@ export async function rollbackVariables(
     const unknown = names.find((name) => ![...present.variables, ...masked.variables].some((each) => each.name === name));
     if (unknown !== undefined)
       throw new CliError(exitCodes.notFound, `${environment} has no variable ${unknown}, and had none at revision ${revision}.`);
+    const rotated = (await readRotated(environments, environment, revision, flags)).filter(({ name }) => names.includes(name));
+    if (rotated.length > 0)
+      throw refusedError(
+        `nothing was changed in ${environment}. ${rotatedProblem(rotated, revision)}. ` +
+          'Omit the rotated variables. If you know that the earlier login works, add --include-rotated.',
+      );
     const own = masked.variables.filter(({ origin }) => origin === undefined);
     const secrets = own.filter(({ value }) => value === null).map(({ name }) => name);
     const revealed = secrets.length === 0 ? [] : (await read(revision, 'full', secrets)).variables;

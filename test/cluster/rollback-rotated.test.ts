@@ -1,0 +1,112 @@
+import { expect, jest, test } from '@jest/globals';
+
+import { run } from '../../apps/cli/src/testing/run-program.ts';
+import { Environments } from '../../libs/client/src/environments/environments.ts';
+import { admin, cli, revision, serviceEnv, started, useRotationCluster } from '../rotation/rotation-cluster.ts';
+import type { Rotation } from '../rotation/rotation.ts';
+
+jest.setTimeout(120_000);
+useRotationCluster();
+
+interface Scene {
+  readonly rotation: Rotation;
+  /** A revision with the first credential and `POOL=1`. */
+  readonly before: number;
+  /** Runs a command as a developer who cannot read the state of the rotation. Returns its exit code and its output. */
+  readonly attempt: (line: string) => Promise<string>;
+}
+
+/** `NAME/db` after a second publication, with `POOL=2`. */
+async function rotated(name: string): Promise<Scene> {
+  const rotation = await started(name);
+  await cli(`set ${name}/db POOL=1`);
+  const before = await revision();
+  await rotation.step('--now');
+  await cli(`set ${name}/db POOL=2`);
+  const env = await serviceEnv(`${name}-developer`, 'developer', `${name}/db`);
+  const attempt = async (line: string): Promise<string> => {
+    const { exitCode, stdout, stderr } = await run(line.split(' '), { env, now: () => new Date() });
+    return `${exitCode} ${stderr}${stdout}`;
+  };
+  return { rotation, before, attempt };
+}
+
+/** Shows no password if a comparison fails. */
+async function variablesOf(name: string): Promise<Record<string, string>> {
+  const { variables } = (await admin.environments.get(name)).environment;
+  return Object.fromEntries(variables.map((each) => [each.name, each.value ?? `secret ${each.valueHash}`]));
+}
+
+test('a rollback keeps the published credential, also in its dry run, and the rotation continues', async () => {
+  const { rotation, before, attempt } = await rotated('kept');
+  const present = await variablesOf('kept/db');
+  const note = `A rotation has replaced DB_PASSWORD, DB_USER after revision ${before}`;
+  const [, notice, ...changes] = /^0 (.*)\n([^]*)/.exec(await attempt(`rollback kept/db ${before} --dry-run`))!;
+  expect(notice).toContain(note);
+  expect(changes.join()).toContain('POOL');
+  expect(changes.join()).not.toContain('DB_');
+  expect(await attempt(`rollback kept/db ${before}`)).toMatch(
+    new RegExp(`^0 ${note}.*\n.*again, except for the rotated variables`),
+  );
+  expect(await variablesOf('kept/db')).toEqual({ ...present, POOL: '1' });
+  for await (const { variables } of admin.environments.history('kept/db')) {
+    expect(variables.map(({ name }) => name)).toEqual(['POOL']);
+    break;
+  }
+  expect(await attempt(`rollback kept/db ${before}`)).toContain('Nothing was changed');
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
+});
+
+test('a rollback brings back the last rotation after a wrong write or a deletion', async () => {
+  const { rotation, before, attempt } = await rotated('undone');
+  const expected = { ...(await variablesOf('undone/db')), POOL: '1' };
+  for (const mistake of ['set undone/db DB_PASSWORD=wrong', 'unset undone/db DB_USER', 'delete undone/db --yes']) {
+    await cli(mistake);
+    expect(await attempt(`rollback undone/db ${before}`)).toMatch(/^0 /);
+    expect(await variablesOf('undone/db')).toEqual(expected);
+  }
+  expect(await rotation.step()).toMatchObject({ stop: null, user: 'b' });
+});
+
+test('a rollback refuses the name of a rotated variable, and restores it only with --include-rotated', async () => {
+  const { before, attempt } = await rotated('named');
+  expect(await attempt(`rollback named/db ${before} POOL DB_PASSWORD`)).toMatch(
+    /^1 .*replaced DB_PASSWORD after.*--include-rotated/,
+  );
+  expect(await variablesOf('named/db')).toMatchObject({ POOL: '2', DB_USER: 'b' });
+  expect(await attempt(`rollback named/db ${before} POOL`)).toMatch(/^0 /);
+  expect(await attempt(`rollback named/db ${before} --include-rotated`)).not.toContain('rotat');
+  expect(await variablesOf('named/db')).toMatchObject({ POOL: '1', DB_USER: 'a' });
+});
+
+test('a rollback of the state environment keeps the state of the rotation', async () => {
+  const { rotation, before } = await rotated('state');
+  await cli(`rollback ${rotation.state} ${before}`);
+  expect(await rotation.step()).toMatchObject({ stop: null, generation: 2, done: [] });
+});
+
+test('a rollback of a dependent leaves the inherited credential inherited', async () => {
+  const rotation = await started('source');
+  await cli('link grant source/db source/');
+  await cli('create source/app POOL=1 --parents source/db');
+  const before = await revision();
+  await rotation.step('--now');
+  await cli('set source/app POOL=2');
+  await cli(`rollback source/app ${before}`);
+  expect((await admin.environments.get('source/app')).environment.variables).toMatchObject([
+    { name: 'DB_PASSWORD', origin: 'source/db' },
+    { name: 'DB_USER', origin: 'source/db', value: 'b' },
+    { name: 'POOL', value: '1' },
+  ]);
+});
+
+test('a rollback changes nothing if a further rotation is published before its write', async () => {
+  const { rotation, before, attempt } = await rotated('raced');
+  const spy = jest.spyOn(Environments.prototype, 'write').mockImplementationOnce(async function (this: Environments, ...args) {
+    await rotation.step('--now');
+    return await this.write(...args);
+  });
+  expect(await attempt(`rollback raced/db ${before}`).finally(() => spy.mockRestore())).toMatch(/^4 /);
+  expect(await variablesOf('raced/db')).toMatchObject({ POOL: '2' });
+  expect(await rotation.step()).toMatchObject({ stop: null, generation: 3 });
+});
