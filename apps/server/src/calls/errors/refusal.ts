@@ -131,7 +131,8 @@ export type ApiOnlyRefusal =
   /** The access token has ended. */
   | { readonly code: 'token-expired' }
   /** The access token proves no identity. Only the audit names the reason. */
-  | { readonly code: 'token-rejected' }
+  /** `known`: what the state has of a service token. */
+  | { readonly code: 'token-rejected'; readonly known?: 'nothing' | 'deletion' }
   /** The connection of an access token has no TLS. */
   | { readonly code: 'token-unencrypted' }
   /** This member has no keys of the issuer of the access token. */
