@@ -283,7 +283,10 @@ const unread = (subject: string): string => `Not checked, because the ${subject}
 
 test('a rename and a move say what they could not read, and a move needs the list of mirrors', async () => {
   await given('create unread/one A=1');
-  jest.spyOn(Environments.prototype, 'list').mockImplementation(fail);
+  const list = Reflect.get(Environments.prototype, 'list');
+  jest.spyOn(Environments.prototype, 'list').mockImplementation(function (this: Environments, options) {
+    return options?.selector === 'rotation/state' ? fail() : list.call(this, options);
+  });
   jest.spyOn(ChangeRequests.prototype, 'list').mockImplementation(fail);
   expect(await output('move unread/one unread/two')).toContain(unread('open requests') + unread('rotations'));
   jest.spyOn(Schemas.prototype, 'list').mockImplementation(fail);
