@@ -171,8 +171,10 @@ async function responsesOfRegion(): Promise<[DescMessage, Message][]> {
 
 async function responsesDuringFill(regions: PlacedRegions): Promise<[DescMessage, Message][]> {
   await regions.holdInFill('us', 'copied/', '');
+  regions.measureLags();
   const options = { consistency: wire.Consistency.EVENTUAL };
   return [
+    [wire.GetResponseSchema, await regions.call('us', 'get', { name: 'copied/a', options })],
     [wire.ListResponseSchema, await regions.call('us', 'list', { prefix: 'copied/', options })],
     [wire.BatchGetResponseSchema, await regions.call('us', 'batchGet', { names: ['copied/a'], options })],
   ];
@@ -200,10 +202,10 @@ function messagesOfStreams(member: FakeMember): [DescMessage, Message][] {
   ids.addAll(new WatchIds(2n));
   const writer = new WatchWriter(member.identity, true);
   const events = [
-    writer.started(ids, 2),
-    writer.changes(ids, { changes: [new Uint8Array(0)], revision: 2 }),
-    writer.progress(ids, 2),
-    writer.bundle([writer.progress(ids, 2)]),
+    writer.started(ids, 2, null),
+    writer.changes(ids, { changes: [new Uint8Array(0)], revision: 2 }, null),
+    writer.progress(ids, 2, { ageMs: 1_001, problem: 'p' }),
+    writer.bundle([writer.progress(ids, 2, null)]),
     writer.ended(ids, 2, null),
   ];
   return [

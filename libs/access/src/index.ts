@@ -29,5 +29,6 @@ export { rowsOfSingleAdmin } from './restored-rules.ts';
 export { type EditRefusal, RuleEditor } from './rule-editor.ts';
 export { everyNamespace, isWholeCluster, type Scope, wholeCluster } from './scope.ts';
 export { type Identity, isCertificateName, isPattern, subjectBytesMax, subjectProblem } from './subject.ts';
+export { isTokenDeleted } from './deleted-tokens.ts';
 export { readTokenUse, recordTokenUses, tokenUsesMax } from './token-uses.ts';
 export { isClusterRole, isClusterVerb, type Role, roles, type Verb, verbs, verbsOf } from './verbs.ts';

@@ -1,7 +1,15 @@
-import { binaryString, bytesOfBinaryString, type CachedTable, type ReadTables, type StateProgress } from '@env-cli/keyspace';
+import {
+  binaryString,
+  bytesOfBinaryString,
+  type CachedTable,
+  readClusterIdentity,
+  type ReadTables,
+  type StateProgress,
+} from '@env-cli/keyspace';
 import { unreachable } from '@env-cli/support';
 
 import type { AccessEdit } from './change.ts';
+import { deletedTokensLevel, rowOfDeletedToken } from './deleted-tokens.ts';
 import { decodeGrant, encodeGrant, type Grant, type GrantInput, grantPrefix, keyOfGrant } from './grant.ts';
 import { type AccessHead, decodeHead, emptyHead, encodeHead, headKey } from './head.ts';
 import { adminGrantsReserved, grantsMax } from './access-rules.ts';
@@ -102,6 +110,10 @@ export class RuleEditor {
     this.#commit(rows, true);
   }
 
+  get #featureLevel(): number {
+    return readClusterIdentity(this.#state.tables)?.featureLevel ?? 0;
+  }
+
   #plan(
     rows: Map<string, Uint8Array | undefined>,
     result: { isChanged: boolean; removes: boolean },
@@ -112,6 +124,8 @@ export class RuleEditor {
       const change = this.#planProof(rows, edit, author);
       result.isChanged ||= change !== null;
       result.removes ||= change?.removes === true;
+      if (change !== null && edit.kind === 'delete-token' && this.#featureLevel >= deletedTokensLevel)
+        rows.set(...rowOfDeletedToken(edit.id));
       return;
     }
     switch (edit.kind) {

@@ -31,6 +31,14 @@ export class Failure extends Error {
     return this.status.details.map((detail) => anyUnpack(detail, ErrorInfoSchema)).find(Boolean);
   }
 
+  withMetadata(more: Readonly<Record<string, string>>): Failure {
+    const details = this.status.details.map((detail) => {
+      const info = anyUnpack(detail, ErrorInfoSchema);
+      return info === undefined ? detail : anyPack(ErrorInfoSchema, { ...info, metadata: { ...info.metadata, ...more } });
+    });
+    return new Failure({ ...this.status, details }, this.httpStatus);
+  }
+
   /** The error of Connect, with the reason and the metadata for programs that cannot decode `details`. */
   toJSON(): object {
     const { code, message, details } = this.status;

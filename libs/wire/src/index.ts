@@ -48,3 +48,4 @@ export {
   type TargetProperty,
   wireValueOf,
 } from './target-properties.ts';
+export { currentLagMsMax, unknownLagMs } from './lag.ts';

@@ -2,6 +2,7 @@ import type { Status } from '@env-cli/wire';
 import { status } from '@grpc/grpc-js';
 
 import type { CallCounts } from '../base/observability/call-counts.ts';
+import type { Member } from '../member/member.ts';
 import type { CallContext, CallMetadata, IncomingCall } from './admission/call-context.ts';
 import type { Gate } from './admission/gate.ts';
 import type { Audit } from './audit/audit.ts';
@@ -9,7 +10,9 @@ import { methodOf } from './audit/caller.ts';
 import { recorded } from './audit/recorded-calls.ts';
 import { recordRefusal } from './audit/refused-calls.ts';
 import { type FaultSink, statusOf } from './errors/faults.ts';
-import { codeIn } from './errors/status.ts';
+import { Refused } from './errors/refusal.ts';
+import { refusingHistory } from './errors/refusing-history.ts';
+import { codeIn, rpcStatusOf } from './errors/status.ts';
 import { type Encoded, MalformedMessage } from './requests/service-definition.ts';
 import { apiServices } from './rights/rules.ts';
 import type { Tracer } from './tracing/tracer.ts';
@@ -26,6 +29,7 @@ const methodLabels: ReadonlyMap<string, string> = new Map(
 );
 
 export interface CallPathParts {
+  readonly member: Pick<Member, 'identity'>;
   readonly gate: Gate;
   readonly audit: Audit;
   readonly faults: FaultSink;
@@ -114,6 +118,9 @@ export class CallPath {
   /** Converts an error into the status for the client, and records it if the caller was refused. `request` is absent for streams. */
   statusOf(error: unknown, call: IncomingCall, request?: unknown): Status {
     recordRefusal(this.#parts, call, error, request);
+    // The client of another region would take this cluster for a replacement of its own.
+    if (error instanceof Refused && call.via === undefined)
+      return rpcStatusOf(error.refusal, refusingHistory(error.refusal, this.#parts.member.identity));
     return statusOf(error, call.getPath(), this.#parts.faults);
   }
 

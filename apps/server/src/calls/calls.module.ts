@@ -3,7 +3,7 @@ import { Global, Module } from '@nestjs/common';
 import { CallCounts } from '../base/observability/call-counts.ts';
 import { LOG } from '../base/observability/log.ts';
 import { OPTIONS } from '../base/options/table.ts';
-import { factory, service, STOPPING, token } from '../base/providers.ts';
+import { background, factory, service, STOPPING, token } from '../base/providers.ts';
 import { TLS } from '../base/tls/tls-identity.ts';
 import { MEMBER } from '../member/member.ts';
 import { Readiness } from '../member/readiness.ts';
@@ -12,10 +12,11 @@ import { ForwardProofs } from './admission/forward-proof.ts';
 import { Gate } from './admission/gate.ts';
 import { AUDIT } from './audit/audit.ts';
 import { CallPath } from './call-path.ts';
-import { FAULTS } from './errors/faults.ts';
+import { FAULTS, statusOf } from './errors/faults.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Reads } from './reads/reads.ts';
 import { KnownFederation } from './reads/known-federation.ts';
+import { StateAges } from './reads/state-ages.ts';
 import { RegionCalls } from './regions/region-calls.ts';
 import { RegionReads } from './regions/region-reads.ts';
 import { RegionWrites } from './regions/region-writes.ts';
@@ -80,20 +81,25 @@ const providers = [
   ),
   factory(
     CallPath,
-    [Gate, AUDIT, FAULTS, CallCounts, TRACER],
-    (gate, audit, faults, counts, tracer) => new CallPath({ gate, audit, faults, counts, tracer }),
+    [MEMBER, Gate, AUDIT, FAULTS, CallCounts, TRACER],
+    (member, gate, audit, faults, counts, tracer) => new CallPath({ member, gate, audit, faults, counts, tracer }),
   ),
   factory(RegionCalls, [REGION, CallPath], (region, path) => new RegionCalls(region, path)),
   service(REGION_READS, [MEMBER, REGION, RegionCalls], (member, region, calls) => ({
     start: () => region && new RegionReads(member, region, new KnownFederation(member, region.local), calls),
     stop: (regions) => regions?.known.close(),
   })),
+  factory(StateAges, [MEMBER, REGION_READS], (member, regions) => new StateAges(member, regions?.ages)),
+  background([StateAges, FAULTS], (ages, faults) => ({
+    start: () => ages.start((error) => statusOf(error, 'the measurement of the lag', faults)),
+    stop: () => ages.stop(),
+  })),
   factory(
     Reads,
-    [MEMBER, LeaderCalls, OPTIONS, SECRETS, AccessControl, AUDIT, RevocationLag, REGION_READS],
-    (member, leader, options, secrets, access, audit, revocationLag, regions) => {
+    [MEMBER, LeaderCalls, OPTIONS, SECRETS, AccessControl, AUDIT, RevocationLag, StateAges, REGION_READS],
+    (member, leader, options, secrets, access, audit, revocationLag, ages, regions) => {
       const defaultLevel = options['distributed.consistency_level'];
-      return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag, regions });
+      return new Reads({ member, leader, defaultLevel, secrets, access, audit, revocationLag, ages, regions });
     },
   ),
   service(

@@ -7,6 +7,7 @@ import { Environments, Sessions, type WriteResponse } from '@env-cli/wire';
 
 import { noCertificate } from '../base/tls/certificate-identity.ts';
 import { Gate } from '../calls/admission/gate.ts';
+import type { AgeTimes } from '../calls/reads/state-ages.ts';
 import { pathOf } from '../calls/regions/region-calls.ts';
 import { EnvironmentsController } from '../features/environments/environments.controller.ts';
 import { InProcessCall } from './in-process-calls.ts';
@@ -98,6 +99,10 @@ export class PlacedRegions {
   /** The number of messages that a region has sent for a method. */
   sent(region: string, method: string): number {
     return this.all.network.messages.filter((message) => message.from === region && message.method === method).length;
+  }
+
+  measureLags(times?: AgeTimes): void {
+    for (const name of this.#names) this.all.get(name).server.measureLags(times);
   }
 
   /** No change reaches a copy until {@link heal}. */

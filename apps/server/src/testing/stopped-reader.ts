@@ -7,6 +7,7 @@ import { noAudit } from '../calls/audit/audit.ts';
 import { statusOf } from '../calls/errors/faults.ts';
 import { LeaderCalls } from '../calls/leader-calls.ts';
 import { Reads } from '../calls/reads/reads.ts';
+import { StateAges } from '../calls/reads/state-ages.ts';
 import { serviceDefinition } from '../calls/requests/service-definition.ts';
 import { AccessControl } from '../calls/rights/access-control.ts';
 import { RevocationLag } from '../calls/rights/revocation-lag.ts';
@@ -52,6 +53,7 @@ const reads = new Reads({
   access,
   audit: noAudit,
   revocationLag: new RevocationLag(member, { maxMs: 0 }),
+  ages: new StateAges(member),
 });
 const statusWithin = (error: unknown): Status => statusOf(error, 'a watch', faults);
 const dispatcher = new Dispatcher(member, plainSecrets, access, statusWithin);

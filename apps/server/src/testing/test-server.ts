@@ -13,7 +13,8 @@ import { anyUnpack } from '@bufbuild/protobuf/wkt';
 import { ErrorInfoSchema, grpcService, type Status, StatusSchema } from '@env-cli/wire';
 import { Client, type ClientDuplexStream, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 
-import type { FaultSink } from '../calls/errors/faults.ts';
+import { FAULTS, type FaultSink, statusOf } from '../calls/errors/faults.ts';
+import { type AgeTimes, StateAges } from '../calls/reads/state-ages.ts';
 import type { Member } from '../member/member.ts';
 import { HealthService } from '../transport/grpc/health.ts';
 import { PulledServer } from '../transport/grpc/pulled-server.ts';
@@ -55,7 +56,13 @@ export class TestServer {
     return `127.0.0.1:${this.modules.get(PulledServer).port}`;
   }
 
+  /** Starts the measurement that a real member runs in the background. */
+  measureLags(times?: AgeTimes): void {
+    this.modules.get(StateAges).start((error) => statusOf(error, 'the lag', this.modules.get(FAULTS)), times);
+  }
+
   async close(): Promise<void> {
+    this.modules.get(StateAges).stop();
     this.modules.drain();
     await this.#app.close();
     await this.modules.close();

@@ -9,6 +9,7 @@ import {
 } from '@env-cli/wire';
 
 import { type Environment, environmentWith, typeNames, type Variable, variableOf } from '../environments/environment.ts';
+import { type Lag, lagProperty } from '../environments/lag.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { ResponseReader } from './response-reader.ts';
 
@@ -17,10 +18,11 @@ export interface BatchGetResult {
   readonly missing: readonly string[];
   readonly remaining: readonly string[];
   readonly mixed?: true;
+  readonly lag?: Lag;
 }
 
 /** Decodes `envcli.v1.GetResponse`. Throws MALFORMED_ANSWER. */
-export function decodeGet(bytes: Buffer): Environment {
+export function decodeGet(bytes: Buffer): { readonly environment: Environment; readonly lag?: Lag } {
   return decode(bytes, (reader) => {
     const response: GetResponse = { $typeName: 'envcli.v1.GetResponse', notModified: false };
     let environment: Environment | undefined;
@@ -29,7 +31,8 @@ export function decodeGet(bytes: Buffer): Environment {
       else if (environment === undefined) environment = readEnvironment(reader);
       else throw new RangeError('a second environment');
     }
-    if (environment !== undefined) return environment;
+    if (environment !== undefined)
+      return response.lag === undefined ? { environment } : { environment, ...lagProperty(response.lag) };
     throw new EnvCliError({ reason: 'MALFORMED_ANSWER', message: 'the response contains no environment' });
   });
 }
@@ -51,7 +54,8 @@ export function decodeBatchGet(bytes: Buffer): BatchGetResult {
       else if (field === 3) response.missing.push(reader.string());
       else reader.mergeField(BatchGetResponseSchema, response);
     }
-    return { environments, missing: response.missing, remaining: response.remaining, ...(response.mixed && { mixed: true }) };
+    const { missing, remaining, mixed, lag } = response;
+    return { environments, missing, remaining, ...(mixed && { mixed }), ...lagProperty(lag) };
   });
 }
 

@@ -39,6 +39,7 @@ import type {
   WriteOneOptions,
 } from './environment-calls.ts';
 import { environmentOf, type Environment } from './environment.ts';
+import { lagProperty } from './lag.ts';
 import type { Condition, Operation, Updates } from './operation.ts';
 import { type CompareSecretsAnswer, type SealingKeyOptions, type SecretCandidates, secretComparisonOf } from './sealing.ts';
 import type { Writes } from './writes.ts';
@@ -76,8 +77,9 @@ export class Environments {
       const request = encodeGet(namespace, name, read.options, variables);
       const { header, response } = await this.#calls.pipelined('get', request, bounds, read.began);
       const { home } = read.options;
-      const environment = decodeGet(response);
-      return { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
+      const { environment, lag } = decodeGet(response);
+      const answer = { header: headerOf(header, home), environment: home === undefined ? environment : { ...environment, home } };
+      return lag === undefined ? answer : { ...answer, lag };
     });
   }
 
@@ -118,6 +120,7 @@ export class Environments {
     const missing: string[] = [];
     let first: Header | null = null;
     let mixed = false;
+    let lagging: Pick<BatchGetAnswer, 'lag'> = {};
     let rest = [...names];
     while (rest.length > 0) {
       const part = rest.slice(0, batchNamesMax);
@@ -136,6 +139,8 @@ export class Environments {
       if (first === null || home !== undefined) first = headerOf(response.header, home);
       environments.push(...response.environments.map(environmentOf));
       mixed ||= response.mixed;
+      const { lag } = lagProperty(response.lag);
+      if (lag !== undefined && lag.ageMs >= (lagging.lag?.ageMs ?? 0)) lagging = { lag };
       missing.push(...response.missing);
       if (response.remaining.length >= part.length) {
         const message = 'the response to a batch of names contains none of them';
@@ -143,7 +148,7 @@ export class Environments {
       }
       rest = [...response.remaining, ...rest.slice(batchNamesMax)];
     }
-    return { header: first ?? headerOf(undefined), environments, missing, ...(mixed && { mixed }) };
+    return { header: first ?? headerOf(undefined), environments, missing, ...(mixed && { mixed }), ...lagging };
   }
 
   /** Lists environments by name. All pages have the same revision, unless the list spans regions. */

@@ -14,3 +14,8 @@ export function lagProperty(lag: WireLag | undefined): { readonly lag?: Lag } {
   const ageMs = Number(lag.age?.seconds ?? 0n) * 1000 + Math.ceil((lag.age?.nanos ?? 0) / 1e6);
   return { lag: { ageMs: Math.max(0, ageMs), problem: lag.problem === '' ? null : lag.problem } };
 }
+
+/** The lag now, of a state that had `lag` at an earlier time of `performance.now()`. */
+export function lagSince(lag: Lag, atMs: number): Lag {
+  return { ...lag, ageMs: lag.ageMs + Math.ceil(performance.now() - atMs) };
+}

@@ -26,7 +26,7 @@ test('results have the same values, prototypes and order of properties as with g
 test('a label with the name __proto__ is an own property', () => {
   const labels = Object.fromEntries([['__proto__', 'a']]);
   const bytes = toBinary(GetResponseSchema, create(GetResponseSchema, { environment: { labels } }));
-  expect(Object.entries(decodeGet(Buffer.from(bytes)).labels)).toEqual([['__proto__', 'a']]);
+  expect(Object.entries(decodeGet(Buffer.from(bytes)).environment.labels)).toEqual([['__proto__', 'a']]);
 });
 
 test('a message that ends within a result is an error', () => {

@@ -64,7 +64,7 @@ export const pipelineResponses: fc.Arbitrary<Uint8Array> = some({
 export function decodedBySdk(bytes: Uint8Array): unknown {
   const { header, results } = decodePipelineResponse(Buffer.from(bytes));
   const decoded = results.map(({ id, result }) => {
-    if (result.case === 'get') return [id, decodeGet(result.value)];
+    if (result.case === 'get') return [id, decodeGet(result.value).environment];
     return [id, result.case === 'batchGet' ? decodeBatchGet(result.value) : result];
   });
   return [header, decoded];

@@ -5,17 +5,24 @@ import { boundsFrom, expiredError, onExpired } from '../calls/bounds.ts';
 import { deferred } from '../calls/deferred.ts';
 import { numberOf } from '../encoding/numbers.ts';
 import type { Change } from '../environments/change.ts';
+import { type Lag, lagProperty, lagSince } from '../environments/lag.ts';
 import { EnvCliError } from '../errors/error.ts';
 import { remedyOf } from '../errors/grpc-errors.ts';
 import { RevisionParts } from './revision-parts.ts';
 import type { WatchMessage } from './watch-message.ts';
 
-/** An event of a watch. */
+/** An event of a watch. `lag` is present if the state at `revision` can be old. */
 export type WatchEvent =
   /** The changes of one or more revisions, in order. Changes of one revision are never split. */
-  | { readonly kind: 'changes'; readonly changes: readonly Change[]; readonly revision: number; readonly resumeToken: string }
+  | {
+      readonly kind: 'changes';
+      readonly changes: readonly Change[];
+      readonly revision: number;
+      readonly resumeToken: string;
+      readonly lag?: Lag;
+    }
   /** All changes up to `revision` were delivered. Sent only if `progress` was requested. */
-  | { readonly kind: 'progress'; readonly revision: number; readonly resumeToken: string };
+  | { readonly kind: 'progress'; readonly revision: number; readonly resumeToken: string; readonly lag?: Lag };
 
 export interface WatchLimits {
   /**
@@ -78,7 +85,7 @@ export interface WatchOptions {
 export class Watch implements AsyncIterableIterator<WatchEvent> {
   readonly #options: WatchOptions;
   readonly #transport: WatchTransport;
-  readonly #events: { readonly event: WatchEvent; readonly bytes: number }[] = [];
+  readonly #events: { readonly event: WatchEvent; readonly bytes: number; readonly receivedMs: number }[] = [];
   readonly #readers: { resolve: (result: IteratorResult<WatchEvent>) => void; reject: (error: unknown) => void }[] = [];
   readonly #started = deferred<number>();
   /** Removes the start timer. */
@@ -89,6 +96,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   #failure: EnvCliError | null = null;
   #resumeToken = '';
   #revision = 0;
+  #lag: Lag | undefined;
   #begun = false;
   #wasInterrupted = false;
   /** Whether the watch removes the variables itself, because the member cannot omit them. */
@@ -135,6 +143,11 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     return this.#spanRegions === true;
   }
 
+  /** How old the state of the newest message can be, also of the one that starts or resumes the watch. Undefined if it is current. */
+  get lag(): Lag | undefined {
+    return this.#lag;
+  }
+
   /** Whether the cluster has accepted the watch. An accepted watch reconnects without a time limit. */
   get begun(): boolean {
     return this.#begun;
@@ -167,7 +180,11 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
         this.#state = 'running';
         this.#transport.start(this);
       }
-      return Promise.resolve({ done: false, value: first.event });
+      const { event, receivedMs } = first;
+      return Promise.resolve({
+        done: false,
+        value: event.lag === undefined ? event : { ...event, lag: lagSince(event.lag, receivedMs) },
+      });
     }
     if (this.#failure !== null) {
       const failure = this.#failure;
@@ -197,6 +214,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const { event, resumeToken } = message.response;
     const { revision } = message;
     if (resumeToken !== '') this.#resumeToken = resumeToken;
+    const lagging = lagProperty(message.response.lag);
+    this.#lag = lagging.lag;
     switch (event.case) {
       case 'started':
         this.#begun = true;
@@ -218,13 +237,20 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
         // A revision that exceeds one message is sent in parts. Only the last part has its number, which completes it.
         this.#revision = revision;
         this.#push(
-          { kind: 'changes', changes, revision: this.spansRegions ? revision : last.revision, resumeToken: this.#resumeToken },
+          {
+            kind: 'changes',
+            changes,
+            revision: this.spansRegions ? revision : last.revision,
+            resumeToken: this.#resumeToken,
+            ...lagging,
+          },
           message,
         );
         break;
       }
       case 'progress':
-        if (this.#options.progress) this.#push({ kind: 'progress', revision, resumeToken: this.#resumeToken }, message);
+        if (this.#options.progress)
+          this.#push({ kind: 'progress', revision, resumeToken: this.#resumeToken, ...lagging }, message);
         break;
       case 'ended':
       case undefined:
@@ -289,7 +315,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       return;
     }
     const bytes = message.contentBytes;
-    this.#events.push({ event, bytes });
+    this.#events.push({ event, bytes, receivedMs: event.lag === undefined ? 0 : performance.now() });
     this.#bufferedBytes += bytes;
     if (this.#bufferedBytes <= this.#options.limits.bufferBytesMax) return;
     this.#state = 'full';

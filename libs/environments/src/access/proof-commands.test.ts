@@ -1,12 +1,20 @@
-import { type AccessEdit, listTokens, readAccessRules, readToken, readTokenUse, type TokenInput } from '@env-cli/access';
+import {
+  type AccessEdit,
+  isTokenDeleted,
+  listTokens,
+  readAccessRules,
+  readToken,
+  readTokenUse,
+  type TokenInput,
+} from '@env-cli/access';
 import { readProgress } from '@env-cli/keyspace';
 import { describe, expect, test } from '@jest/globals';
 
 import { TestMember } from '../testing/test-member.ts';
 
-function bootstrapped(): TestMember {
+function bootstrapped(featureLevel = 3): TestMember {
   const member = TestMember.bootstrapped();
-  member.apply({ kind: 'raise-level', featureLevel: 3 });
+  member.apply({ kind: 'raise-level', featureLevel });
   return member;
 }
 
@@ -49,6 +57,18 @@ test('a token is found by its id and listed by its service, until it is deleted'
   expect(change(member, { kind: 'delete-token', id: 'b' }).kind).toBe('applied');
   expect([readToken(member.tables, 'b'), idsOf(member), floorOf(member)]).toEqual([null, ['a'], 2]);
   expect(change(member, { kind: 'delete-token', id: 'b' }).kind).toBe('unchanged');
+});
+
+test.each([
+  [5, false],
+  [6, true],
+])('at feature level %i, whether the state remembers a deleted token is %s', (level, isRemembered) => {
+  const member = bootstrapped(level);
+  change(member, created('firstabc'), created('kept'), created('ends', { untilMs: member.stampMs + 1_000 }));
+  change(member, { kind: 'delete-token', id: 'firstabc' }, { kind: 'delete-token', id: 'unknown' });
+  member.entry([], 2_000);
+  const ids = ['firstabc', 'otherabc', 'kept', 'ends', 'unknown'];
+  expect(ids.filter((id) => isTokenDeleted(member.tables, id))).toEqual(isRemembered ? ['firstabc'] : []);
 });
 
 test('a token ends with the first entry after its end', () => {

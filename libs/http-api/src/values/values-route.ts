@@ -4,7 +4,7 @@ import type { Environment } from '@env-cli/wire';
 import type { Backend } from '../backend.ts';
 import { refusal } from '../failure.ts';
 import type { Route } from '../listener/exchange.ts';
-import { EnvironmentReader } from './environment-reader.ts';
+import { EnvironmentReader, isSameStanding } from './environment-reader.ts';
 import { Turns } from './turns.ts';
 import { contentTypeOf, stateHeaders, valuesBody, valuesPath } from './values-contract.ts';
 import { type ValuesQuery, valuesQueryOf } from './values-query.ts';
@@ -33,7 +33,8 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
       const untilMs = performance.now() + query.waitMs;
       const reader = new EnvironmentReader(backend, exchange, query, historyId());
       let reading = await reader.read();
-      while (reading.environment === undefined && performance.now() < untilMs) {
+      const first = reading.lagHeaders;
+      while (reading.environment === undefined && isSameStanding(first, reading.lagHeaders) && performance.now() < untilMs) {
         await reader.changed(Math.ceil(untilMs - performance.now()));
         await turns.next();
         exchange.signal.throwIfAborted();
@@ -41,8 +42,8 @@ export function valuesRoute({ backend, hasTls, historyId, stopping }: ValuesOpti
         // Also after a wait without a change, because a member that is cut off sees none.
         reading = await reader.read();
       }
-      const { environment, etag, revision, bytes } = reading;
-      const headers = { etag, ...stateHeaders(revision, environment?.links?.frozen) };
+      const { environment, etag, revision, bytes, lagHeaders } = reading;
+      const headers = { etag, ...lagHeaders, ...stateHeaders(revision, environment?.links?.frozen) };
       if (environment === undefined) return exchange.respond(304, headers);
       const body = await exchange.convert(bytes, (step) => step(() => textOf(environment, query)));
       // Escapes can make the text six times as long.

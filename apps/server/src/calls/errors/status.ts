@@ -22,9 +22,11 @@ export const errorDomain = 'env-cli';
 const detailCharactersMax = 1_024;
 
 /** Returns a refusal as `google.rpc.Status`. */
-export function rpcStatusOf(refusal: ApiRefusal): RpcStatus {
+export function rpcStatusOf(refusal: ApiRefusal, moreMetadata: Readonly<Record<string, string>> = {}): RpcStatus {
   const row = rowOf(refusal);
-  const metadata = Object.entries(row.metadata?.(refusal) ?? {}).map(([name, value]) => [name, cut(String(value))] as const);
+  const metadata = Object.entries({ ...row.metadata?.(refusal), ...moreMetadata }).map(
+    ([name, value]) => [name, cut(String(value))] as const,
+  );
   const field = row.field?.(refusal);
   const precondition = row.precondition?.(refusal);
   const details: Any[] = [

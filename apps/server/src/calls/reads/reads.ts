@@ -21,6 +21,7 @@ import type { ReadHandler } from './read-handler.ts';
 import { ReadMemory } from './read-memory.ts';
 import { type DefaultConsistency, requirementsOf, type ReadRequirements } from './read-requirements.ts';
 import { headerOf, issuerOf, Snapshot } from './snapshot.ts';
+import type { StateAges } from './state-ages.ts';
 
 /** The share of its deadline that a read waits for the local state before it is forwarded to the leader. */
 const localTimeShare = 0.5;
@@ -35,6 +36,7 @@ export interface ReadServices {
   readonly access: AccessControl;
   readonly audit: Audit;
   readonly revocationLag: RevocationLag;
+  readonly ages: StateAges;
   /** Defaults to null: the member has no `distributed.region`. */
   readonly regions?: PlacedReads | null;
 }
@@ -42,6 +44,7 @@ export interface ReadServices {
 /** Serves reads with the requested consistency: from the local state if possible, and otherwise through the leader. */
 export class Reads {
   readonly regions: PlacedReads | null;
+  readonly ages: StateAges;
   readonly memory = new ReadMemory();
   readonly #member: Member;
   readonly #leader: LeaderCalls;
@@ -52,7 +55,8 @@ export class Reads {
   readonly #revocationLag: RevocationLag;
   readonly #secretHistory = new SecretHistory();
 
-  constructor({ member, leader, defaultLevel, secrets, access, audit, revocationLag, regions = null }: ReadServices) {
+  constructor({ member, leader, defaultLevel, secrets, access, audit, revocationLag, ages, regions = null }: ReadServices) {
+    this.ages = ages;
     this.regions = regions;
     this.#revocationLag = revocationLag;
     this.#access = access;
@@ -129,6 +133,7 @@ export class Reads {
         reveals: this.revealsOf(context),
         secretHistory: this.#secretHistory,
         memory: this.memory,
+        ages: this.ages,
         context,
         marks: this.regions?.seen.of(context),
       });

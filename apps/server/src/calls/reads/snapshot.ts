@@ -18,6 +18,7 @@ import type { Header } from '../responses/response-header.ts';
 import type { CallerRights } from '../rights/caller-rights.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { Reader, ReadMemory, ReadRequest } from './read-memory.ts';
+import type { StateAges } from './state-ages.ts';
 
 /** A consistent state, with the response header that belongs to it. */
 export class Snapshot {
@@ -29,6 +30,7 @@ export class Snapshot {
   readonly rights: CallerRights;
   /** Receives the environments whose secrets a response shows. */
   readonly reveals: Reveals;
+  readonly ages: StateAges;
   readonly #member: Member;
   readonly #marks: readonly Mark[] | undefined;
   readonly #secretHistory: SecretHistory;
@@ -45,11 +47,12 @@ export class Snapshot {
       secrets,
       rightsIn,
       reveals,
+      ages,
       secretHistory,
       memory,
       context,
       marks,
-    }: Pick<Snapshot, 'secrets' | 'reveals'> & {
+    }: Pick<Snapshot, 'secrets' | 'reveals' | 'ages'> & {
       readonly rightsIn: (accessVersion: number) => CallerRights;
       readonly secretHistory: SecretHistory;
       readonly memory: ReadMemory;
@@ -65,6 +68,7 @@ export class Snapshot {
     this.#secretHistory = secretHistory;
     this.secrets = secrets;
     this.reveals = reveals;
+    this.ages = ages;
     this.tables = tables;
     this.progress = readProgress(tables);
     this.rights = rightsIn(this.progress.accessVersion);

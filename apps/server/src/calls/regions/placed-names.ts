@@ -130,6 +130,10 @@ export function homeOf(federation: Federation, placement: KnownPlacement, isWrit
   throw homeUnreached(placement, 'it was removed or restored, and the placement needs `env-cli placement move --force`', isWrite);
 }
 
+export function restoredProblem({ name }: Federation): string {
+  return `the region ${name} was restored from a backup, and can lack newer writes. Run \`env-cli region rejoin\` there`;
+}
+
 /** A restored region knows neither the newest states nor the present homes. */
 export function requireRejoined({ name, restoredRevision }: Federation): void {
   if (restoredRevision === null) return;

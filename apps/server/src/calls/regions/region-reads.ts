@@ -13,6 +13,7 @@ import type { Snapshot } from '../reads/snapshot.ts';
 import type { ReadSelection, Selection } from '../requests/selection.ts';
 import type { Encoded } from '../requests/service-definition.ts';
 import { splitHeader, withHeader } from '../responses/response-header.ts';
+import { CopyAges } from './copy-ages.ts';
 import { CopyRead, type Obstacle, visiblePlacements } from './copy-read.ts';
 import { HomeConfirmations } from './home-confirmations.ts';
 import { type KnownFederation, regionWaitMsMax, waitEndOf } from '../reads/known-federation.ts';
@@ -46,6 +47,7 @@ export class RegionReads implements PlacedReads {
   readonly known: KnownFederation;
   readonly holders = new SlotHolders();
   readonly seen = new SeenMarks();
+  readonly ages: CopyAges;
   readonly #member: Member;
   readonly #calls: RegionCalls;
   readonly #confirmations: HomeConfirmations;
@@ -57,6 +59,7 @@ export class RegionReads implements PlacedReads {
     this.#member = member;
     this.#calls = calls;
     this.#confirmations = new HomeConfirmations(region);
+    this.ages = new CopyAges(known, this.#confirmations);
   }
 
   /** Whether a state serves a read as it is. Otherwise the read needs {@link serve}. */

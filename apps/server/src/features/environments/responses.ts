@@ -37,6 +37,7 @@ import { selectorOf } from '../../calls/requests/selector.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
 import { isShownWhole, writeChange, writeVariableChange } from '../../calls/responses/change-writer.ts';
 import { type ValueView, writeEnvironment, writeLabels, writeTombstone } from '../../calls/responses/environment-writer.ts';
+import { writeLag } from '../../calls/responses/lag.ts';
 import { shownDependents, writeDependents } from '../../calls/responses/link-writer.ts';
 import { writeHeader } from '../../calls/responses/response-header.ts';
 import { listVerbOf } from '../../calls/rights/environment-demands.ts';
@@ -69,8 +70,8 @@ const historySize = { default: 50, max: 1_000 } as const;
 const writer = new ProtoWriter(64 * 1024);
 
 /** Field numbers of the responses, without the header. */
-const getField = { environment: 2, notModified: 3 } as const;
-const batchField = { environments: 2, missing: 3, remaining: 4, mixed: 5 } as const;
+const getField = { environment: 2, notModified: 3, lag: 4 } as const;
+const batchField = { environments: 2, missing: 3, remaining: 4, mixed: 5, lag: 6 } as const;
 const listField = {
   environments: 2,
   nextPageToken: 3,
@@ -105,6 +106,7 @@ export function respondToGet(
   }
   const { modifyRevision } = result.environment;
   begin(snapshot, withHeader);
+  writeLag(writer, getField.lag, snapshot.ages.lagOfRead(snapshot, requirements, { namespace, names: [name] }));
   if (natural(request.unlessRevision, 'unless_revision') === modifyRevision) {
     if (isRemembered) snapshot.noteRead(namespace, name, modifyRevision, request);
     writer.bool(getField.notModified, true);
@@ -166,7 +168,9 @@ export function respondToBatchGet(
   if (requirements.view === 'full')
     noteBatch(snapshot, namespaceOf(request), names, result.environments.slice(0, at), requirements);
   for (; at < names.length; at++) writer.string(batchField.remaining, names[at]!);
-  if (regions?.isMixed(snapshot, { namespace: namespaceOf(request), names })) writer.bool(batchField.mixed, true);
+  const selection = { namespace: namespaceOf(request), names };
+  if (regions?.isMixed(snapshot, selection)) writer.bool(batchField.mixed, true);
+  writeLag(writer, batchField.lag, snapshot.ages.lagOfRead(snapshot, requirements, selection));
   return writer.take();
 }
 

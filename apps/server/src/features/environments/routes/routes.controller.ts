@@ -8,10 +8,11 @@ import { encodeReadToken, needOfToken } from '../../../calls/cursors/read-token.
 import { invalid } from '../../../calls/errors/refusal.ts';
 import { Reads } from '../../../calls/reads/reads.ts';
 import { issuerOf } from '../../../calls/reads/snapshot.ts';
-import { lackOf, placementsOf } from '../../../calls/regions/placed-names.ts';
+import { lackOf, placementsOf, requireRejoined } from '../../../calls/regions/placed-names.ts';
 import { natural } from '../../../calls/requests/integers.ts';
 import { environmentName, namePrefix, namespaceOf } from '../../../calls/requests/requested-names.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
+import { lagMessage } from '../../../calls/responses/lag.ts';
 import { responseOf } from '../../../calls/responses/response.ts';
 import { MEMBER, type Member } from '../../../member/member.ts';
 import { markOfRead } from './read-mark.ts';
@@ -33,17 +34,25 @@ export class RoutesController {
     const namespace = namespaceOf(request);
     const name = (isPrefix ? namePrefix : environmentName)(request.name, 'name');
     const revision = readRevision === undefined ? null : natural(readRevision, 'read_revision');
+    const selection = isPrefix ? { namespace, prefix: name } : { namespace, names: [name] };
     const seen = seenOf(request);
     const issuer = issuerOf(this.member);
     return await this.reads.readLocal(context, strong, (snapshot) => {
       const { tables, progress, rights, header } = snapshot;
       const federation = this.reads.regions?.known.in(tables) ?? null;
       const local = federation === null || placedAt(federation, namespace, name) === null;
-      const placed = local ? [] : placementsOf(federation, isPrefix ? { namespace, prefix: name } : { namespace, names: [name] });
+      const placed = local ? [] : placementsOf(federation, selection);
       const given = token === '' ? [] : needOfToken(issuer, federation, token, 'token').marks;
-      const marks = highestMarks([...seen, ...given]).filter(({ region }) => region !== federation?.number);
-      const read =
+      const all = highestMarks([...seen, ...given]);
+      const marks = all.filter(({ region }) => region !== federation?.number);
+      // A region has all of its own writes, unless it was restored. Its local names have no newer state elsewhere.
+      const ownUpTo = local ? Infinity : (federation.restoredRevision ?? Infinity);
+      const isLost = (mark: Mark): boolean => mark.region === federation?.number && mark.revision > ownUpTo;
+      if (all.some(isLost)) requireRejoined(federation!);
+      const found =
         revision === null ? null : markOfRead(snapshot, federation, placed, { namespace, name, isPrefix, revision, home });
+      const read = found !== null && isLost(found) ? { ...found, revision: ownUpTo } : found;
+      const lag = snapshot.ages.lagOf(snapshot.ages.laggingIn(selection, rights), progress.revision);
       return responseOf(LocateResponseSchema, header, {
         token: encodeReadToken(issuer, progress.appliedIndex, progress.revision, marks),
         federation: federation?.id ?? '',
@@ -58,6 +67,7 @@ export class RoutesController {
           .filter(({ holding }) => holding.kind !== 'shared')
           .map(({ placement }) => ({ placement: BigInt(placement.id), epoch: BigInt(placement.tenure.epoch) })),
         ...(read && { mark: { region: BigInt(read.region), revision: BigInt(read.revision) }, markReplaces: read.replaces }),
+        ...(lag && { lag: lagMessage(lag) }),
         revealed: rights.rangesOf('reveal', { namespace, name }).map((range) => `${range.names}${range.isPrefix ? '*' : ''}`),
       });
     });

@@ -1,4 +1,5 @@
 import { toBinary } from '@bufbuild/protobuf';
+import { durationMs } from '@bufbuild/protobuf/wkt';
 import { endOfFolder } from '@env-cli/environments';
 import { type BatchGetResponse, type Environment, EnvironmentSchema, type ListResponse } from '@env-cli/wire';
 
@@ -32,17 +33,19 @@ export function mergedPage(
 export function mergedBatch(
   names: readonly string[],
   parts: readonly BatchGetResponse[],
-): Pick<BatchGetResponse, 'environments' | 'missing' | 'remaining' | 'mixed'> {
+): Pick<BatchGetResponse, 'environments' | 'missing' | 'remaining' | 'mixed' | 'lag'> {
   const found = new Map(parts.flatMap((part) => part.environments).map((environment) => [environment.name, environment]));
   const absent = new Set(parts.flatMap((part) => part.missing));
   const fits = sizeLimit();
   const end = names.findIndex((name) => !absent.has(name) && !(found.has(name) && fits(found.get(name)!)));
+  const [lag] = parts.flatMap((part) => part.lag ?? []).toSorted((a, b) => durationMs(b.age!) - durationMs(a.age!));
   const read = end === -1 ? names : names.slice(0, end);
   return {
     environments: read.flatMap((name) => found.get(name) ?? []),
     missing: read.filter((name) => absent.has(name)),
     remaining: names.slice(read.length),
     mixed: parts.some(({ mixed }) => mixed),
+    ...(lag && { lag }),
   };
 }
 

@@ -22,6 +22,7 @@ import { SpanningWatches } from './spanning/spanning-watches.ts';
 import { revisionBefore } from './start-revision.ts';
 import { subscriptionOf } from './subscriber.ts';
 import { WatchIds } from './watch-ids.ts';
+import { WatchLags } from './watch-lags.ts';
 import { demandOfWatch } from './watch-rights.ts';
 import { WatchWriter } from './watch-writer.ts';
 import { Watch } from './watch.ts';
@@ -65,6 +66,7 @@ export class WatchStream {
   readonly #services: WatchServices;
   readonly #inbox: Inbox<WatchRequest>;
   readonly #writer: WatchWriter;
+  readonly #lags: WatchLags;
   readonly #spanning: SpanningWatches | undefined;
   /** Equal watches are merged, so several ids can have the same watch. */
   readonly #byId = new Map<bigint, Watch>();
@@ -91,15 +93,19 @@ export class WatchStream {
     this.#inbox = inbox;
     this.#services = services;
     this.#writer = new WatchWriter(issuerOf(services.member), services.acceptsBundles);
+    this.#lags = new WatchLags(services.reads, services.access);
     const { logs } = services;
-    this.#spanning = logs && new SpanningWatches({ ...services, logs, writer: this.#writer, wake: () => this.#wakeWriter?.() });
+    this.#spanning =
+      logs &&
+      new SpanningWatches({ ...services, logs, writer: this.#writer, lags: this.#lags, wake: () => this.#wakeWriter?.() });
   }
 
   /** The messages of the stream, created as fast as the client reads them. */
   async *messages(): AsyncIterable<Encoded> {
-    const { draining, progressIntervalMs, dispatcher } = this.#services;
+    const { draining, progressIntervalMs, dispatcher, reads } = this.#services;
     const reading = this.#read();
     const tick = setInterval(() => this.#tick(), progressIntervalMs);
+    const endLagReports = reads.ages.onChanged(() => this.#reportLags());
     const wake = (): void => this.#wakeWriter?.();
     abortListenersOf(draining).add(wake);
     this.#inbox.onCancelled(wake);
@@ -122,6 +128,7 @@ export class WatchStream {
     } finally {
       this.#closed = true;
       clearInterval(tick);
+      endLagReports();
       abortListenersOf(draining).delete(wake);
       for (const watch of this.#watches) dispatcher.remove(watch);
       this.#watches.clear();
@@ -176,7 +183,7 @@ export class WatchStream {
     const [idle] = this.#progressDue;
     if (idle === undefined) return null;
     this.#progressDue.delete(idle);
-    return this.#writer.progress(idle.ids, idle.sent);
+    return this.#writer.progress(idle.ids, idle.sent, this.#lags.report(idle, idle.sent));
   }
 
   async #nextOf(watch: Watch): Promise<Encoded | null> {
@@ -197,8 +204,11 @@ export class WatchStream {
     if (batch !== null) {
       this.#idle.delete(watch);
       this.#progressDue.delete(watch);
+    } else if (watch.state === 'live' && this.#lags.hasNews(watch, watch.sent)) {
+      // The lag at its start was that of an earlier revision.
+      this.#progressDue.add(watch);
     }
-    const message = batch === null ? null : this.#writer.changes(watch.ids, batch);
+    const message = batch === null ? null : this.#writer.changes(watch.ids, batch, this.#lags.report(watch, batch.revision));
     this.#merge(watch);
     return message;
   }
@@ -230,6 +240,12 @@ export class WatchStream {
       if (this.#idle.has(watch)) this.#progressDue.add(watch);
       else this.#idle.add(watch);
     }
+    this.#wakeWriter?.();
+  }
+
+  #reportLags(): void {
+    this.#spanning?.reportLags();
+    for (const watch of this.#watches) if (this.#lags.hasNews(watch, watch.sent)) this.#progressDue.add(watch);
     this.#wakeWriter?.();
   }
 
@@ -326,7 +342,7 @@ export class WatchStream {
     this.#byId.set(watchId, watch);
     this.#watches.add(watch);
     this.#services.dispatcher.add(watch, this.#onEnded);
-    this.#replies.push(this.#writer.started(watch.ids, after + 1));
+    this.#replies.push(this.#writer.started(watch.ids, after + 1, this.#lags.report(watch, after)));
     this.#ready.add(watch);
     this.#merge(watch);
   }

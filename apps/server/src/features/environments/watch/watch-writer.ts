@@ -4,11 +4,12 @@ import { type Status, StatusSchema, ProtoWriter } from '@env-cli/wire';
 import { encodeResumeToken, type ResumePosition } from '../../../calls/cursors/resume-token.ts';
 import type { TokenIssuer } from '../../../calls/cursors/token-format.ts';
 import type { Encoded } from '../../../calls/requests/service-definition.ts';
+import { type Lag, writeLag } from '../../../calls/responses/lag.ts';
 import type { WatchBatch } from './watch.ts';
 import type { WatchIds } from './watch-ids.ts';
 
 /** Field numbers of `envcli.v1.WatchResponse`. {@link WatchIds} writes the others. */
-const field = { started: 2, changes: 3, progress: 4, ended: 5, revision: 6, resumeToken: 7, bundle: 9 } as const;
+const field = { started: 2, changes: 3, progress: 4, ended: 5, revision: 6, resumeToken: 7, bundle: 9, lag: 10 } as const;
 /** Field numbers of the nested messages. */
 const startRevisionField = 1;
 const acceptsFurtherStartsField = 2;
@@ -33,8 +34,8 @@ export class WatchWriter {
     this.#issuer = issuer;
   }
 
-  started(ids: WatchIds, startRevision: number, position: Position = startRevision - 1): Encoded {
-    return this.#message(ids, position, () => {
+  started(ids: WatchIds, startRevision: number, lag: Lag | null, position: Position = startRevision - 1): Encoded {
+    return this.#message(ids, position, lag, () => {
       const start = writer.begin(field.started);
       writer.uint(startRevisionField, startRevision);
       writer.bool(acceptsFurtherStartsField, this.#offersFurtherStarts);
@@ -42,21 +43,25 @@ export class WatchWriter {
     });
   }
 
-  changes(ids: WatchIds, { changes, revision }: Pick<WatchBatch, 'changes'> & { readonly revision: Position }): Encoded {
-    return this.#message(ids, revision, () => {
+  changes(
+    ids: WatchIds,
+    { changes, revision }: Pick<WatchBatch, 'changes'> & { readonly revision: Position },
+    lag: Lag | null,
+  ): Encoded {
+    return this.#message(ids, revision, lag, () => {
       const start = writer.begin(field.changes);
       for (const change of changes) writer.presentBytes(changeField, change);
       writer.end(start);
     });
   }
 
-  progress(ids: WatchIds, revision: Position): Encoded {
-    return this.#message(ids, revision, () => writer.end(writer.begin(field.progress)));
+  progress(ids: WatchIds, revision: Position, lag: Lag | null): Encoded {
+    return this.#message(ids, revision, lag, () => writer.end(writer.begin(field.progress)));
   }
 
   /** `revision` is the position from which the watch can continue. Null if it did not start. */
   ended(ids: WatchIds, revision: Position | null, status: Status | null): Encoded {
-    return this.#message(ids, revision, () => {
+    return this.#message(ids, revision, null, () => {
       const start = writer.begin(field.ended);
       writer.presentBytes(statusField, status === null ? new Uint8Array(0) : toBinary(StatusSchema, status));
       writer.end(start);
@@ -69,10 +74,11 @@ export class WatchWriter {
     return writer.take();
   }
 
-  #message(ids: WatchIds, revision: Position | null, writeEvent: () => void): Encoded {
+  #message(ids: WatchIds, revision: Position | null, lag: Lag | null, writeEvent: () => void): Encoded {
     writer.truncate(0);
     writer.raw(ids.encoded);
     writeEvent();
+    writeLag(writer, field.lag, lag);
     if (typeof revision === 'number') {
       writer.uint(field.revision, revision);
       if (this.#lastToken?.revision !== revision)

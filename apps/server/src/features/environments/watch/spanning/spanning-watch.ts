@@ -59,9 +59,9 @@ interface Source {
  * last change there was queued, so the changes of an environment stay in order.
  */
 export class SpanningWatch implements Subscriber {
+  readonly identity: Identity;
   readonly #host: SpanningHost;
   readonly #watched: Watched;
-  readonly #identity: Identity;
   readonly #positions = new Map<number, Mark>();
   readonly #sources = new Map<string, Source>();
   #startPositions: ReadonlyMap<number, Mark> = new Map();
@@ -77,7 +77,7 @@ export class SpanningWatch implements Subscriber {
   constructor(host: SpanningHost, watched: Watched, identity: Identity) {
     this.#host = host;
     this.#watched = watched;
-    this.#identity = identity;
+    this.identity = identity;
   }
 
   get position(): ResumePosition {
@@ -97,7 +97,7 @@ export class SpanningWatch implements Subscriber {
 
   progressIn(name: string): WatchProgress | null {
     const { namespace } = this.scope;
-    if (!this.#host.access.rightsOf(this.#identity).allows('reveal', { namespace, name })) return null;
+    if (!this.#host.access.rightsOf(this.identity).allows('reveal', { namespace, name })) return null;
     const placed = placedAt(this.#federation, namespace, name)?.placement.id ?? restId;
     const id = this.#positions.has(placed) ? placed : restId;
     const [positions = this.#positions] = this.#unread;
@@ -163,7 +163,7 @@ export class SpanningWatch implements Subscriber {
 
   #slotsIn(federation: Federation): Placed[] {
     const { scope, view } = this.#watched;
-    return spannedSlots(federation, scope, view, this.#host.access.rightsOf(this.#identity));
+    return spannedSlots(federation, scope, view, this.#host.access.rightsOf(this.identity));
   }
 
   #keyOf(id: number, region: number): string {

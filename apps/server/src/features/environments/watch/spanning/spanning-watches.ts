@@ -3,7 +3,9 @@ import type { Status } from '@env-cli/wire';
 
 import type { ResumePosition } from '../../../../calls/cursors/resume-token.ts';
 import type { Encoded } from '../../../../calls/requests/service-definition.ts';
+import type { Lag } from '../../../../calls/responses/lag.ts';
 import { WatchIds } from '../watch-ids.ts';
+import type { WatchLags } from '../watch-lags.ts';
 import type { WatchWriter } from '../watch-writer.ts';
 import type { Watched } from './slot-logs.ts';
 import { type SpanningHost, SpanningWatch } from './spanning-watch.ts';
@@ -13,6 +15,7 @@ const readsMax = 32;
 
 export interface SpanningServices extends Pick<SpanningHost, 'logs' | 'access' | 'admit'> {
   readonly writer: WatchWriter;
+  readonly lags: WatchLags;
   readonly statusOf: (error: unknown) => Status;
   /** Called when there is a new message. */
   readonly wake: () => void;
@@ -52,7 +55,9 @@ export class SpanningWatches {
       ...this.#services,
       limited: (work) => this.#limited(watch, work),
       send: (changes) =>
-        new Promise((resolve) => this.#queue(writer.changes(ids, { changes, revision: watch.position }), resolve)),
+        new Promise((resolve) =>
+          this.#queue(writer.changes(ids, { changes, revision: watch.position }, this.#lagOf(watch)), resolve),
+        ),
       fail: (error) => void (isCurrent() && this.end(id, error)),
     };
     const watch: SpanningWatch = new SpanningWatch(host, watched, identity);
@@ -62,7 +67,7 @@ export class SpanningWatches {
       if (!isCurrent()) return;
       const { position } = watch;
       this.#started.add(id);
-      this.#queue(writer.started(ids, position.revision + 1, position));
+      this.#queue(writer.started(ids, position.revision + 1, this.#lagOf(watch), position));
       watch.run();
     };
     begin().catch(host.fail);
@@ -83,8 +88,15 @@ export class SpanningWatches {
   /** Reports the positions, unless the client has messages to read. */
   tick(): void {
     if (this.#messages.length > 0) return;
-    for (const id of this.#started)
-      this.#queue(this.#services.writer.progress(new WatchIds(id), this.#watches.get(id)!.position));
+    for (const id of this.#started) this.#progress(id);
+  }
+
+  reportLags(): void {
+    if (this.#messages.length > 0) return;
+    for (const id of this.#started) {
+      const watch = this.#watches.get(id)!;
+      if (this.#services.lags.hasNews(watch, watch.position.revision)) this.#progress(id);
+    }
   }
 
   take(): Encoded | undefined {
@@ -96,6 +108,16 @@ export class SpanningWatches {
   close(): void {
     for (const watch of this.#watches.values()) watch.stop();
     this.#watches.clear();
+  }
+
+  #progress(id: bigint): void {
+    const watch = this.#watches.get(id)!;
+    this.#queue(this.#services.writer.progress(new WatchIds(id), watch.position, this.#lagOf(watch)));
+  }
+
+  /** The lag of the copies in this region. A silent home of another slot ends the watch. */
+  #lagOf(watch: SpanningWatch): Lag | null {
+    return this.#services.lags.report(watch, watch.position.revision);
   }
 
   #queue(message: Encoded, onTaken?: () => void): void {

@@ -1,0 +1,142 @@
+import { RegionError } from '@env-cli/federation';
+
+import { type Member, MemberUnavailable, type MonotonicMs } from '../../member/member.ts';
+import type { Selection } from '../requests/selection.ts';
+import { type Lag, standingOfLag, worstLag } from '../responses/lag.ts';
+import type { CallerRights } from '../rights/caller-rights.ts';
+import type { MeasuredCopies } from './placed-reads.ts';
+import type { ReadRequirements } from './read-requirements.ts';
+
+export interface AgeTimes {
+  /** The time between two questions to the leader, and to each home. */
+  readonly intervalMs: number;
+  /** A lag is a problem after this time without a confirmation. */
+  readonly problemAfterMs: number;
+}
+
+/** A region counts as silent after the same time, which is longer than an election. */
+const defaultTimes: AgeTimes = { intervalMs: 1_000, problemAfterMs: 10_000 };
+/** Changes and confirmations within this time share one read of the state. */
+const gatherMs = 20;
+
+/** Knows how old the state of this member can be: behind its leader, and behind the homes of its copies. It uses one monotonic clock. */
+export class StateAges {
+  readonly #member: Member;
+  readonly #copies: MeasuredCopies | null;
+  readonly #listeners = new Set<() => void>();
+  /** Null while it does not measure. */
+  #run:
+    (AgeTimes & { readonly startMs: MonotonicMs; readonly onFault: (error: unknown) => void; readonly end: () => void }) | null =
+    null;
+  /** This member has all writes that its cluster had acknowledged before this time. */
+  #currentAtMs: MonotonicMs = -Infinity;
+  #isAskingLeader = false;
+  #gathering: NodeJS.Timeout | undefined;
+  #standings = '';
+
+  constructor(member: Member, copies: MeasuredCopies | null = null) {
+    this.#member = member;
+    this.#copies = copies;
+  }
+
+  start(onFault: (error: unknown) => void, times: AgeTimes = defaultTimes): this {
+    const tick = (): void => {
+      this.#guard(this.#askLeader());
+      this.#guard(this.#measureCopies(true));
+    };
+    const timer = setInterval(tick, times.intervalMs).unref();
+    const unsubscribe = this.#copies && this.#member.onApplied(this.#measureSoon);
+    const end = (): void => {
+      clearInterval(timer);
+      clearTimeout(this.#gathering);
+      unsubscribe?.();
+    };
+    this.#run = { ...times, startMs: performance.now(), onFault, end };
+    tick();
+    return this;
+  }
+
+  stop(): void {
+    this.#run?.end();
+    this.#run = null;
+  }
+
+  /** Calls the listener when a lag has changed its standing. Returns the function that ends this. */
+  onChanged(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** The placements of a selection that can lag. The result holds for one version of the federation. */
+  laggingIn(selection: Selection, rights: CallerRights): readonly number[] {
+    return this.#copies?.laggingIn(selection, rights) ?? [];
+  }
+
+  /** The lag of the state at a revision, for these placements and local names. Null if it is current. */
+  lagOf(ids: readonly number[], revision: number): Lag | null {
+    if (this.#run === null) return null;
+    return worstLag(this.#ownLag(), this.#copies?.lagOf(ids, revision, this.#run.problemAfterMs) ?? null);
+  }
+
+  /** The lag that the response to a read reports. */
+  lagOfRead(
+    { rights, progress }: { readonly rights: CallerRights; readonly progress: { readonly revision: number } },
+    { freshness, revision }: Pick<ReadRequirements, 'freshness' | 'revision'>,
+    selection: Selection,
+  ): Lag | null {
+    if (freshness.kind === 'strong' || revision !== 0) return null;
+    const lag = this.lagOf(this.laggingIn(selection, rights), progress.revision);
+    return lag === null || freshness.kind === 'any' ? lag : { ...lag, ageMs: Math.min(lag.ageMs, freshness.maxLagMs) };
+  }
+
+  #ownLag(): Lag | null {
+    const { startMs, problemAfterMs } = this.#run!;
+    const nowMs = performance.now();
+    if (nowMs - this.#currentAtMs < problemAfterMs) return null;
+    // The first question follows the first election by up to one interval.
+    if (nowMs - startMs < problemAfterMs && this.#member.view().leaderId !== null) return null;
+    const problem = `the member ${this.#member.identity.memberId} does not follow a leader. Check \`env-cli cluster status\``;
+    return { ageMs: nowMs - this.#currentAtMs, problem };
+  }
+
+  async #askLeader(): Promise<void> {
+    if (this.#isAskingLeader) return;
+    this.#isAskingLeader = true;
+    const askedMs = performance.now();
+    try {
+      const deadline = askedMs + this.#run!.problemAfterMs / 2;
+      await this.#member.read({ freshness: { kind: 'strong' }, appliedIndex: 0, deadline }, () => undefined);
+      this.#currentAtMs = askedMs;
+    } finally {
+      this.#isAskingLeader = false;
+    }
+  }
+
+  async #measureCopies(asksAll: boolean): Promise<void> {
+    if (asksAll || this.#copies?.needsState === true) await this.#copies?.measure(asksAll, this.#measureSoon);
+  }
+
+  readonly #measureSoon = (): void => {
+    this.#gathering ??= setTimeout(() => {
+      this.#gathering = undefined;
+      if (this.#run !== null) this.#guard(this.#measureCopies(false));
+    }, gatherMs).unref();
+  };
+
+  /** Notifies the listeners after a measurement, also after a failed one. */
+  #guard(measurement: Promise<void>): void {
+    void measurement
+      .catch((error: unknown) => {
+        if (!(error instanceof MemberUnavailable || error instanceof RegionError)) this.#run?.onFault(error);
+      })
+      .then(() => this.#notify());
+  }
+
+  #notify(): void {
+    const each = (this.#copies?.laggingIn(null) ?? []).map((id) => `${id} ${standingOfLag(this.lagOf([id], Infinity))}`);
+    const standings = `${standingOfLag(this.lagOf([], Infinity))} ${each.join()}`;
+    if (standings === this.#standings) return;
+    this.#standings = standings;
+    for (const listener of this.#listeners) listener();
+  }
+}
