@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 
-import { type Identity, readToken, type ServiceToken as StoredToken } from '@env-cli/access';
+import { type Identity, isTokenDeleted, readToken, type ServiceToken as StoredToken } from '@env-cli/access';
 import {
   FailureLimit,
   failuresPerSecondMax,
@@ -115,15 +115,21 @@ export class TokenProofs {
     const parsed = parseServiceToken(token);
     if (parsed === null) throw new Refused({ code: 'token-rejected' });
     if (this.#failures.isReached(address, Date.now())) throw new Refused(tooBusy);
-    const read = async (kind: 'any' | 'strong'): Promise<TokenProof | null> => {
+    const read = async (kind: 'any' | 'strong'): Promise<TokenProof | 'nothing' | 'deletion'> => {
       const need = { freshness: { kind }, appliedIndex: 0, deadline: performance.now() + readTimeoutMs } as const;
-      return await this.#member.read(need, (tables) => this.#remember(token, parsed, readToken(tables, parsed.id)));
+      return await this.#member.read(
+        need,
+        (tables) =>
+          this.#remember(token, parsed, readToken(tables, parsed.id)) ??
+          (isTokenDeleted(tables, parsed.id) ? 'deletion' : 'nothing'),
+      );
     };
     // This member can lag behind the one that created the token.
-    const proof = (await read('any')) ?? (await read('strong'));
-    if (proof !== null) return proof;
+    const local = await read('any');
+    const known = typeof local === 'string' ? await read('strong') : local;
+    if (typeof known !== 'string') return known;
     this.#failures.count(address, Date.now());
-    throw new Refused({ code: 'token-rejected' });
+    throw new Refused({ code: 'token-rejected', known });
   }
 
   /** Runs while the state is read, so that `#follow` sees the token if a later state does not contain it. */
