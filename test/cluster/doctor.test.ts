@@ -72,6 +72,27 @@ test('doctor calls nothing ok that needs a connection that it lacks', async () =
   });
 });
 
+test('doctor says that the certificates have ended, although no member runs', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'env-cli-doctor-'));
+  try {
+    await run(['certs', 'create', folder]);
+    const files = {
+      ENV_CLI_CA: `${folder}/ca.pem`,
+      ENV_CLI_CERT: `${folder}/user-admin.pem`,
+      ENV_CLI_KEY: `${folder}/user-admin-key.pem`,
+    };
+    const words = ['doctor', '--endpoint', `127.0.0.1:${(await freePorts(1))[0]}`, '--timeout', '200ms'];
+    const after = (days: number) => run(words, { env: files, now: () => new Date(Date.now() + days * 86_400_000) });
+    expect((await after(1)).stdout).not.toContain('ended');
+    const { stdout, exitCode } = await after(400);
+    expect([exitCode, stdout]).toEqual([5, expect.stringMatching(/\[identity-ended\]\s+\$ env-cli cluster renew FOLDER\n/)]);
+    expect(stdout).not.toContain('[ca-ended]');
+    expect((await after(4_000)).stdout).toContain('[ca-ended]');
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
 test.each([
   [100n, 100_000n, 'disk-full'],
   [4_000n, 100_000n, 'disk-low'],
@@ -97,7 +118,7 @@ test('doctor finds a leader that delivers to no mirror, and keeps the endpoint i
     await run(['mirror', 'pause', 'certs'], { env });
     const { found, findings } = await examine({}, '--endpoint', address, '--timeout', '30s');
     expect(found['mirrors']).toBe('mirrors-off mirror-paused');
-    expect(findings.map(({ next }) => next)).toContain(`env-cli mirror resume certs --endpoint ${address}`);
+    expect(findings.map(({ next }) => next)).toContain(`env-cli mirror plan certs --endpoint ${address}`);
   } finally {
     spy.mockRestore();
     rmSync(folder, { recursive: true });

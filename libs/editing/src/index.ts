@@ -3,6 +3,7 @@ export { canRebase, isConflict, rebased } from './conflict.ts';
 export { coversName, type DefinedEnvironment, type DefinedVariable, type PlannedOperation, type Update } from './definition.ts';
 export { deletionOrder } from './deletion-order.ts';
 export { tokenNoticeDays } from './doctor/access.ts';
+export { certificateNoticeDays } from './doctor/certificates.ts';
 export { clusterChecks } from './doctor/cluster-checks.ts';
 export type { EnvironmentFinding, Facts as DoctorFacts, Gap, MemberStatus, Scan, Seen } from './doctor/facts.ts';
 export {
@@ -16,6 +17,7 @@ export {
   unseen,
   warning,
 } from './doctor/finding.ts';
+export { lostMajorityOf } from './doctor/majority.ts';
 export { warningsOf } from './doctor/member-warnings.ts';
 export { copiedVariables, flattened, partialUndelete, planClone } from './environment-copy.ts';
 export { planMove } from './environment-move.ts';

@@ -14,6 +14,21 @@ const retryMs = 5_000;
 export const keysAgeMaxMs = 86_400_000;
 /** An unknown key causes a load at most this often. Anyone can send tokens with unknown keys. */
 const unknownKeyIntervalMs = 30_000;
+/** A problem can quote a document of the issuer. */
+const problemLengthMax = 500;
+/** A check causes a load at most this often. An open console asks for one every few seconds. */
+const checkIntervalMs = 10_000;
+
+/** The result of the last load. */
+export interface IssuerState {
+  readonly name: string;
+  /** Empty after a success. */
+  readonly problem: string;
+  /** The end of the known keys in milliseconds since 1970. Null without keys. */
+  readonly keysEndMs: number | null;
+  /** Whether the first load, or that of a check, is still running. */
+  readonly pending: boolean;
+}
 
 export interface IssuerKeysOptions {
   readonly issuer: IssuerSettings;
@@ -42,6 +57,9 @@ export class IssuerKeys {
   #keys: LoadedKeys | null = null;
   #running: Promise<void> | null = null;
   #failures = 0;
+  #problem = '';
+  #isPending = true;
+  #checkedMs = -Infinity;
   #loadedForUnknownKeyMs = -Infinity;
   #timer: NodeJS.Timeout | null = null;
   #isStopped = false;
@@ -67,6 +85,26 @@ export class IssuerKeys {
     return this.#failures > 0;
   }
 
+  /** Null for keys in the settings. */
+  get state(): IssuerState | null {
+    const { name, keys } = this.#options.issuer;
+    const keysEndMs = this.#keys === null ? null : this.#keys.atMs + keysAgeMaxMs;
+    return keys === '' ? { name, problem: this.#problem, keysEndMs, pending: this.#isPending } : null;
+  }
+
+  /** Loads the keys, so that {@link state} shows whether the issuer responds now. Never rejects. */
+  async check(): Promise<void> {
+    const { issuer, now } = this.#options;
+    if (issuer.keys !== '') return;
+    if (Math.abs(now() - this.#checkedMs) >= checkIntervalMs) {
+      this.#checkedMs = now();
+      this.#isPending = true;
+      await this.reload();
+    } else if (this.#isPending) {
+      await this.#running;
+    }
+  }
+
   /** Reads the stored keys, loads the current ones, and then loads them regularly. Resolves after the first load. */
   async start(): Promise<void> {
     if (this.#options.issuer.keys !== '') return;
@@ -83,6 +121,7 @@ export class IssuerKeys {
   reload(): Promise<void> {
     this.#running ??= this.#reload().finally(() => {
       this.#running = null;
+      this.#isPending = false;
     });
     return this.#running;
   }
@@ -107,9 +146,11 @@ export class IssuerKeys {
       if (publicKeysIn(text) === null) throw new Error(`${address} contains no public keys`);
       this.#accept(text, now());
       this.#failures = 0;
+      this.#problem = '';
       await this.#writeFile();
     } catch (error) {
-      if (this.#failures++ === 0) log(`the keys of the issuer ${issuer.name} cannot be loaded: ${(error as Error).message}`);
+      this.#problem = (error as Error).message.slice(0, problemLengthMax);
+      if (this.#failures++ === 0) log(`the keys of the issuer ${issuer.name} cannot be loaded: ${this.#problem}`);
     }
     if (this.#isStopped) return;
     const waitMs = this.#failures === 0 ? reloadIntervalMs : Math.min(reloadIntervalMs, retryMs * 2 ** (this.#failures - 1));
@@ -144,7 +185,9 @@ export class IssuerKeys {
         readonly atMs: number;
         readonly keys: string;
       };
-      if (stored.of === sourceOf(issuer) && publicKeysIn(stored.keys) !== null) this.#accept(stored.keys, stored.atMs);
+      // A check can have loaded newer keys meanwhile.
+      if (this.#keys === null && stored.of === sourceOf(issuer) && publicKeysIn(stored.keys) !== null)
+        this.#accept(stored.keys, stored.atMs);
     } catch {
       // The file is missing or damaged. The issuer has the keys.
     }

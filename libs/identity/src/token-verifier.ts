@@ -5,7 +5,7 @@ import { decodeJwt, errors, type JWTPayload, jwtVerify, type LocalJWKSet } from 
 import { FailureLimit, failuresPerSecondMax } from './failure-limit.ts';
 import { loadJson } from './https-document.ts';
 import { audiencesOf, type IssuerSettings } from './issuer.ts';
-import { IssuerKeys } from './issuer-keys.ts';
+import { IssuerKeys, type IssuerState } from './issuer-keys.ts';
 import { TokenCache } from './token-cache.ts';
 import type { TokenIdentity, TokenVerdict } from './token-verdict.ts';
 import { clockToleranceS, verifyClaims } from './verify-claims.ts';
@@ -107,6 +107,16 @@ export class TokenVerifier {
   keyAges(): ReadonlyMap<string, number> {
     const ages = this.#issuers.map(({ settings, keys }) => [settings.name, keys.ageMs] as const);
     return new Map(ages.flatMap(([name, ageMs]) => (ageMs === null ? [] : [[name, Math.floor(ageMs / 1_000)]])));
+  }
+
+  /** The issuers whose keys are loaded. */
+  issuerStates(): readonly IssuerState[] {
+    return this.#issuers.flatMap(({ keys }) => keys.state ?? []);
+  }
+
+  /** Brings {@link issuerStates} up to date. Never rejects. */
+  async checkIssuers(): Promise<void> {
+    await Promise.all(this.#issuers.map(({ keys }) => keys.check()));
   }
 
   #keysOf(issuer: IssuerSettings): IssuerKeys {

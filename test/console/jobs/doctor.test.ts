@@ -31,7 +31,7 @@ describeWhere('the findings of doctor in the console', chromiumMissing, () => {
   test('an administrator sees the findings of the command line, each with a next step', async () => {
     const visitor = await stage.person('/cluster');
     const items = visitor.page.getByRole('list', { name: 'Findings' }).getByRole('listitem');
-    await visitor.sees('files is paused.');
+    await visitor.sees(/files is paused\./);
     await visitor.inspect('doctor');
     const { findings } = await examine(stage.site.adminEnv);
     const ofCluster = findings.filter(({ id, state }) => state !== 'not-checked' && !/^(?:identity|client)-/.test(id));

@@ -1,4 +1,4 @@
-import { durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
+import { durationMs, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
 import type { DoctorFacts, MemberStatus } from '@env-cli/editing';
 import { AlarmKind, type ClusterStatusResponse, LossScope, MemberRole } from '@env-cli/wire/messages';
 
@@ -22,6 +22,8 @@ export function numeric<Message extends object>(message: Message): Numeric<Messa
   return Object.fromEntries(entries) as Numeric<Message>;
 }
 
+const dateOf = (time: Timestamp | undefined): Date | null => (time ? timestampDate(time) : null);
+
 function statusOf(status: ClusterStatusResponse): MemberStatus {
   const { role, survival, alarms, health } = status;
   return {
@@ -35,12 +37,22 @@ function statusOf(status: ClusterStatusResponse): MemberStatus {
     health: health && {
       ...health,
       time: timestampDate(health.time!),
+      details: health.details && {
+        ...health.details,
+        clientCertificates: health.details.clientCertificates.map((each) => ({
+          ...each,
+          endTime: timestampDate(each.endTime!),
+          lastUseTime: timestampDate(each.lastUseTime!),
+        })),
+        clientsSinceTime: dateOf(health.details.clientsSinceTime),
+        issuers: health.details.issuers.map((each) => ({ ...each, keysEndTime: dateOf(each.keysEndTime) })),
+      },
       disk: health.diskBytes === 0n ? null : { freeBytes: Number(health.diskFreeBytes), totalBytes: Number(health.diskBytes) },
       certificates: health.certificates.map(({ endTime }) => ({ endTime: timestampDate(endTime!) })),
       backups: health.backups.map(({ destination, interval, newestTime }) => ({
         destination,
         intervalMs: durationMs(interval!),
-        newestTime: newestTime ? timestampDate(newestTime) : null,
+        newestTime: dateOf(newestTime),
       })),
     },
   };
@@ -48,7 +60,7 @@ function statusOf(status: ClusterStatusResponse): MemberStatus {
 
 export function memberFactsOf({ status: { members }, ...times }: TimedStatus): DoctorFacts['members'] {
   const reports = members.map(({ member, status, error }) => ({
-    member: numeric(member!),
+    member: { ...numeric(member!), role: wordOf(MemberRole, member!.role) },
     status: status ? statusOf(status) : null,
     error,
   }));

@@ -1,5 +1,5 @@
 import { durationMs, timestampDate } from '@bufbuild/protobuf/wkt';
-import type { MemberHealth as WireHealth } from '@env-cli/wire';
+import type { MemberDetails as WireDetails, MemberHealth as WireHealth } from '@env-cli/wire';
 
 /** What a member knows about its machine, its files and its backups. */
 export interface MemberHealth {
@@ -20,8 +20,36 @@ export interface MemberHealth {
   readonly masterKeyProblem: string;
   /** Whether the member delivers to no mirror while it is the leader. */
   readonly mirrorsDisabled: boolean;
-  /** Certificates that end within 30 days, and backups that fail or are overdue. */
+  /** Certificates that end within 30 days, an old CA or master key, and backups that fail or are overdue. */
   readonly warnings: readonly { readonly kind: string; readonly description: string; readonly command: string }[];
+  /** Absent from members before version 0.6.0. */
+  readonly details?: MemberDetails;
+}
+
+/** What a member knows about its unit, its clients and the issuers. */
+interface MemberDetails {
+  /** The system unit of systemd whose main process is the member. Empty if there is none. */
+  readonly unit: string;
+  /** `enabled`, `disabled` or `unknown`. Empty without a unit. */
+  readonly unitState: string;
+  /** Certificates that clients have used: at most 50 that end within 30 days, and the 50 newest others. */
+  readonly clientCertificates: readonly {
+    readonly principal: string;
+    readonly endTime: Date;
+    readonly lastUseTime: Date;
+    readonly connected: boolean;
+  }[];
+  /** Whether further certificates end within 30 days. */
+  readonly clientCertificatesOmitted: boolean;
+  /** The member knows the clients since this time. Null without TLS. */
+  readonly clientsSinceTime: Date | null;
+  /** The last attempt to load the keys of each issuer. `problem` is empty after a success, and `pending` is true while the member waits. */
+  readonly issuers: readonly {
+    readonly name: string;
+    readonly problem: string;
+    readonly keysEndTime: Date | null;
+    readonly pending: boolean;
+  }[];
 }
 
 export function healthOf(health: WireHealth): MemberHealth {
@@ -38,5 +66,27 @@ export function healthOf(health: WireHealth): MemberHealth {
     masterKeyProblem: health.masterKeyProblem,
     mirrorsDisabled: health.mirrorsDisabled,
     warnings: health.warnings.map(({ kind, description, command }) => ({ kind, description, command })),
+    ...(health.details && { details: detailsOf(health.details) }),
+  };
+}
+
+function detailsOf(details: WireDetails): MemberDetails {
+  return {
+    unit: details.unit,
+    unitState: details.unitState,
+    clientCertificates: details.clientCertificates.map(({ principal, endTime, lastUseTime, connected }) => ({
+      principal,
+      endTime: timestampDate(endTime!),
+      lastUseTime: timestampDate(lastUseTime!),
+      connected,
+    })),
+    clientCertificatesOmitted: details.clientCertificatesOmitted,
+    clientsSinceTime: details.clientsSinceTime === undefined ? null : timestampDate(details.clientsSinceTime),
+    issuers: details.issuers.map(({ name, problem, keysEndTime, pending }) => ({
+      name,
+      problem,
+      keysEndTime: keysEndTime === undefined ? null : timestampDate(keysEndTime),
+      pending,
+    })),
   };
 }

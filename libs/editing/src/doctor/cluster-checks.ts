@@ -1,9 +1,12 @@
 import { access, tokens } from './access.ts';
-import { alarms, members, quorum, quota, versions } from './cluster.ts';
+import { certificates } from './certificates.ts';
+import { alarms, quota, versions } from './cluster.ts';
 import { environments, mirrors, regions, rotations } from './data.ts';
 import type { Facts } from './facts.ts';
 import type { Check } from './finding.ts';
-import { backups, certificates, clocks, disks, keys } from './machines.ts';
+import { issuers } from './issuers.ts';
+import { backups, clocks, disks, keys } from './machines.ts';
+import { members, quorum } from './members.ts';
 
 /** By their ids, in the order of the output. To add a subject, add its facts and one function. */
 export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = {
@@ -19,6 +22,7 @@ export const clusterChecks: Readonly<Record<string, (facts: Facts) => Check>> = 
   backups,
   access,
   tokens,
+  issuers,
   mirrors,
   environments,
   rotations,

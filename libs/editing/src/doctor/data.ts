@@ -21,7 +21,7 @@ export function* mirrors(facts: Facts): Check {
   if (idle.length > 0 && facts.mirrors.items.length > 0)
     yield (idle.some(({ role }) => role === 'leader') ? problem : warning)(
       'mirrors-off',
-      `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option.`,
+      `${formatMembers(idle)}: A leader with mirrors.enabled = false delivers nothing. Remove that option if this cluster should overwrite the targets.`,
       'env-cli cluster apply FOLDER',
     );
   for (const mirror of facts.mirrors.items)
@@ -41,7 +41,12 @@ function* ofMirror(facts: Facts, mirror: MirrorFacts): Generator<Finding> {
   if (mirror.retryError) yield warning('mirror-retrying', `${name} repeats a delivery: ${mirror.retryError}`, status);
   if (abandonedCount)
     yield problem('mirror-abandoned', `${name} no longer updates ${formatCount(abandonedCount, 'environment')}.`, status);
-  if (mirror.paused) yield warning('mirror-paused', `${name} is paused.`, `env-cli mirror resume ${words}`);
+  if (mirror.paused)
+    yield warning(
+      'mirror-paused',
+      `${name} is paused. Check what it would change at its target before 'mirror resume'.`,
+      `env-cli mirror plan ${words}`,
+    );
   if (mirror.behind) yield warning('mirror-behind', `The target of ${name} can lack changes of a source or a region.`, status);
 }
 

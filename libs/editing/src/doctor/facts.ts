@@ -25,6 +25,28 @@ export interface MemberHealth {
   readonly masterKeyProblem: string;
   readonly mirrorsDisabled: boolean;
   readonly warnings: readonly Readonly<Record<'kind' | 'description' | 'command', string>>[];
+  readonly details?: MemberDetails | undefined;
+}
+
+export interface ClientCertificate {
+  readonly principal: string;
+  readonly endTime: Date;
+  readonly lastUseTime: Date;
+  readonly connected: boolean;
+}
+
+export interface MemberDetails {
+  readonly unit: string;
+  readonly unitState: string;
+  readonly clientCertificates: readonly ClientCertificate[];
+  readonly clientCertificatesOmitted: boolean;
+  readonly clientsSinceTime: Date | null;
+  readonly issuers: readonly {
+    readonly name: string;
+    readonly problem: string;
+    readonly keysEndTime: Date | null;
+    readonly pending: boolean;
+  }[];
 }
 
 type Numbers<Name extends string> = Readonly<Record<Name, number>>;
@@ -42,7 +64,8 @@ export interface MemberStatus
 }
 
 export interface MemberReport {
-  readonly member: { readonly memberId: number };
+  /** As the called member sees it. `connected` is about their connection as peers. */
+  readonly member: { readonly memberId: number; readonly role: string; readonly connected: boolean };
   readonly status: MemberStatus | null;
   readonly error: string | null;
 }
@@ -83,7 +106,7 @@ export interface Facts {
   readonly now: Date;
   /** The namespace that proposed commands need not name. */
   readonly namespace: string;
-  readonly identity: Seen<{ readonly principal: string | null; readonly mode: string }>;
+  readonly identity: Seen<{ readonly principal: string | null; readonly mode: string; readonly expireTime?: Date | null }>;
   /** A strong read that needs no right, and so proves a quorum. Its value: whether the caller can read all that is examined. */
   readonly readsAll: Seen<boolean>;
   /** The members read their clocks between `sentMs` and `receivedMs` of this machine. */

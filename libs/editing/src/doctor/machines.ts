@@ -1,9 +1,10 @@
 import { formatAge, formatDuration, formatSize } from '@env-cli/support';
 
-import type { Facts } from './facts.ts';
-import { type Check, type Finding, formatDay, notChecked, problem, unseen, warning } from './finding.ts';
-import { formatMembers, warningsOf } from './member-warnings.ts';
-import { seenHealth, statusesOf } from './seen-members.ts';
+import type { Facts, MemberStatus } from './facts.ts';
+import { type Check, notChecked, problem, unseen, warning } from './finding.ts';
+import { formatMembers, reportedBy } from './member-warnings.ts';
+import { isReplaceable } from './members.ts';
+import { detailsOf, seenHealth, seenStatuses, statusesOf } from './seen-members.ts';
 
 /** Far more than clocks with NTP differ. */
 const clockOffsetMsMax = 2_000;
@@ -35,45 +36,50 @@ export function* clocks(facts: Facts): Check {
   return `No clock is off by more than about ${formatDuration(toleranceMs / 1000)}.`;
 }
 
+export function diskStateOf({ storeBytes, health }: MemberStatus): 'full' | 'low' | null {
+  if (!health?.disk) return null;
+  const { freeBytes, totalBytes } = health.disk;
+  if (freeBytes < storeBytes + diskMarginBytes) return 'full';
+  return freeBytes < Math.min(diskLow.share * totalBytes, diskLow.bytes) ? 'low' : null;
+}
+
 export function* disks(facts: Facts): Check {
   const members = yield* seenHealth(facts);
-  for (const { memberId, storeBytes, health } of statusesOf(facts)) {
+  for (const status of statusesOf(facts)) {
+    const { memberId, health } = status;
     if (health?.disk === null)
       yield notChecked('disk-unknown', `Member ${memberId} cannot measure its disk.`, 'env-cli cluster status');
     if (!health?.disk) continue;
     const { freeBytes, totalBytes } = health.disk;
-    const message = `Member ${memberId} has ${formatSize(freeBytes)} of ${formatSize(totalBytes)} free. Free space, or move it to a larger disk.`;
-    const next = `env-cli cluster replace FOLDER ${memberId} HOST --dry-run`;
-    if (freeBytes < storeBytes + diskMarginBytes) yield problem('disk-full', message, next);
-    else if (freeBytes < Math.min(diskLow.share * totalBytes, diskLow.bytes)) yield warning('disk-low', message, next);
+    const message = `Member ${memberId} has ${formatSize(freeBytes)} of ${formatSize(totalBytes)} free. Free space outside its data directory, or move it to a larger disk.`;
+    const next = isReplaceable(facts, status)
+      ? `env-cli cluster replace FOLDER ${memberId} HOST --dry-run`
+      : 'env-cli cluster status';
+    if (diskStateOf(status) === 'full') yield problem('disk-full', message, next);
+    if (diskStateOf(status) === 'low') yield warning('disk-low', message, next);
   }
   if (members.length === 0) return undefined;
   return `Each member has at least ${formatSize(Math.min(...members.map(({ disk }) => disk?.freeBytes ?? 0)))} free.`;
 }
 
-/** The members judge these themselves, so that `cluster status` and the console agree. */
-function reportedBy({ members }: Facts, prefix: string): Finding[] {
-  return warningsOf(members.value?.reports ?? [])
-    .filter(({ kind }) => kind.startsWith(prefix))
-    .map(({ kind, message, command }) =>
-      (['certificate-ends', 'backup-not-deleted'].includes(kind) ? warning : problem)(kind, message, command),
-    );
-}
-
-export function* certificates(facts: Facts): Check {
-  const ends = (yield* seenHealth(facts)).flatMap((member) => member.certificates.map(({ endTime }) => endTime));
-  const [first] = ends.toSorted((a, b) => a.getTime() - b.getTime());
-  yield* reportedBy(facts, 'certificate-');
-  return first === undefined ? 'The members use none.' : `The first one ends on ${formatDay(first)}.`;
-}
-
 export function* keys(facts: Facts): Check {
   const { value, gap } = facts.keys;
   if (gap?.reason === 'NOTHING_SEALED')
-    return yield warning('secrets-plain', 'Secrets are stored without encryption.', 'env-cli cluster init --help');
-  for (const { memberId, masterKeyProblem } of yield* seenHealth(facts))
-    if (masterKeyProblem !== '')
-      yield problem('master-key-missing', `Member ${memberId} cannot start again: ${masterKeyProblem}.`, apply);
+    return yield warning(
+      'secrets-plain',
+      'Secrets are stored without encryption. See "Add keys to an existing cluster" in docs/security.md.',
+      'env-cli cluster keys --help',
+    );
+  const statuses = yield* seenStatuses(facts);
+  yield* detailsOf(statuses);
+  for (const { memberId, health } of statuses)
+    if (health?.masterKeyProblem)
+      yield problem(
+        'master-key-missing',
+        `Member ${memberId} cannot start again: ${health.masterKeyProblem}. Do not restart it before this is corrected.`,
+        apply,
+      );
+  yield* reportedBy(facts, 'master-key-');
   if (gap) return facts.members.gap ? undefined : yield unseen(gap);
   const { masterKey, masterKeysHere, keyHolders } = value;
   if (keyHolders.length > 0) return 'Each member names a key service that holds the master key.';

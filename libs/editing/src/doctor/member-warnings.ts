@@ -1,4 +1,8 @@
-import type { MemberReport } from './facts.ts';
+import type { Facts, MemberReport } from './facts.ts';
+import { type Finding, problem, warning as warn } from './finding.ts';
+
+/** All other kinds are problems. */
+const mildKinds = ['certificate-ends', 'ca-not-retired', 'master-key-old', 'backup-not-deleted'];
 
 /** `Member 1`, `Members 1, 2`. */
 export function formatMembers(members: readonly { readonly memberId: number }[]): string {
@@ -19,4 +23,11 @@ export function warningsOf(
     message: `${formatMembers(all.filter(({ warning }) => warning.description === description))}: ${description}`,
     command,
   }));
+}
+
+/** The members judge these themselves, so that `cluster status` and the console agree. */
+export function reportedBy({ members }: Facts, prefix: string): Finding[] {
+  return warningsOf(members.value?.reports ?? [])
+    .filter(({ kind }) => kind.startsWith(prefix))
+    .map(({ kind, message, command }) => (mildKinds.includes(kind) ? warn : problem)(kind, message, command));
 }

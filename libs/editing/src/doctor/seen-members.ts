@@ -1,4 +1,4 @@
-import type { Facts, MemberHealth, MemberStatus } from './facts.ts';
+import type { Facts, MemberDetails, MemberHealth, MemberStatus } from './facts.ts';
 import { type Finding, notChecked, unseen } from './finding.ts';
 import { formatMembers } from './member-warnings.ts';
 
@@ -22,11 +22,19 @@ export function* seenStatuses(facts: Facts): Generator<Finding, MemberStatus[], 
 export function* seenHealth(facts: Facts): Generator<Finding, (MemberHealth & Pick<MemberStatus, 'memberId' | 'role'>)[], void> {
   const statuses = yield* seenStatuses(facts);
   const earlier = statuses.filter(({ health }) => health === undefined);
-  if (earlier.length > 0)
-    yield notChecked(
-      'member-too-old',
-      `${formatMembers(earlier)}: Versions before 0.5.0 do not report this.`,
-      'env-cli cluster upgrade FOLDER',
-    );
+  if (earlier.length > 0) yield tooOld(earlier, 'Versions before 0.5.0 do not report this.');
   return statuses.flatMap(({ health, memberId, role }) => (health === undefined ? [] : [{ ...health, memberId, role }]));
+}
+
+/** Returns the details of these members, and yields those of an earlier version as not checked. */
+export function* detailsOf(
+  statuses: readonly MemberStatus[],
+): Generator<Finding, (MemberDetails & Pick<MemberStatus, 'memberId'>)[], void> {
+  const earlier = statuses.filter(({ health }) => health?.details === undefined);
+  if (earlier.length > 0) yield tooOld(earlier, 'Versions before 0.6.0 do not report all of this.');
+  return statuses.flatMap(({ health, memberId }) => (health?.details === undefined ? [] : [{ ...health.details, memberId }]));
+}
+
+function tooOld(members: readonly MemberStatus[], message: string): Finding {
+  return notChecked('member-too-old', `${formatMembers(members)}: ${message}`, 'env-cli cluster upgrade FOLDER');
 }

@@ -1,5 +1,5 @@
 import type { Client, ClusterStatus, MemberInfo } from '@env-cli/client';
-import { warningsOf } from '@env-cli/editing';
+import { lostMajorityOf, warningsOf } from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
@@ -105,6 +105,8 @@ export async function status(invocation: Invocation): Promise<number> {
       invocation.io,
       'The cluster has no leader. Writes and strong reads wait until a majority of the members is running.',
     );
+  const lost = hasLeader ? null : lostMajorityOf(relayed?.members ?? all);
+  if (lost !== null) await printMessage(invocation.io, `${lost.message} For the plan, run '${lost.command}'.`);
   return exitCode;
 }
 

@@ -1,10 +1,22 @@
 import { isIP } from 'node:net';
 
-import { type Check, dayMs, formatDay, type Gap, notChecked, problem, tokenNoticeDays, unseen, warning } from '@env-cli/editing';
+import {
+  certificateNoticeDays,
+  type Check,
+  dayMs,
+  formatDay,
+  type Gap,
+  notChecked,
+  problem,
+  tokenNoticeDays,
+  unseen,
+  warning,
+} from '@env-cli/editing';
 
 import type { Facts } from './facts.ts';
 
-const certificateNoticeDays = 30;
+const renewAll = 'env-cli cluster renew FOLDER';
+const renewUser = 'env-cli certs user NAME --renew --directory FOLDER/certs';
 const showContext = 'env-cli context show';
 const noConnection = notChecked('no-connection', 'There is no connection.', showContext);
 
@@ -42,7 +54,12 @@ export function* dns(facts: Facts): Check {
 
 export function* tls(facts: Facts): Check {
   const failures = failuresAt(facts, 'tls');
-  for (const message of failures) yield problem('tls-failed', message, showContext);
+  for (const message of failures)
+    yield problem('tls-failed', message, message.includes('certificate of the member has expired') ? renewAll : showContext);
+  const { ca } = facts.ownEnds;
+  // If the folder has a newer CA, the renewal updates the context. Otherwise it asks for `--new-ca`.
+  if (ca !== null && ca < facts.now && !isConnected(facts))
+    yield problem('ca-ended', `The CA that you trust ended on ${formatDay(ca)}.`, renewAll);
   if (failures.length > 0) return undefined;
   if (!isConnected(facts)) return yield noConnection;
   if (!facts.hasTls && !facts.hasToken)
@@ -50,7 +67,21 @@ export function* tls(facts: Facts): Check {
   return 'The connection is encrypted and verified.';
 }
 
-export function* identity({ identity: { value, gap }, hasToken, now }: Facts): Check {
+export function* identity(facts: Facts): Check {
+  const {
+    identity: { value, gap },
+    ownEnds: { certificate },
+    hasToken,
+    now,
+  } = facts;
+  if (gap && !hasToken && certificate !== null && certificate < now) {
+    const message = `Your certificate ended on ${formatDay(certificate)}.`;
+    // These members have presented a valid certificate.
+    if (isConnected(facts) || failuresAt(facts, 'tls').some((failure) => failure.includes('your certificate')))
+      return yield problem('identity-ended', message, renewUser);
+    const members = 'Those of the members end on the same day as that of the first administrator, and must then be renewed too.';
+    return yield problem('identity-ended', `${message} ${members}`, renewAll);
+  }
   if (gap?.cause === 'refused') return yield problem('identity-refused', gap.message, 'env-cli login');
   if (gap) return yield unseen(gap);
   const { principal, expireTime, grants, mode } = value;
@@ -61,7 +92,7 @@ export function* identity({ identity: { value, gap }, hasToken, now }: Facts): C
     yield warning(
       'identity-ends',
       `Your ${hasToken ? 'token' : 'certificate'} ends on ${formatDay(end)}.${hasToken ? '' : " 'cluster renew' also renews that of the first administrator."}`,
-      hasToken ? 'env-cli token create SERVICE' : 'env-cli certs user NAME --renew --directory FOLDER/certs',
+      hasToken ? 'env-cli token create SERVICE' : renewUser,
     );
   if (grants.length === 0 && (mode === 'on' || hasToken))
     yield warning(

@@ -4,10 +4,12 @@ import { shellWord } from '@env-cli/support';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
+import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
 import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
+import { certificatesIn } from '../identities/invitation.ts';
 import type { ClusterFacts, Facts } from './facts.ts';
 
 /** The time for all calls without `--timeout`. It covers an election, and the wait of a member for a silent one. */
@@ -57,6 +59,7 @@ export async function collectFacts(invocation: Invocation): Promise<Facts> {
       now: io.now(),
       context,
       namespace,
+      ownEnds: { certificate: endsIn(tls?.certFile)[0] ?? null, ca: endsIn(tls?.caFile).toSorted((a, b) => +b - +a)[0] ?? null },
       hasTls: tls !== null,
       hasToken,
       addresses,
@@ -64,6 +67,16 @@ export async function collectFacts(invocation: Invocation): Promise<Facts> {
     };
   } finally {
     await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+/** The check `context` reports a file that cannot be read. */
+function endsIn(file: string | undefined): Date[] {
+  if (file === undefined) return [];
+  try {
+    return certificatesIn(readFileWithin(file, inputLimits.credential).toString()).map(({ validTo }) => new Date(validTo));
+  } catch {
+    return [];
   }
 }
 

@@ -12,6 +12,8 @@ export interface Facts extends ClusterFacts {
   readonly namespace: string;
   /** The flags that selected the cluster, each after a space. Without them, a proposed command would go to another cluster. */
   readonly connectionFlags: string;
+  /** The ends of the certificate of this client, and of its last CA. Null without a readable file. */
+  readonly ownEnds: { readonly certificate: Date | null; readonly ca: Date | null };
   readonly hasTls: boolean;
   readonly hasToken: boolean;
   /** The result of a connection to each address of the endpoint. A gap: the files or the login of the context cannot be used. */

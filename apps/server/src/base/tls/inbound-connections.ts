@@ -7,6 +7,7 @@ import { assert } from '@env-cli/support';
 
 import { chainOf } from './certificate-chain.ts';
 import { type Authorities, type CertificateIdentity, identityIn, noCertificate } from './certificate-identity.ts';
+import { type CertificateUse, ClientCertificates } from './client-certificates.ts';
 
 /** A connection with HTTP/2 or with HTTP/1.1. */
 export type InboundConnection = ServerHttp2Session | Socket;
@@ -16,6 +17,14 @@ interface ConnectionTrust {
   readonly identity: CertificateIdentity;
   /** The CAs by which the identity was determined. */
   readonly authorities: Authorities;
+  readonly use: CertificateUse | null;
+}
+
+/** The certificates that clients have used after `sinceMs`. `open` has those with an open connection. */
+export interface ClientUses {
+  readonly uses: readonly CertificateUse[];
+  readonly open: ReadonlySet<CertificateUse>;
+  readonly sinceMs: number;
 }
 
 /**
@@ -25,6 +34,7 @@ interface ConnectionTrust {
 export class InboundConnections {
   readonly #servers = new Set<() => Iterable<InboundConnection>>();
   readonly #trust = new WeakMap<InboundConnection, ConnectionTrust>();
+  readonly #clients = new ClientCertificates(Date.now());
   readonly #ended: (message: string) => void;
 
   /** `ended` receives a log message for each closed connection. */
@@ -51,13 +61,15 @@ export class InboundConnections {
     // Calls in progress keep the identity with which they began. If the new CAs do not vouch for it, the connection has to end.
     const isSame = known === undefined || known.identity.principal === current.principal;
     const identity = isSame ? current : { ...known.identity, trustedUntilMs: 0 };
-    this.#trust.set(session, { identity, authorities });
+    this.#trust.set(session, { identity, authorities, use: known?.use ?? this.#clients.note(identity, Date.now()) });
     return identity;
   }
 
-  /** Closes connections that are no longer trusted. */
+  /** Closes connections that are no longer trusted, and notes the use of each certificate. */
   closeUntrusted(authorities: Authorities, nowMs: number): void {
     for (const [session, { principal, unprovenName, trustedUntilMs }] of this.#all(authorities)) {
+      const { use } = this.#trust.get(session)!;
+      if (use !== null) use.lastUseMs = nowMs;
       if (nowMs <= trustedUntilMs) continue;
       const why = trustedUntilMs === 0 ? 'its certificate was not signed by a trusted CA' : 'its certificate has expired';
       session.destroy();
@@ -76,6 +88,12 @@ export class InboundConnections {
       firstMs = Math.min(firstMs, trustedUntilMs);
     }
     return firstMs === Infinity ? null : firstMs;
+  }
+
+  clientUses(authorities: Authorities, nowMs: number): ClientUses {
+    const open = new Set([...this.#all(authorities)].flatMap(([session]) => this.#trust.get(session)!.use ?? []));
+    for (const use of open) use.lastUseMs = nowMs;
+    return { ...this.#clients.recent(nowMs), open };
   }
 
   /** The connections with a certificate of a trusted CA. */

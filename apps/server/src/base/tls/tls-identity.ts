@@ -10,7 +10,7 @@ import { certificatesIn, trustedUntilMs, chainOf, withRoot } from './certificate
 import { type Authorities, type CertificateIdentity, noCertificate } from './certificate-identity.ts';
 import { memberOf } from './certificate-names.ts';
 import { type ClientAuthorities, type ClientAuthorityPaths, filesOf, readClientAuthorities } from './client-authorities.ts';
-import { type InboundConnection, InboundConnections } from './inbound-connections.ts';
+import { type ClientUses, type InboundConnection, InboundConnections } from './inbound-connections.ts';
 import { whyPeersReject } from './peer-trust.ts';
 import { readTls, fileStampOf, type TlsMaterial, type TlsPaths, TlsProblem } from './tls-files.ts';
 
@@ -135,6 +135,15 @@ export class TlsIdentity implements PeerSecurity {
   /** The CAs that sign only certificates of clients. SPIFFE replaces those of its domains by itself, so they are omitted. */
   get clientCa(): Buffer | undefined {
     return this.#files.clients.clients?.pem;
+  }
+
+  /** The CAs that sign the certificates of members. */
+  get memberAuthorities(): readonly X509Certificate[] {
+    return this.#authorities.members;
+  }
+
+  clientUses(nowMs: number): ClientUses {
+    return this.#inbound.clientUses(this.#authorities, nowMs);
   }
 
   /** Calls `listener` after a change of the certificate. */

@@ -66,6 +66,10 @@ export class TokenProofs {
     this.#unsubscribe = access.onChanged((tables) => this.#follow(tables));
   }
 
+  get issuers(): Pick<TokenVerifier, 'issuerStates' | 'checkIssuers'> {
+    return this.#verifier;
+  }
+
   /** The figures for /metrics. */
   figures(): Record<string, number> {
     const ages = [...this.#verifier.keyAges()];

@@ -119,7 +119,6 @@ export class ClusterController {
       quotaBytes: BigInt(quotaBytes),
       featureLevelMax,
       drill: member.isDrill,
-      health: this.health.report(),
       missingVoters: missingVoters(member, this.options),
       ...(readers && { readers }),
       survival: survivalOf(view.members).map(({ scope, survives, needed }) => ({
@@ -128,10 +127,12 @@ export class ClusterController {
         needed: [...needed],
       })),
     };
-    const own = responseOf(ClusterStatusResponseSchema, snapshot.header, status);
-    if (!allMembers) return own;
-    const members = await memberReports(this.calls, view, own, context);
-    return responseOf(ClusterStatusResponseSchema, snapshot.header, { ...status, members });
+    const withHealth = () => ({ ...status, health: this.health.report() });
+    if (!allMembers) return responseOf(ClusterStatusResponseSchema, snapshot.header, withHealth());
+    const own = this.health.checkIssuers(context.deadline).then(withHealth);
+    const encoded = own.then((full) => responseOf(ClusterStatusResponseSchema, snapshot.header, full));
+    const members = await memberReports(this.calls, member, encoded, context);
+    return responseOf(ClusterStatusResponseSchema, snapshot.header, { ...(await own), members });
   }
 
   @GrpcMethod(service, 'Defaults')

@@ -1,43 +1,70 @@
 import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { ClusterStatusRequestSchema, ClusterStatusResponseSchema, type MemberReportSchema } from '@env-cli/wire';
 
+import { every } from '../../base/services.ts';
 import type { CallContext } from '../../calls/admission/call-context.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
 import { forwardedRead, type LeaderCalls } from '../../calls/leader-calls.ts';
 import type { Encoded } from '../../calls/requests/service-definition.ts';
-import type { MemberView } from '../../member/member.ts';
+import type { Member } from '../../member/member.ts';
 import { membersOf } from './members.controller.ts';
 
-/** Time limit for the response of a member, in milliseconds. */
-const waitMsMax = 2_000;
+/** The wait for a member that is not connected as a peer, and for all if the call has no deadline, in milliseconds. */
+const shortWaitMs = 2_000;
 /** The share of its remaining time for which a call waits, so that a silent member does not make it fail. */
 const waitShare = 0.5;
 /** Earlier versions understand this request too. */
 const statusCall = forwardedRead('/envcli.v1.Cluster/Status', ClusterStatusRequestSchema, create(ClusterStatusRequestSchema));
 
 /** Asks the other members for their status, with the identity of the caller. `own` is the status of this member. */
-export function memberReports(
+export async function memberReports(
   calls: LeaderCalls,
-  view: MemberView,
-  own: Encoded,
+  self: Pick<Member, 'view'>,
+  own: Promise<Encoded>,
   caller: CallContext,
 ): Promise<MessageInitShape<typeof MemberReportSchema>[]> {
+  const view = self.view();
   const now = performance.now();
-  const context = { ...caller, deadline: now + Math.min(waitMsMax, (caller.deadline - now) * waitShare) };
-  return Promise.all(
+  const waitMs = Math.min(caller.hasDeadline ? Infinity : shortWaitMs, (caller.deadline - now) * waitShare);
+  const ask = async (memberId: number, address: string): Promise<Encoded> => {
+    let isGone = false;
+    // A busy member stays connected as a peer, and gets the whole wait.
+    const onCancelled = (cancel: () => void): (() => void) => {
+      const stopListening = caller.onCancelled(cancel);
+      const stopLooking = every(shortWaitMs, () => {
+        isGone = !self.view().members.some((peer) => peer.memberId === memberId && peer.connected);
+        if (isGone) cancel();
+      });
+      return () => {
+        stopListening();
+        stopLooking();
+      };
+    };
+    return await calls
+      .callMember(address, statusCall, { ...caller, deadline: now + waitMs, onCancelled })
+      .catch((error: unknown) => {
+        if (isGone) throw new Error(`${address} does not respond`);
+        throw error instanceof Refused ? new Error(`cannot connect to ${address}`) : error;
+      });
+  };
+  const reports = await Promise.all(
     membersOf(view).map(async (member) => {
-      const isOwn = Number(member.memberId) === view.memberId;
+      const memberId = Number(member.memberId);
+      const isOwn = memberId === view.memberId;
       if (!isOwn && member.apiAddress === '') return { member, error: 'the API address is not known yet' };
       try {
-        const bytes = isOwn ? own : await calls.callMember(member.apiAddress, statusCall, context);
+        const bytes = await (isOwn ? own : ask(memberId, member.apiAddress));
         const status = fromBinary(ClusterStatusResponseSchema, bytes);
         // A replacement can have the address of the old member.
         return status.memberId === member.memberId
           ? { member, status }
           : { member, error: `member ${status.memberId} has this address now` };
       } catch (error) {
-        return { member, error: error instanceof Refused ? `cannot connect to ${member.apiAddress}` : (error as Error).message };
+        return { member, error: (error as Error).message };
       }
     }),
   );
+  // A member that has just frozen loses its connection during the wait.
+  const present = new Map(membersOf(self.view()).map((member) => [member.memberId, member]));
+  return reports.map((report) => ({ ...report, member: present.get(report.member.memberId) ?? report.member }));
 }

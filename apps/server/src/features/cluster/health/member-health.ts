@@ -2,17 +2,31 @@ import { statfsSync } from 'node:fs';
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
-import type { MemberHealthSchema } from '@env-cli/wire';
+import type { MemberDetailsSchema, MemberHealthSchema } from '@env-cli/wire';
 import { Inject, Injectable } from '@nestjs/common';
 
 import { OPTIONS, type OptionValues } from '../../../base/options/table.ts';
 import { certificatesIn, firstEndMsOf } from '../../../base/tls/certificate-chain.ts';
 import { TLS, type TlsIdentity } from '../../../base/tls/tls-identity.ts';
 import { REGION_TRANSPORT, type RegionTransport } from '../../../calls/regions/region.ts';
-import type { Keyring } from '../../../calls/secrets/keyring.ts';
+import { AccessControl } from '../../../calls/rights/access-control.ts';
+import { TokenProofs } from '../../../calls/rights/token-proofs.ts';
+import type { Keyring, KeyringStatus } from '../../../calls/secrets/keyring.ts';
 import { KEYRING } from '../../../calls/secrets/open-secrets.ts';
 import { BackupSchedules } from '../backup/backup-schedules.ts';
-import { backupWarnings, type CertificateEnd, certificateWarnings } from './warnings.ts';
+import { ownUnit } from './own-unit.ts';
+import { reportedClients } from './reported-clients.ts';
+import {
+  authorityWarnings,
+  backupWarnings,
+  type CertificateEnd,
+  certificateWarnings,
+  masterKeyWarnings,
+  ownAuthorityNames,
+} from './warnings.ts';
+
+/** A slower issuer is reported as pending. */
+const issuerWaitMsMax = 2_000;
 
 /** Collects the part of the status that is not in the replicated state. */
 @Injectable()
@@ -26,11 +40,15 @@ export class MemberHealth {
     @Inject(REGION_TRANSPORT) private readonly region: RegionTransport | null,
     @Inject(KEYRING) private readonly keyring: Keyring | null,
     @Inject(BackupSchedules) private readonly schedules: BackupSchedules,
+    @Inject(TokenProofs) private readonly proofs: TokenProofs,
+    @Inject(AccessControl) private readonly access: AccessControl,
   ) {}
 
   report(): MessageInitShape<typeof MemberHealthSchema> {
     const nowMs = Date.now();
     const schedules = this.schedules.states();
+    const keys = this.keyring?.status();
+    const authorities = ownAuthorityNames(this.tls?.memberAuthorities ?? []);
     const certificates = [
       ...this.#endOf('member', this.tls?.material.cert),
       ...this.#endOf('ca', this.tls?.material.ca),
@@ -47,12 +65,40 @@ export class MemberHealth {
         interval: durationFromMs(intervalMs),
         ...(leadingSinceMs !== null && { problem, ...(newestMs ? { newestTime: timestampFromMs(newestMs) } : {}) }),
       })),
-      masterKeyProblem: this.keyring === null ? '' : masterKeyProblemOf(this.keyring),
+      masterKeyProblem: keys === undefined ? '' : masterKeyProblemOf(keys),
       mirrorsDisabled: !this.options['mirrors.enabled'],
       warnings: [
-        ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs)),
+        ...certificates.flatMap((certificate) => certificateWarnings(certificate, nowMs, authorities.length > 1)),
+        ...authorityWarnings(authorities),
+        ...(keys === undefined ? [] : masterKeyWarnings(keys)),
         ...schedules.flatMap((schedule) => backupWarnings(schedule, nowMs)),
       ],
+      details: this.#details(nowMs),
+    };
+  }
+
+  /** Loads the keys of the issuers, so that the next report is current. Leaves half of the time until `deadline` to the caller. */
+  checkIssuers(deadline: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, Math.min(issuerWaitMsMax, (deadline - performance.now()) / 2));
+      void this.proofs.issuers.checkIssuers().finally(() => {
+        clearTimeout(timer);
+        resolve();
+      });
+    });
+  }
+
+  #details(nowMs: number): MessageInitShape<typeof MemberDetailsSchema> {
+    const clients = this.tls?.clientUses(nowMs);
+    // A new certificate would give a locked-out user its access back.
+    const uses = clients?.uses.filter(({ principal, startMs }) => this.access.rules.acceptsProof(principal, startMs)) ?? [];
+    return {
+      ...ownUnit(),
+      ...(clients && reportedClients({ ...clients, uses }, nowMs)),
+      issuers: this.proofs.issuers.issuerStates().map(({ keysEndMs, ...state }) => ({
+        ...state,
+        ...(keysEndMs !== null && { keysEndTime: timestampFromMs(keysEndMs) }),
+      })),
     };
   }
 
@@ -76,8 +122,7 @@ function diskOf(folder: string): { readonly diskFreeBytes: bigint; readonly disk
   }
 }
 
-function masterKeyProblemOf(keyring: Keyring): string {
-  const { masterKey, masterKeysHere, masterKeyProblem, holders, servicesHere } = keyring.status();
+function masterKeyProblemOf({ masterKey, masterKeysHere, masterKeyProblem, holders, servicesHere }: KeyringStatus): string {
   if (masterKeysHere.includes(masterKey) || holders.some((holder) => servicesHere.includes(holder))) return '';
   if (holders.length > 0) return 'its options name no key service that holds the master key';
   return masterKeyProblem || `its key file lacks the master key ${masterKey}`;

@@ -1,8 +1,16 @@
+import type { X509Certificate } from 'node:crypto';
+
+import type { KeyringStatus } from '../../../calls/secrets/keyring.ts';
 import type { ScheduleState } from '../backup/scheduled-backups.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
 interface Warning {
-  readonly kind: `certificate-${'ends' | 'ended'}` | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
+  /** `doctor` of 0.5.0 treats an unknown kind that starts with `certificate-` or `backup-` as a problem, and omits the others. */
+  readonly kind:
+    | 'ca-not-retired'
+    | 'master-key-old'
+    | `certificate-${'ends' | 'ended'}`
+    | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
   readonly description: string;
   readonly command: string;
 }
@@ -12,7 +20,7 @@ export interface CertificateEnd {
   readonly endMs: number;
 }
 
-const certificateNoticeMs = 30 * 86_400_000;
+export const certificateNoticeMs = 30 * 86_400_000;
 /** As in the alert EnvCliBackupOld. */
 const overdueIntervals = 2;
 /** The time that a new leader gets for its first backup. */
@@ -26,9 +34,39 @@ const certificateUses = {
   'region-ca': ['A CA of the regions', 'env-cli certs region --help'],
 } as const;
 
-export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: number): Warning[] {
+/** The plan names the users that would lose their access. */
+const retireOldCa = 'env-cli cluster renew FOLDER --retire-old-ca --dry-run';
+
+/** The names of the CAs that env-cli has created. A file with the CAs of an organization can have several for good reasons. */
+export function ownAuthorityNames(authorities: readonly Pick<X509Certificate, 'subject'>[]): string[] {
+  return [...new Set(authorities.flatMap(({ subject }) => /^CN=(env-cli authority \w+)$/.exec(subject)?.[1] ?? []))].toSorted();
+}
+
+export function authorityWarnings(names: readonly string[]): Warning[] {
+  if (names.length < 2) return [];
+  const description =
+    `The old CA is still trusted beside the new one (${names.join(', ')}). ` +
+    'Retire it only when all clients have the new certs/ca.pem and certificates of the new CA: the others lose their access.';
+  return [{ kind: 'ca-not-retired', description, command: retireOldCa }];
+}
+
+/** The keys after the one in use belong to a rotation that has not happened yet. */
+export function masterKeyWarnings(status: Pick<KeyringStatus, 'masterKey' | 'masterKeysHere'>): Warning[] {
+  const { masterKey, masterKeysHere } = status;
+  const at = masterKeysHere.indexOf(masterKey);
+  // With a key service, the file can have the key for a move back, which a member cannot tell from an old one.
+  if (at <= 0) return [];
+  const description =
+    `The key file still has the old master key ${masterKeysHere.slice(0, at).join(', ')}. ` +
+    'If you remove it by hand, keep a copy: earlier backups need it.';
+  return [{ kind: 'master-key-old', description, command: 'env-cli cluster rotate-master-key FOLDER' }];
+}
+
+/** `hasNextCa`: a replacement of the CA has begun, so that `--new-ca` would change nothing. */
+export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: number, hasNextCa = false): Warning[] {
   if (endMs - nowMs > certificateNoticeMs) return [];
-  const [name, command] = certificateUses[use];
+  const [name, renewal] = certificateUses[use];
+  const command = use === 'ca' && hasNextCa ? retireOldCa : renewal;
   const verb = endMs < nowMs ? 'ended' : 'ends';
   const step = use === 'client-ca' ? ' Replace its file.' : '';
   return [{ kind: `certificate-${verb}`, description: `${name} ${verb} on ${timeOf(endMs).slice(0, 10)}.${step}`, command }];
@@ -56,7 +94,7 @@ export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[
   if (hasRival === true)
     return warn(
       'backup-conflict',
-      `This cluster and a restored copy of it both write to ${destination}. Stop one, and move its backups away.`,
+      `This cluster and a restored copy of it both write to ${destination}. Stop the one that your programs do not use, and move its backups away.`,
     );
   if (futureName !== undefined)
     return warn(
