@@ -72,3 +72,4 @@ export { looksLikeSecret, proposesSecret } from './secret-likeness.ts';
 export { partsOf, valueWarningOf } from './value-marks.ts';
 export { familyOf, planRename, readRename, type Rename, type RenameObstacle, type RenameReader } from './variable-rename.ts';
 export { planVariableRollback } from './variable-rollback.ts';
+export { notesAfterRestore, type RotationEnvironment } from './restore-notes.ts';
