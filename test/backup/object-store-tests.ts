@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { storeSettingsOf } from '../../apps/cli/src/verbs/backup/store-settings.ts';
 import { describeWhere } from '../support/capability.ts';
 import { Azurite, FakeGcs, Seaweed, type StoreServer } from '../support/object-stores.ts';
-import { cuttingProxy } from './cutting-proxy.ts';
+import { cuttingProxy, responseLosingProxy } from './cutting-proxy.ts';
 
 const { signal } = new AbortController();
 const inSecondPartBytes = 9 * 2 ** 20;
@@ -32,8 +32,8 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
     afterAll(() => rmSync(folder, { recursive: true }));
     afterAll(() => server.stop());
 
-    function open(url: string, env = server.env, timeoutMs = 60_000): ObjectStore {
-      const store = new ObjectStore(parseStoreUrl(url)!, storeSettingsOf(env, {}), { timeoutMs, retryDelaysMs: [0] });
+    function open(url: string, env = server.env, timeoutMs = 60_000, retryDelaysMs = [0]): ObjectStore {
+      const store = new ObjectStore(parseStoreUrl(url)!, storeSettingsOf(env, {}), { timeoutMs, retryDelaysMs });
       opened.push(store);
       return store;
     }
@@ -54,6 +54,17 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       await cut;
       const { content, mode, file } = await fetched('a/b=c+d/x.backup');
       expect([content.equals(readFileSync(large)), mode, existsSync(file)]).toEqual([true, 0o600, false]);
+    });
+
+    test.each([
+      ['repeated', [0]],
+      ['last', []],
+    ])('an upload succeeds if the response to its completion is lost in a %s attempt', async (prefix, retryDelaysMs) => {
+      const direct = open(server.url(prefix));
+      const losing = await responseLosingProxy(server.port, async () => (await direct.find('x', signal)) !== undefined);
+      opened.push(losing);
+      await open(server.url(prefix, losing.port), server.env, 60_000, retryDelaysMs).add('x', small, signal);
+      expect([losing.hasLost(), await direct.list('', signal)]).toEqual([true, [{ name: 'x', bytes: 5 }]]);
     });
 
     test('a list and a deletion concern only the objects directly below the prefix', async () => {
@@ -103,6 +114,16 @@ export async function describeObjectStore(Kind: typeof Seaweed | typeof Azurite 
       test('the error for a wrong secret names the cause', async () => {
         const env = { ...server.env, AWS_SECRET_ACCESS_KEY: 'wrong', AZURE_CLIENT_SECRET: 'wrong' };
         await expect(open(server.url('x'), env).list('', signal)).rejects.toThrow(/SignatureDoesNotMatch|AADSTS7000215/);
+      });
+
+    if (Kind !== FakeGcs)
+      test('the variables of the bucket have precedence over those of mirrors, and half a pair is refused', async () => {
+        const own = Object.entries(server.env).map(([name, value]) => [`ENV_CLI_BUCKET_${name}`, value]);
+        const ofMirrors = { AWS_SECRET_ACCESS_KEY: 'other', AWS_SESSION_TOKEN: 'other', AZURE_CLIENT_SECRET: 'other' };
+        const env = { ...server.env, ...Object.fromEntries(own), ...ofMirrors, AZURE_TENANT_ID: 'other' };
+        await open(server.url('own'), env).add('x', small, signal);
+        const half = { ...env, ENV_CLI_BUCKET_AWS_ACCESS_KEY_ID: '', ENV_CLI_BUCKET_AZURE_CLIENT_ID: '' };
+        await expect(open(server.url('own'), half).list('', signal)).rejects.toThrow(/ENV_CLI_BUCKET_\w+_ID is not set/);
       });
 
     if (Kind === Seaweed)

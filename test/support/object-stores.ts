@@ -148,7 +148,7 @@ export class Azurite extends StoreServer {
       NODE_EXTRA_CA_CERTS: join(server.folder, 'trusted.pem'),
     };
     const args = [
-      [azuriteProgram(), '--silent', '--disableTelemetry', '--skipApiVersionCheck'],
+      [azuriteProgram(), '--silent', '--disableTelemetry'],
       ['--blobHost', '127.0.0.1', '--blobPort', String(server.port), '--oauth', 'basic', '--cert', certFile, '--key', keyFile],
     ].flat();
     return server.run(process.execPath, args, {

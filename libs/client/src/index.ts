@@ -167,7 +167,7 @@ export type {
 } from './clouds/clouds.ts';
 export type { AdoptedEnvironment, CloudAdoption, CloudAdoptOptions } from './clouds/adoption.ts';
 export type { CloudSyncAnswer, CloudSyncItem, CloudSyncOptions, CloudSyncOutcome, CloudSyncStrategy } from './clouds/sync.ts';
-export type { Backup } from './cluster/backup.ts';
+export type { Backup, StoredBackup } from './cluster/backup.ts';
 export type { Access, CanIAnswer, CanIOptions, ChangeAccessOptions, GrantPage, Identity, ShowOptions } from './access/access.ts';
 export type { AccessEdit, AccessMode, Denial, Grant, GrantKey, NewGrant, Role, Verb } from './access/grant.ts';
 export type { AuditAnchor, AuditFilter, AuditPage, AuditRecord } from './access/audit.ts';

@@ -547,6 +547,12 @@ export const clusterReasons = {
     meaning: 'The member could not copy its state for the backup.',
     next: 'Send the request to another member.',
   },
+  NO_BACKUP_DESTINATION: {
+    code: 'FAILED_PRECONDITION',
+    remedy: 'never',
+    meaning: 'The leader has no directory and no object store for backups, or the cluster is a restore drill.',
+    next: "Set backup.url or backup.directory on all members, or run 'env-cli backup FILE'.",
+  },
   BACKUP_STALLED: {
     code: 'DEADLINE_EXCEEDED',
     remedy: 'never',

@@ -1252,6 +1252,7 @@ export const methodSignatures = {
         },
       },
     },
+    storeBackup: { rejects: true, parameters: { 'options?': callOptionsShape } },
     keys: { rejects: true, parameters: { 'options?': callOptionsShape } },
     rotateDataKey: { rejects: true, parameters: { 'options?': callOptionsShape } },
     rotateMasterKey: {

@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { create } from '@bufbuild/protobuf';
-import { type BackupStart, Cluster as Service, ClusterBackupRequestSchema, type ClusterBackupResponse } from '@env-cli/wire';
+import {
+  type BackupStart,
+  Cluster as Service,
+  ClusterBackupRequestSchema,
+  type ClusterBackupResponse,
+  type StoredBackup as WireStoredBackup,
+} from '@env-cli/wire';
 
 import type { Bounds } from '../calls/bounds.ts';
 import { type Calls, wireReadOptions } from '../calls/calls.ts';
@@ -23,6 +29,24 @@ export interface Backup extends AsyncIterable<Uint8Array> {
   /** The revision of the backup. */
   readonly revision: number;
   readonly sizeBytes: number;
+}
+
+/** The result of `storeBackup` at one destination, which is a directory of the leader or the URL of an object store. */
+export type StoredBackup =
+  | {
+      readonly outcome: 'stored';
+      readonly destination: string;
+      /** The path or the URL of the backup. */
+      readonly location: string;
+      readonly revision: number;
+      readonly sizeBytes: number;
+    }
+  | { readonly outcome: 'failed'; readonly destination: string; readonly problem: string };
+
+export function storedBackupOf({ destination, problem, location, revision, sizeBytes }: WireStoredBackup): StoredBackup {
+  return problem === ''
+    ? { outcome: 'stored', destination, location, revision: numberOf(revision), sizeBytes: numberOf(sizeBytes) }
+    : { outcome: 'failed', destination, problem };
 }
 
 /** Maximum number of attempts to start a backup. */

@@ -23,6 +23,7 @@ import {
   ClusterRemoveMemberRequestSchema,
   ClusterReplaceMemberRequestSchema,
   ClusterRotateDataKeyRequestSchema,
+  ClusterStoreBackupRequestSchema,
   ClusterRotateMasterKeyRequestSchema,
   ClusterSetQuotaRequestSchema,
   ClusterStatusRequestSchema,
@@ -31,7 +32,7 @@ import {
   type ClusterStatusResponse,
 } from '@env-cli/wire';
 
-import { type Backup, beginBackup } from './backup.ts';
+import { type Backup, beginBackup, type StoredBackup, storedBackupOf } from './backup.ts';
 import { healthOf, type MemberHealth } from './health.ts';
 import { type Survival, survivalOf } from './survival.ts';
 import type { Calls } from '../calls/calls.ts';
@@ -271,6 +272,9 @@ export interface NewKeyHolder {
   readonly recoveryPublicKey?: Uint8Array;
 }
 
+/** A large state can take minutes to copy and upload. */
+const storeBackupTimeoutMs = 3_600_000;
+
 const repeatableChange = { repeatable: 'repeatable', began: null } as const;
 const singleChange = { repeatable: 'once', began: null } as const;
 
@@ -478,6 +482,17 @@ export class Cluster {
   backup(options: Pick<ReadOptions, 'consistency' | 'token' | 'timeoutMs' | 'signal'> = {}): Promise<Backup> {
     const { timeoutMs = Number.POSITIVE_INFINITY, consistency = 'strong' } = options;
     return beginBackup(this.#calls, this.#members, { ...options, consistency }, this.#calls.bounds({ ...options, timeoutMs }));
+  }
+
+  /**
+   * Lets the leader store a backup at each destination of its scheduled backups. **Check the `outcome` of each**, because one can
+   * fail alone. Rejects with `NO_BACKUP_DESTINATION` if there is none. The timeout defaults to one hour, and cancels no backup.
+   */
+  async storeBackup(options: CallOptions = {}): Promise<{ readonly header: Header; readonly backups: readonly StoredBackup[] }> {
+    const bounds = this.#calls.bounds({ ...options, timeoutMs: options.timeoutMs ?? storeBackupTimeoutMs });
+    const request = create(ClusterStoreBackupRequestSchema);
+    const response = await this.#calls.unary(Service.method.storeBackup, request, bounds, repeatableChange);
+    return { header: headerOf(response.header), backups: response.backups.map(storedBackupOf) };
   }
 
   /** Returns the keys of the connected member. */

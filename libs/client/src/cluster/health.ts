@@ -14,6 +14,10 @@ export interface MemberHealth {
     readonly destination: string;
     readonly intervalMs: number;
     readonly newestTime: Date | null;
+    /** Absent without `newestTime`, and from members before version 0.6.0. */
+    readonly newestRevision?: number;
+    /** The number of backups behind delete markers. Absent if the leader knows none. */
+    readonly hiddenCount?: number;
     readonly problem: string;
   }[];
   /** Why the member could not get the master key at its next start. Empty if it knows no reason. */
@@ -57,10 +61,12 @@ export function healthOf(health: WireHealth): MemberHealth {
     time: timestampDate(health.time!),
     disk: health.diskBytes === 0n ? null : { freeBytes: Number(health.diskFreeBytes), totalBytes: Number(health.diskBytes) },
     certificates: health.certificates.map(({ use, endTime }) => ({ use, endTime: timestampDate(endTime!) })),
-    backups: health.backups.map(({ destination, interval, newestTime, problem }) => ({
+    backups: health.backups.map(({ destination, interval, newestTime, newestRevision, hiddenCount, problem }) => ({
       destination,
       intervalMs: durationMs(interval!),
       newestTime: newestTime === undefined ? null : timestampDate(newestTime),
+      ...(newestRevision !== undefined && { newestRevision: Number(newestRevision) }),
+      ...(hiddenCount > 0 && { hiddenCount }),
       problem,
     })),
     masterKeyProblem: health.masterKeyProblem,

@@ -10,6 +10,7 @@ import {
   bucketError,
   type ObjectPage,
   objectPartBytes,
+  type Removal,
   unansweredCall,
   type Upload,
 } from '@env-cli/provider-common';
@@ -18,6 +19,9 @@ import { credentialOf } from './credentials.ts';
 import { targetErrorOf } from './failure.ts';
 import type { AzureSettings } from './settings.ts';
 import { transportOf } from './transport.ts';
+
+/** The SDK has no option for it, and sends its newest version, which some accounts get months later. */
+const apiVersion = '2023-11-03';
 
 /** A container of Azure Blob Storage. */
 export class BlobContainer implements Bucket {
@@ -74,8 +78,9 @@ export class BlobContainer implements Bucket {
     };
   }
 
-  async remove(key: string, abortSignal: AbortSignal): Promise<void> {
+  async remove(key: string, abortSignal: AbortSignal): Promise<Removal> {
     await explained('Delete Blob', this.#client.getBlobClient(key).deleteIfExists({ abortSignal }));
+    return 'deleted';
   }
 
   close(): void {
@@ -94,7 +99,7 @@ function sdkClientOf(http: HttpClient): IHttpClient {
       } = await http.send({
         url: request.url,
         method: request.method,
-        headers: request.headers.toJson(),
+        headers: { ...request.headers.toJson(), 'x-ms-version': apiVersion },
         body: request.body ?? undefined,
         signal: request.abortSignal as AbortSignal | undefined,
         timeoutMs: null,

@@ -14,11 +14,31 @@ export interface BucketAddress {
 export interface Bucket {
   /** Lists the objects whose keys start with `prefix` and have no further slash. The first page has an empty token. */
   list(prefix: string, pageToken: string, signal: AbortSignal): Promise<ObjectPage>;
-  read(key: string, offset: number, bytes: number, signal: AbortSignal): Promise<Uint8Array>;
+  /** `version` is from {@link BucketVersions}. */
+  read(key: string, offset: number, bytes: number, signal: AbortSignal, version?: string): Promise<Uint8Array>;
   startUpload(key: string, bytes: number, signal: AbortSignal): Promise<Upload>;
   /** Succeeds also if the object does not exist. */
-  remove(key: string, signal: AbortSignal): Promise<void>;
+  remove(key: string, signal: AbortSignal): Promise<Removal>;
+  /** Only stores with delete markers have it. */
+  readonly versions?: BucketVersions;
   close(): void;
+}
+
+/** `hidden`: the store reported that it added a delete marker, and keeps the content. */
+export type Removal = 'deleted' | 'hidden';
+
+export interface BucketVersions {
+  /** As `Bucket.list`, for the versions that are not current and the delete markers that are. The newest version of a key comes first. */
+  list(prefix: string, pageToken: string, signal: AbortSignal): Promise<VersionPage>;
+  /** Whether a rule of the bucket deletes the earlier versions of all keys that start with `prefix`. */
+  expire(prefix: string, signal: AbortSignal): Promise<boolean>;
+}
+
+export interface VersionPage {
+  readonly versions: readonly { readonly key: string; readonly bytes: number; readonly version: string }[];
+  readonly markedKeys: readonly string[];
+  /** Empty on the last page. */
+  readonly nextPageToken: string;
 }
 
 export interface ObjectPage {
@@ -52,9 +72,10 @@ const adviceByStatus: Readonly<Record<number, string>> = {
 };
 
 /** The error for a response of an object store. It omits the text of the response, which can quote credentials. */
-export function bucketError(doing: string, status: number, code = ''): TargetError {
+export function bucketError(doing: string, status: number, code = '', cause?: string): TargetError {
   const isTemporary = status >= 500 || status === 408 || status === 429 || code === 'RequestTimeout';
-  const advice = adviceByStatus[status] ?? (isTemporary ? 'the store is busy or has a fault' : 'check the URL and the proxy');
+  const advice =
+    cause ?? adviceByStatus[status] ?? (isTemporary ? 'the store is busy or has a fault' : 'check the URL and the proxy');
   const named = /^\w{1,80}$/.test(code) ? ` ${code}` : '';
   return new TargetError(isTemporary ? 'unavailable' : 'refused', `${doing}: HTTP ${status}${named}: ${advice}`);
 }

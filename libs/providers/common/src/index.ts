@@ -52,4 +52,14 @@ export {
 export { WorkloadStore } from './workloads/workload-store.ts';
 export { workloadOptions, type WorkloadTarget, workloadTargetOf } from './workloads/workload-target.ts';
 export { unansweredCall } from './unanswered-call.ts';
-export { type Bucket, type BucketAddress, bucketError, type ObjectPage, objectPartBytes, type Upload } from './bucket.ts';
+export {
+  type Bucket,
+  type BucketAddress,
+  bucketError,
+  type BucketVersions,
+  type ObjectPage,
+  objectPartBytes,
+  type Removal,
+  type Upload,
+  type VersionPage,
+} from './bucket.ts';

@@ -8,6 +8,7 @@ import {
   bucketError,
   type ObjectPage,
   objectPartBytes,
+  type Removal,
   unansweredCall,
   type Upload,
 } from '@env-cli/provider-common';
@@ -102,10 +103,11 @@ export class StorageBucket implements Bucket {
     };
   }
 
-  async remove(key: string, signal: AbortSignal): Promise<void> {
+  async remove(key: string, signal: AbortSignal): Promise<Removal> {
     await this.#call('storage.objects.delete', [200, 204, 404], (headers) =>
       this.#objects.delete({ bucket: this.#name, object: key }, { headers, signal }),
     );
+    return 'deleted';
   }
 
   close(): void {

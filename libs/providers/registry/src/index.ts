@@ -12,9 +12,18 @@ export { optionsTables, providersIn, withOptionsTables } from './options-table.t
 export { mirrorProviders, type MirrorProviders } from './providers.ts';
 export { type ProviderSettings, type RequestedTarget, TargetAdapters } from './target-adapters.ts';
 export { unencryptedServers } from '@env-cli/provider-hashicorp';
-export { backupName, backupsIn, expiredBackups, isFromFuture, type NamedBackup, type Retention } from './backups/backup-name.ts';
-export { backupsOf, type BackupSource, listStoredBackups, type StoredBackup, withStoredBackup } from './backups/backup-source.ts';
+export { backupName, backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backups/backup-name.ts';
+export {
+  backupsOf,
+  type BackupSource,
+  listStoredBackups,
+  type StoredBackup,
+  type Visibility,
+  withStoredBackup,
+} from './backups/backup-source.ts';
 export { type BackupStore, BackupStoreError } from './backups/backup-store.ts';
 export { DirectoryStore } from './backups/directory-store.ts';
-export { ObjectStore, type StoreSettings } from './backups/object-store.ts';
+export { ObjectStore } from './backups/object-store.ts';
+export { bucketVariablePrefix, type StoreSettings } from './backups/open-bucket.ts';
+export { expiredBackups, type Retention } from './backups/retention.ts';
 export { isUrl, parseStoreUrl, storeUrlForms } from './backups/store-url.ts';

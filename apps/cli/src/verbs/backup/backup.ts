@@ -7,17 +7,31 @@ import { withInterruption } from './interruption.ts';
 import { withClient, type Invocation } from '../../invocation.ts';
 import { printBytes, printMessage } from '../../output/io.ts';
 import { createFile } from './new-file.ts';
+import { storeNow } from './store-now.ts';
 import { byteProgress } from './byte-progress.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { formatSize } from '../../output/text.ts';
 
 export interface BackupFlags {
   readonly force?: boolean;
+  readonly now?: boolean;
   readonly timeout?: string;
 }
 
-/** `env-cli backup FILE`. */
-export async function backup(invocation: Invocation, file: string, { force = false, timeout }: BackupFlags): Promise<void> {
+/** `env-cli backup FILE|--now`. */
+export async function backup(invocation: Invocation, file: string | undefined, flags: BackupFlags): Promise<void> {
+  if (flags.now !== true) {
+    if (file === undefined) throw usageError("name a file, or run 'env-cli backup --now' for the destinations of the members");
+    return writeFile(invocation, file, flags);
+  }
+  if (file !== undefined || flags.force === true)
+    throw usageError(
+      "--now takes no file, folder or --force, because the members name the destinations. Run 'env-cli backup --now'",
+    );
+  return storeNow(invocation, flags);
+}
+
+async function writeFile(invocation: Invocation, file: string, { force = false, timeout }: BackupFlags): Promise<void> {
   const toStandardOutput = file === '-';
   if (toStandardOutput && invocation.io.stdout.isTTY === true)
     throw usageError(
@@ -26,7 +40,7 @@ export async function backup(invocation: Invocation, file: string, { force = fal
   if (toStandardOutput && invocation.output !== 'table')
     throw usageError("-o json requires a file name, because '-' writes the backup itself to standard output");
   if (/^(s3|azblob|gs):\/\//.test(file))
-    throw usageError('only scheduled backups go to an object store. Set backup.url on the members, or name a file');
+    throw usageError("only the leader writes to an object store. Set backup.url on the members, and run 'env-cli backup --now'");
   // A refusal would break scripts that use such a name.
   const verb = similarWord(file, ['drill', 'list', 'verify']);
   if (verb !== null)

@@ -2,7 +2,7 @@ import { usageError } from '../../errors/cli-error.ts';
 import { requireFullPackage } from '../../installation.ts';
 import type { Invocation } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
-import { printData } from '../../output/io.ts';
+import { printData, printMessage } from '../../output/io.ts';
 import { formatAge, formatSize, formatTime, oneLine } from '../../output/text.ts';
 import { ClusterFolder } from '../cluster/machines/cluster-folder.ts';
 import { FolderBackups } from '../cluster/machines/folder-backups.ts';
@@ -44,6 +44,11 @@ export async function drill(invocation: Invocation, path: string | undefined, fl
     if (flags.dryRun === true) return await printPlan(invocation, origin);
     const restored = await restoreTemporarily(invocation.io, file, variables);
     await printResult(invocation, origin, restored, { fetchMs, totalMs: Math.round(performance.now() - startMs) });
+    if (Object.values(restored.openedValues).every((count) => count === 0))
+      await printMessage(
+        invocation.io,
+        "Warning: this backup contains no encrypted secret. If the cluster has some by now, run 'env-cli backup --now', and repeat the drill.",
+      );
   });
 }
 
@@ -70,18 +75,19 @@ async function printPlan(invocation: Invocation, source: string): Promise<void> 
 async function printResult(
   invocation: Invocation,
   source: string,
-  { backup, region, openedValues }: Restored,
+  { backup, region, masterKey, openedValues }: Restored,
   times: { readonly fetchMs: number; readonly totalMs: number },
 ): Promise<void> {
   const { clusterId, revision, environments, bytes, takenAtMs } = backup;
   const [takenAt, now] = [new Date(takenAtMs), invocation.io.now()];
   const facts = { source, clusterId, region, revision, takenAt, ageMs: now.getTime() - takenAtMs, bytes, environments };
-  if (await printAsData(invocation, { ...facts, openedValues, ...times })) return;
+  if (await printAsData(invocation, { ...facts, masterKey, openedValues, ...times })) return;
   const lines = [
     `The drill restored ${oneLine(source)}.`,
     `  cluster       ${clusterId}${region === null ? '' : `, region ${region}`}, revision ${revision}`,
     `  taken         ${formatTime(takenAt)}, ${formatAge(takenAt, now)}`,
     `  environments  ${environments.toLocaleString('en')}`,
+    `  master key    ${masterKey === null ? 'none' : masterKey || 'of a key command'}`,
     `  decrypted     ${openedValues.present} present, ${openedValues.history} in the history, ${openedValues.conflicts} in conflicts`,
     `  time          ${(times.totalMs / 1000).toFixed(1)} s, including ${(times.fetchMs / 1000).toFixed(1)} s to fetch ${formatSize(bytes)}`,
   ];

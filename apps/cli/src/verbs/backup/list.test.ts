@@ -55,7 +55,8 @@ test.each(['list', 'verify'])('backup %s refuses a URL with credentials, and doe
 });
 
 test.each([
-  ['s3://bucket/prod', 'only scheduled backups go to an object store'],
+  ['s3://bucket/prod', "run 'env-cli backup --now'"],
+  ['--now prod', '--now takes no file'],
   ['drill s3://bucket/prod', 'Give a URL with --from'],
   ['dril', "Did you mean 'env-cli backup drill'?"],
 ])('backup %s names the likely mistake', async (words, message) => {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 
-import type { StoreSettings } from '@env-cli/provider-registry';
+import { bucketVariablePrefix, type StoreSettings } from '@env-cli/provider-registry';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -14,8 +14,10 @@ export interface MemberCredentials {
 
 /** The default chains of the SDKs read only the variables of the process, so this function names the variables that have credentials. */
 export function storeSettingsOf(own: Variables, { env: given = {}, providers }: MemberCredentials): StoreSettings {
+  const env = { ...own, ...given };
   // A session token belongs to one access key.
-  const env: Variables = { ...own, ...(given['AWS_ACCESS_KEY_ID'] && { AWS_SESSION_TOKEN: '' }), ...given };
+  for (const prefix of ['', bucketVariablePrefix])
+    if (given[`${prefix}AWS_ACCESS_KEY_ID`]) env[`${prefix}AWS_SESSION_TOKEN`] = given[`${prefix}AWS_SESSION_TOKEN`];
   const { aws = {}, azure = {}, gcp = {} } = (providers ?? {}) as Readonly<Record<string, Variables | undefined>>;
   const firstSet = (...choices: (string | undefined)[][]) =>
     choices.find(([id = '', secret = '']) => env[id] && env[secret]) ?? [];
@@ -30,6 +32,8 @@ export function storeSettingsOf(own: Variables, { env: given = {}, providers }: 
     ['AZURE_CLIENT_ID', 'AZURE_CLIENT_SECRET'],
   );
   // The file of a member usually exists only on its machine.
+  const bucketFile = `${bucketVariablePrefix}GOOGLE_APPLICATION_CREDENTIALS`;
+  if (!existsSync(given[bucketFile] ?? '')) env[bucketFile] = own[bucketFile];
   const memberFile = [gcp['credentials_file'], given['GOOGLE_APPLICATION_CREDENTIALS']].find((file = '') => existsSync(file));
   return {
     aws: { region: aws['region'] ?? '', credentials: { accessKeyIdEnv, secretAccessKeyEnv, sessionTokenEnv, env } },

@@ -4,12 +4,14 @@ import {
   isUrl,
   listStoredBackups,
   type StoredBackup,
+  type Visibility,
   withStoredBackup,
 } from '@env-cli/provider-registry';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
 import { requireFullPackage } from '../../installation.ts';
 import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
 import { type MemberCredentials, storeSettingsOf } from './store-settings.ts';
 
 export interface SourceOptions extends MemberCredentials {
@@ -29,9 +31,10 @@ const exitCodeOf: Readonly<Record<BackupStoreError['code'], number>> = {
 export async function listBackups(
   invocation: Invocation,
   location: string,
-  options: SourceOptions = {},
+  options: SourceOptions,
+  which: Visibility,
 ): Promise<StoredBackup[]> {
-  return listStoredBackups(sourceOf(invocation, location, options)).catch(refuse);
+  return listStoredBackups(sourceOf(invocation, location, options), which).catch(refuse);
 }
 
 /** Calls `work` with a local file of a backup, or of the newest one of a directory or prefix. `origin` is its URL or path. */
@@ -46,7 +49,13 @@ export async function withBackupFile<T>(
 
 function sourceOf({ io }: Invocation, location: string, options: SourceOptions): BackupSource {
   if (isUrl(location)) requireFullPackage('a backup in an object store');
-  return { location, clusterId: options.clusterId ?? '', settings: storeSettingsOf(io.env, options), signal: io.interrupted };
+  return {
+    location,
+    clusterId: options.clusterId ?? '',
+    settings: storeSettingsOf(io.env, options),
+    signal: io.interrupted,
+    warn: (message) => printMessage(io, message),
+  };
 }
 
 function refuse(error: unknown): never {

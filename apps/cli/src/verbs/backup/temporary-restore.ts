@@ -17,6 +17,8 @@ import { withInterruption } from './interruption.ts';
 export interface Restored {
   readonly backup: BackupFacts;
   readonly region: string | null;
+  /** Empty for a key command, and null if the backup is not encrypted. */
+  readonly masterKey: string | null;
   readonly openedValues: { readonly present: number; readonly history: number; readonly conflicts: number };
 }
 

@@ -43,6 +43,7 @@ export function readOptions(sources: OptionSources): Options {
   if (origins['distributed.election_ticks'] === 'default' && ticks < optionTable['distributed.election_ticks'].default)
     set('distributed.election_ticks', ticks, derivedOrigin);
   refuseIncompletePairs(values as OptionValues);
+  refuseIgnoredEncryption(values as OptionValues);
   return { action: flags.action, values: values as OptionValues, origins };
 }
 
@@ -67,6 +68,18 @@ function refuseIncompletePairs(values: OptionValues): void {
     const [given, missing] = values[id] === '' ? [secret, id] : [id, secret];
     throw new StartRefused('options', `${missing} must be given together with ${given}. Name both variables, or neither`);
   }
+}
+
+/** A member must not store backups without the encryption that its options name. */
+function refuseIgnoredEncryption(values: OptionValues): void {
+  const { 'backup.url': url, 'backup.s3_encryption': encryption, 'backup.s3_kms_key': key } = values;
+  if (key !== '' && !encryption.startsWith('aws:kms'))
+    throw new StartRefused('options', 'backup.s3_kms_key needs backup.s3_encryption = "aws:kms". Set that, or remove the key');
+  if (encryption !== 'default' && url !== '' && !url.startsWith('s3:'))
+    throw new StartRefused(
+      'options',
+      'backup.s3_encryption applies only to s3:// in backup.url. Remove it, and set the key at the store',
+    );
 }
 
 /** Quotes a short value. Options hold no secrets, but a long value can be a secret on the wrong line, and a URL can contain one. */

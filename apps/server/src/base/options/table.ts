@@ -331,7 +331,19 @@ export const optionTable = {
     'backup-url',
     optionalStoreUrl,
     '',
-    'Object store for scheduled backups, instead of backup.directory or in addition to it (docs/backup.md). The leader uses the credentials of mirrors. The cluster needs a master key.',
+    'Object store for scheduled backups, instead of backup.directory or in addition to it (docs/backup.md). The leader uses the credentials in the variables ENV_CLI_BUCKET_*, or else those of mirrors. The cluster needs a master key.',
+  ),
+  'backup.s3_encryption': option(
+    'backup-s3-encryption',
+    oneOf('default', 'AES256', 'aws:kms', 'aws:kms:dsse'),
+    'default',
+    'Server-side encryption that uploads to S3 request. With `default`, they send no header, and the bucket decides.',
+  ),
+  'backup.s3_kms_key': option(
+    'backup-s3-kms-key',
+    optionalString(/^[\w:/.-]{1,2048}$/, 'the ARN or the id of a KMS key'),
+    '',
+    'KMS key for backup.s3_encryption. Without it, S3 uses the key that AWS manages, and not the default key of the bucket.',
   ),
   'backup.jurisdictions': option(
     'backup-jurisdictions',
@@ -349,7 +361,7 @@ export const optionTable = {
     'backup-keep-count',
     integer(0, 100_000),
     14,
-    'Number of backups of the cluster that the directory and the object store each keep. Older ones are deleted after a new backup was verified. 0 keeps all backups.',
+    'Number of backups of the cluster that the directory and the object store each keep. Older ones are deleted after a new backup was verified. Backups between the intervals do not displace the others. 0 keeps all backups.',
   ),
   'backup.keep_time': option(
     'backup-keep-time',

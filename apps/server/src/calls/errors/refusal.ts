@@ -101,6 +101,7 @@ export type ApiOnlyRefusal =
   | { readonly code: 'backup-no-room'; readonly neededBytes: number; readonly freeBytes: number }
   | { readonly code: 'backup-failed'; readonly problem: string }
   | { readonly code: 'backup-stalled'; readonly seconds: number }
+  | { readonly code: 'no-backup-destination'; readonly memberId: number; readonly isDrill: boolean }
   /** The member has no master key. Both fields are empty if the request names no variable. */
   | { readonly code: 'secrets-locked'; readonly environment: string; readonly variable: string }
   /** The member cannot write its audit log. */

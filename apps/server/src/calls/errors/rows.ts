@@ -677,6 +677,14 @@ export const refusalRows: Rows = {
     problem: (refusal) => `the state could not be copied: ${problemOf(refusal)}`,
     retryAfterMs: 1_000,
   },
+  'no-backup-destination': {
+    reason: 'NO_BACKUP_DESTINATION',
+    problem: ({ memberId, isDrill }) =>
+      isDrill
+        ? "this cluster is a restore drill, which stores no backups. To write a file, run 'env-cli backup FILE'"
+        : `the leader, member ${memberId}, has no destination for backups. Set backup.url or backup.directory on all members, or run 'env-cli backup FILE'`,
+    namesNextStep: true,
+  },
   'backup-stalled': {
     reason: 'BACKUP_STALLED',
     problem: ({ seconds }) => `the client did not read the backup for ${seconds} s, so the member removed the copy`,

@@ -311,6 +311,7 @@ const cluster = {
   setQuota: { requires: operate, fields: { quotaBytes: 'harmless' } },
   alarms: { requires: ({ clear }) => forCluster(clear.length === 0 ? 'inspect' : 'operate'), fields: { clear: 'checked' } },
   backup: { requires: () => forCluster('backup'), fields: { options: 'harmless', acceptsCompression: 'harmless' } },
+  storeBackup: { requires: () => forCluster('backup'), fields: {} },
   keys: { requires: inspect, fields: {} },
   rotateDataKey: { requires: operate, fields: {} },
   // With a holder of its own, a caller could decrypt every secret in a backup.

@@ -192,6 +192,11 @@ describe('calls that change something outside the history are recorded with thei
     ]);
   });
 
+  test('a request for a stored backup, which a leader without a destination refuses', async () => {
+    await reasonOf(client.call(Cluster, 'storeBackup', {}));
+    expect(audit.events).toMatchObject([{ method: 'Cluster/StoreBackup', verb: 'backup', reason: 'NO_BACKUP_DESTINATION' }]);
+  });
+
   test('a change of the holders of the master key', async () => {
     const name = 'recovery:safe';
     await reasonOf(client.call(Cluster, 'addKeyHolder', { holder: { name, recoveryPublicKey: new Uint8Array(32) } }));

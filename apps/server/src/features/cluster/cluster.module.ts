@@ -10,6 +10,7 @@ import { Reads } from '../../calls/reads/reads.ts';
 import { MEMBER, type Member } from '../../member/member.ts';
 import { Backups } from './backup/backups.ts';
 import { BackupSchedules } from './backup/backup-schedules.ts';
+import { StoreBackupController } from './backup/store-backup.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { MemberHealth } from './health/member-health.ts';
 import { IntegrityWatch } from './integrity/integrity-watch.ts';
@@ -27,7 +28,7 @@ import { ReaderAdvice, sampleIntervalMs } from './scaling/reader-advice.ts';
 
 /** The operation of the cluster: status, members, keys, feature levels, integrity and backups. */
 @Module({
-  controllers: [ClusterController, MembersController, LevelsController],
+  controllers: [ClusterController, MembersController, LevelsController, StoreBackupController],
   providers: [
     Membership,
     KeyRotation,

@@ -16,6 +16,8 @@ export interface DrillResult {
   readonly backup: BackupFacts;
   readonly region: string | null;
   readonly openedValues: OpenedValues;
+  /** The id of the master key. Empty for a key command, and null if the backup is not encrypted. */
+  readonly masterKey: string | null;
 }
 
 /**
@@ -25,6 +27,7 @@ export interface DrillResult {
 export async function runDrill(from: string, options: OptionValues): Promise<DrillResult> {
   let ciphers: ReadonlyMap<number, Cipher> = new Map();
   let openedValues: OpenedValues | undefined;
+  let masterKey: string | null = null;
   try {
     const { backup, region } = await restoreMember({
       from,
@@ -36,13 +39,14 @@ export async function runDrill(from: string, options: OptionValues): Promise<Dri
       region: regionCertificateOf(options)?.identity ?? null,
       mapBytes: options['storage.map_size'],
       checkKeys: async (keyring, clusterId) => {
+        masterKey = hexOf(keyring.masterKey);
         ciphers = await ciphersOf(from, keyring, clusterId, options);
       },
       checkState: (tables) => {
         openedValues = openStoredSecrets(from, tables, ciphers);
       },
     });
-    return { backup, region, openedValues: openedValues! };
+    return { backup, region, openedValues: openedValues!, masterKey };
   } catch (error) {
     if (error instanceof StoreFailed)
       throw new StartRefused(

@@ -42,18 +42,3 @@ const clockSkewMsMax = 300_000;
 export function isFromFuture({ takenAtMs }: NamedBackup, nowMs: number): boolean {
   return takenAtMs > nowMs + clockSkewMsMax;
 }
-
-/** Retention of the backups in a folder. */
-export interface Retention {
-  /** Maximum number of backups; 0: no limit. */
-  readonly keepCount: number;
-  /** Maximum age in milliseconds; 0: no limit. */
-  readonly keepMs: number;
-}
-
-/** Returns the backups to delete. The newest backup is always kept. */
-export function expiredBackups(backups: readonly NamedBackup[], { keepCount, keepMs }: Retention, nowMs: number): NamedBackup[] {
-  return backups.filter(
-    ({ takenAtMs }, place) => place > 0 && ((keepCount > 0 && place >= keepCount) || (keepMs > 0 && nowMs - takenAtMs > keepMs)),
-  );
-}

@@ -2,10 +2,13 @@ import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { shellWord } from '@env-cli/support';
+
 import { backupsIn, isFromFuture, type NamedBackup, nameStartOf } from './backup-name.ts';
 import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
 import { DirectoryStore } from './directory-store.ts';
-import { ObjectStore, type StoreSettings } from './object-store.ts';
+import { ObjectStore } from './object-store.ts';
+import type { StoreSettings } from './open-bucket.ts';
 import { isUrl, parseStoreUrl, type StoreUrl, storeUrlForms } from './store-url.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
@@ -17,6 +20,8 @@ export interface BackupSource {
   readonly clusterId: string;
   readonly settings: StoreSettings;
   readonly signal: AbortSignal;
+  /** Receives a sentence about a backup behind a delete marker. */
+  readonly warn?: (message: string) => unknown;
 }
 
 export interface StoredBackup extends NamedBackup, StoredFile {
@@ -24,12 +29,15 @@ export interface StoredBackup extends NamedBackup, StoredFile {
   readonly url: string;
 }
 
+/** `hidden`: behind a delete marker. */
+export type Visibility = 'visible' | 'hidden';
+
 /** Returns the scheduled backups in a directory or below a prefix, newest first. Rejects with {@link BackupStoreError}. */
-export async function listStoredBackups(source: BackupSource): Promise<StoredBackup[]> {
+export async function listStoredBackups(source: BackupSource, which: Visibility = 'visible'): Promise<StoredBackup[]> {
   const { location, settings } = source;
   const store = isUrl(location) ? new ObjectStore(urlOf(location), settings) : new DirectoryStore(location);
   try {
-    return await backupsOf(store, source);
+    return await backupsOf(store, source, which);
   } catch (error) {
     throw diskError(error, `cannot list ${location}`, 'Name a directory that you can read, or a URL');
   } finally {
@@ -70,9 +78,7 @@ async function download(source: BackupSource, file: string): Promise<string> {
   const isObject = name.endsWith('.backup');
   const store = new ObjectStore(isObject ? { ...url, path: url.path.slice(0, -1) } : url, settings);
   try {
-    const found = isObject ? await store.find(name, signal) : newestOf(await backupsOf(store, source), source);
-    if (found === undefined)
-      throw new BackupStoreError('not-found', `${location} does not exist. Find the backup with 'env-cli backup list'`);
+    const found = isObject ? await namedObject(store, name, source) : await newestObject(store, source);
     await store.download(found, file, signal);
     return store.locationOf(found.name);
   } finally {
@@ -80,14 +86,45 @@ async function download(source: BackupSource, file: string): Promise<string> {
   }
 }
 
+async function namedObject(store: ObjectStore, name: string, { location, signal, warn }: BackupSource): Promise<StoredFile> {
+  const visible = await store.find(name, signal);
+  if (visible !== undefined) return visible;
+  let unchecked = '';
+  const all = await store.listHidden(name, signal).catch((error: unknown) => {
+    if (!(error instanceof BackupStoreError)) throw error;
+    unchecked = `. It can be behind a delete marker: ${error.message.replace(`${store.location}: `, '')}`;
+    return [];
+  });
+  const hidden = all.find((file) => file.name === name);
+  if (hidden === undefined)
+    throw new BackupStoreError('not-found', `${location} does not exist. Find the backup with 'env-cli backup list'${unchecked}`);
+  await warn?.(`${name} was deleted. Reading it from behind its delete marker.`);
+  return hidden;
+}
+
+/** A hidden backup is never selected, because an administrator may have deleted it for a reason. */
+async function newestObject(store: ObjectStore, source: BackupSource): Promise<StoredFile> {
+  const visible = await backupsOf(store, source);
+  // The right to list versions is optional.
+  const [hidden] = await backupsOf(store, source, 'hidden').catch(() => []);
+  if (hidden !== undefined && hidden.takenAtMs > (visible[0]?.takenAtMs ?? -Infinity)) {
+    const problem = `is behind a delete marker. To use it, name ${shellWord(hidden.url)}`;
+    if (visible.length === 0) throw new BackupStoreError('not-found', `each backup in ${source.location} ${problem}`);
+    await source.warn?.(`A newer backup ${problem}`);
+  }
+  return newestOf(visible, source);
+}
+
 /** Returns the scheduled backups in a store, newest first. */
 export async function backupsOf(
   store: BackupStore,
   { clusterId, signal }: Pick<BackupSource, 'clusterId' | 'signal'>,
+  which: Visibility = 'visible',
 ): Promise<StoredBackup[]> {
-  const sizes = new Map((await store.list(nameStartOf(clusterId), signal)).map(({ name, bytes }) => [name, bytes]));
-  return backupsIn([...sizes.keys()], clusterId).map((backup) =>
-    Object.assign(backup, { bytes: sizes.get(backup.name)!, url: store.locationOf(backup.name) }),
+  const listed = await store[which === 'visible' ? 'list' : 'listHidden'](nameStartOf(clusterId), signal);
+  const files = new Map(listed.map((file) => [file.name, file]));
+  return backupsIn([...files.keys()], clusterId).map((backup) =>
+    Object.assign(backup, files.get(backup.name)!, { url: store.locationOf(backup.name) }),
   );
 }
 

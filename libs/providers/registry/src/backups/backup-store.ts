@@ -1,3 +1,5 @@
+import type { Removal } from '@env-cli/provider-common';
+
 /** A place that keeps backups: a directory, or a prefix in an object store. */
 export interface BackupStore {
   /** The path or the URL. It contains no credential. */
@@ -7,7 +9,11 @@ export interface BackupStore {
   list(start: string, signal: AbortSignal): Promise<StoredFile[]>;
   /** Stores a local file, and may move it. The name appears only with the complete content. */
   add(name: string, path: string, signal: AbortSignal): Promise<void>;
-  remove(name: string, signal: AbortSignal): Promise<void>;
+  remove(name: string, signal: AbortSignal): Promise<Removal>;
+  /** As `list`, for the files behind delete markers. */
+  listHidden(start: string, signal: AbortSignal): Promise<StoredFile[]>;
+  /** Whether the store itself deletes these files after some time. */
+  expiresHidden(start: string, signal: AbortSignal): Promise<boolean>;
   /** Releases connections and credentials. A later call opens new ones. */
   close(): void;
 }
@@ -15,6 +21,8 @@ export interface BackupStore {
 export interface StoredFile {
   readonly name: string;
   readonly bytes: number;
+  /** Only for a file behind a delete marker. */
+  readonly version?: string;
 }
 
 /** The message names the place, the problem and the next step. */

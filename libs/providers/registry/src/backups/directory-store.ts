@@ -1,6 +1,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import type { Removal } from '@env-cli/provider-common';
 import { renameOver, syncDirectoryIfSupported } from '@env-cli/system';
 
 import type { BackupStore, StoredFile } from './backup-store.ts';
@@ -37,8 +38,17 @@ export class DirectoryStore implements BackupStore {
     await syncDirectoryIfSupported(this.location);
   }
 
-  remove(name: string): Promise<void> {
-    return rm(this.locationOf(name), { force: true });
+  async remove(name: string): Promise<Removal> {
+    await rm(this.locationOf(name), { force: true });
+    return 'deleted';
+  }
+
+  listHidden(): Promise<StoredFile[]> {
+    return Promise.resolve([]);
+  }
+
+  expiresHidden(): Promise<boolean> {
+    return Promise.resolve(false);
   }
 
   close(): void {}

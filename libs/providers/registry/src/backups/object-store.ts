@@ -1,33 +1,19 @@
 import { type FileHandle, open } from 'node:fs/promises';
 
 import { TargetError } from '@env-cli/outbox';
-import { loadS3Bucket } from '@env-cli/provider-aws';
-import { loadBlobContainer } from '@env-cli/provider-azure';
-import { type Bucket, objectPartBytes, type Upload } from '@env-cli/provider-common';
-import { loadStorageBucket } from '@env-cli/provider-google';
+import { type Bucket, objectPartBytes, type Removal, type Upload } from '@env-cli/provider-common';
 
-import type { ProviderSettings } from '../target-adapters.ts';
 import { type BackupStore, BackupStoreError, type StoredFile } from './backup-store.ts';
+import { openBucket, type StoreSettings } from './open-bucket.ts';
 import { attempt, type CallLimits, callLimits, callStore } from './store-call.ts';
 import { formatStoreUrl, type StoreUrl } from './store-url.ts';
-
-/** The settings that object stores share with mirrors. */
-export interface StoreSettings {
-  readonly aws: Pick<ProviderSettings['aws'], 'region' | 'credentials'>;
-  readonly azure: Pick<ProviderSettings['azure'], 'tenantId' | 'credentials'>;
-  readonly google: Pick<ProviderSettings['google'], 'credentials'>;
-}
-
-const openers: Readonly<Record<StoreUrl['scheme'], (url: StoreUrl, settings: StoreSettings) => Promise<Bucket>>> = {
-  s3: async (url, { aws }) => new (await loadS3Bucket())(url, aws),
-  azblob: async (url, { azure }) => new (await loadBlobContainer())(url, azure),
-  gs: async (url, { google }) => new (await loadStorageBucket())(url, google),
-};
 
 /** A page has up to 1,000 objects, so this is twice the largest `backup.keep_count`. */
 const pagesMax = 200;
 /** The limit of S3. Backups above 78 GiB get larger parts. */
 const partsMax = 10_000;
+/** Some compatible stores have no versions, and return 501 for these calls. */
+const optionalRetriesMax = 1;
 /** Time to discard the parts of a failed upload. A shutdown waits for it. */
 const cancelMsMax = 1_000;
 
@@ -57,16 +43,31 @@ export class ObjectStore implements BackupStore {
     const prefix = this.#prefix + start;
     // A repeated entry must not count twice for the retention.
     const sizes = new Map<string, number>();
-    let pageToken = '';
-    for (let pages = 0; pages < pagesMax; pages++) {
-      const page = await this.#call(signal, (limit, bucket) => bucket.list(prefix, pageToken, limit));
-      for (const { key, bytes } of page.objects) if (key.startsWith(prefix)) sizes.set(key.slice(this.#prefix.length), bytes);
-      pageToken = page.nextPageToken;
-      if (pageToken === '') return [...sizes].map(([name, bytes]) => ({ name, bytes }));
-    }
-    throw new BackupStoreError(
-      'refused',
-      `${this.location}: the list has more than ${pagesMax} pages. Delete old backups, or use another prefix`,
+    const pages = await this.#pages((token) => this.#call(signal, (limit, bucket) => bucket.list(prefix, token, limit)));
+    for (const { key, bytes } of pages.flatMap(({ objects }) => objects))
+      if (key.startsWith(prefix)) sizes.set(key.slice(this.#prefix.length), bytes);
+    return [...sizes].map(([name, bytes]) => ({ name, bytes }));
+  }
+
+  async listHidden(start: string, signal: AbortSignal): Promise<StoredFile[]> {
+    const prefix = this.#prefix + start;
+    const none = { versions: [], markedKeys: [], nextPageToken: '' };
+    const pages = await this.#pages((token) =>
+      this.#call(signal, async (limit, { versions }) => versions?.list(prefix, token, limit) ?? none, optionalRetriesMax),
+    );
+    const marked = new Set(pages.flatMap(({ markedKeys }) => markedKeys));
+    // Only the first version of a key is taken, which is its newest.
+    return pages
+      .flatMap(({ versions }) => versions)
+      .filter(({ key }) => key.startsWith(prefix) && marked.delete(key))
+      .map(({ key, bytes, version }) => ({ name: key.slice(this.#prefix.length), bytes, version }));
+  }
+
+  expiresHidden(start: string, signal: AbortSignal): Promise<boolean> {
+    return this.#call(
+      signal,
+      async (limit, { versions }) => versions?.expire(this.#prefix + start, limit) ?? false,
+      optionalRetriesMax,
     );
   }
 
@@ -79,7 +80,7 @@ export class ObjectStore implements BackupStore {
     try {
       const { size } = await file.stat();
       const upload = await this.#call(signal, (limit, bucket) => bucket.startUpload(this.#prefix + name, size, limit));
-      await this.#send(file, size, upload, signal);
+      await this.#send(name, file, size, upload, signal);
       const stored = await this.find(name, signal);
       if (stored?.bytes === size) return;
       if (stored !== undefined) await this.remove(name, signal);
@@ -91,12 +92,14 @@ export class ObjectStore implements BackupStore {
   }
 
   /** Copies an object to a new file that only its owner can read. */
-  async download({ name, bytes }: StoredFile, path: string, signal: AbortSignal): Promise<void> {
+  async download({ name, bytes, version }: StoredFile, path: string, signal: AbortSignal): Promise<void> {
     const file = await open(path, 'wx', 0o600);
     try {
       for (let offset = 0; offset < bytes; offset += objectPartBytes) {
         const length = Math.min(objectPartBytes, bytes - offset);
-        const part = await this.#call(signal, (limit, bucket) => bucket.read(this.#prefix + name, offset, length, limit));
+        const part = await this.#call(signal, (limit, bucket) =>
+          bucket.read(this.#prefix + name, offset, length, limit, version),
+        );
         if (part.length !== length)
           throw new BackupStoreError(
             'unavailable',
@@ -109,7 +112,7 @@ export class ObjectStore implements BackupStore {
     }
   }
 
-  remove(name: string, signal: AbortSignal): Promise<void> {
+  remove(name: string, signal: AbortSignal): Promise<Removal> {
     return this.#call(signal, (limit, bucket) => bucket.remove(this.#prefix + name, limit));
   }
 
@@ -119,28 +122,50 @@ export class ObjectStore implements BackupStore {
     this.#hasResponded = false;
   }
 
-  async #send(file: FileHandle, size: number, upload: Upload, signal: AbortSignal): Promise<void> {
+  async #send(name: string, file: FileHandle, size: number, upload: Upload, signal: AbortSignal): Promise<void> {
     const buffer = Buffer.alloc(Math.min(size, Math.ceil(size / partsMax / objectPartBytes) * objectPartBytes));
+    let mayExist = false;
     try {
       for (let index = 0, offset = 0; offset < size; index++, offset += buffer.length) {
         const content = buffer.subarray(0, size - offset);
         const { bytesRead } = await file.read(content, 0, content.length, offset);
         if (bytesRead !== content.length) throw new Error('the local copy of the backup is truncated');
+        // At Google, the last part creates the object.
+        mayExist = offset + content.length === size;
         await this.#call(signal, (limit) => upload.send({ index, offset, content }, limit));
       }
       await this.#call(signal, (limit) => upload.complete(limit));
     } catch (error) {
+      // If the response to the last call is lost, the store refuses its repetition. No two backups have the same name.
+      if (mayExist && (await this.find(name, signal).catch(() => undefined))?.bytes === size) return;
       // Remaining parts are not an object, and the first error names the cause.
       await attempt((limit) => upload.cancel(limit), cancelMsMax).catch(() => undefined);
       throw error;
     }
   }
 
-  async #call<T>(signal: AbortSignal, call: (limit: AbortSignal, bucket: Bucket) => Promise<T>): Promise<T> {
+  async #pages<Page extends { readonly nextPageToken: string }>(read: (pageToken: string) => Promise<Page>): Promise<Page[]> {
+    const pages: Page[] = [];
+    while (pages.length < pagesMax) {
+      const page = await read(pages.at(-1)?.nextPageToken ?? '');
+      pages.push(page);
+      if (page.nextPageToken === '') return pages;
+    }
+    throw new BackupStoreError(
+      'refused',
+      `${this.location}: the list has more than ${pagesMax} pages. Delete old backups, or use another prefix`,
+    );
+  }
+
+  async #call<T>(
+    signal: AbortSignal,
+    call: (limit: AbortSignal, bucket: Bucket) => Promise<T>,
+    retriesMax = Infinity,
+  ): Promise<T> {
     try {
-      const bucket = (this.#bucket ??= await openers[this.#url.scheme](this.#url, this.#settings));
+      const bucket = (this.#bucket ??= await openBucket(this.#url, this.#settings));
       // A wrong address must fail quickly. Only a store that has responded gets all retries.
-      const retryDelaysMs = this.#limits.retryDelaysMs.slice(0, this.#hasResponded ? undefined : 1);
+      const retryDelaysMs = this.#limits.retryDelaysMs.slice(0, this.#hasResponded ? retriesMax : 1);
       const result = await callStore((limit) => call(limit, bucket), { ...this.#limits, retryDelaysMs }, signal);
       this.#hasResponded = true;
       return result;

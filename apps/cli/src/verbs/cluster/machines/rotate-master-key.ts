@@ -7,6 +7,7 @@ import { keyBytes } from '@env-cli/encryption';
 import { CliError, exitCodes, refusedError } from '../../../errors/cli-error.ts';
 import type { Invocation } from '../../../invocation.ts';
 import { printMessage } from '../../../output/io.ts';
+import { printStored, refuseFailures, storeBackups } from '../../backup/store-now.ts';
 import { requireAllMembers } from './all-members.ts';
 import { type ClusterFolder, type FolderEdits, markerEdit } from './cluster-folder.ts';
 import { type Job, runJob } from './job.ts';
@@ -21,6 +22,7 @@ const pollMs = 200;
 const planLines = [
   `The folder keeps the old and the new master key in ${keptKeysFolder}.`,
   'Each member restarts twice: with both keys, and after the rotation with only the new key.',
+  'The leader then stores a backup with the new key.',
 ];
 
 /** `env-cli cluster rotate-master-key FOLDER`. At each moment, the folder and every machine have the key in use. */
@@ -45,12 +47,27 @@ export async function rotateWithFolder(invocation: Invocation, path: string, fla
       await job.apply();
     }
     folder.write(markerEdit(null));
+    await storeBackupWithKey(job);
     await printMessage(invocation.io, `The cluster uses the master key ${id}.`);
     await printMessage(
       invocation.io,
       `Back up the folder now: new backups need this key. ${folder.pathOf(keptKeysFolder)} also has the keys of earlier backups.`,
     );
   });
+}
+
+/** The leader does this by itself too. After this call, a drill cannot pass with a copy of the folder that lacks the new key. */
+async function storeBackupWithKey(job: Job): Promise<void> {
+  await job.step('Storing a backup with the new master key');
+  try {
+    const backups = await storeBackups(await job.client());
+    await printStored(job.invocation, backups);
+    refuseFailures(backups);
+  } catch (error) {
+    if (!(error instanceof CliError || error instanceof EnvCliError)) throw error;
+    // A failed command would be repeated, and would rotate the key again.
+    await printMessage(job.invocation.io, `Warning: the newest backup can still have the old master key: ${error.message}`);
+  }
 }
 
 async function keyInUse(job: Job): Promise<string> {

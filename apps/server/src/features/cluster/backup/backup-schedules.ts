@@ -6,16 +6,23 @@ import { newSpoolPath } from '@env-cli/store-lmdb';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../../base/observability/log.ts';
+import { every } from '../../../base/services.ts';
 import { providerSettingsOf } from '../../../base/options/provider-settings.ts';
 import type { OptionValues } from '../../../base/options/table.ts';
 import { localReadNeed } from '../../../calls/secrets/keyring-proposals.ts';
 import type { Member } from '../../../member/member.ts';
-import { type Destination, ScheduledBackups, type ScheduleState } from './scheduled-backups.ts';
+import type { Destination } from './destination.ts';
+import type { ScheduleState } from './schedule-state.ts';
+import { type BackupOutcome, ScheduledBackups } from './scheduled-backups.ts';
 import { uploadObstacle } from './upload-obstacle.ts';
+
+/** As often as a member reads its keys. */
+const keyWatchMs = 1_000;
 
 /** One schedule each for `backup.directory` and `backup.url`, so that a fault of one does not stop the other. */
 export class BackupSchedules {
   readonly #schedules: readonly ScheduledBackups[];
+  readonly #stopKeyWatch: () => void;
 
   constructor(member: Member, options: OptionValues, storageBytes: () => number, log: Log) {
     this.#schedules = destinationsOf(member, options).map(
@@ -34,6 +41,13 @@ export class BackupSchedules {
           },
         }),
     );
+    this.#stopKeyWatch = every(keyWatchMs, () => Promise.all(this.#schedules.map((schedule) => schedule.watchKey())));
+  }
+
+  /** Stores a backup at each destination. Null if this member is not the leader. */
+  async takeNow(): Promise<BackupOutcome[] | null> {
+    const outcomes = await Promise.all(this.#schedules.map((schedule) => schedule.takeNow()));
+    return outcomes.every((outcome) => outcome !== null) ? outcomes : null;
   }
 
   states(): readonly ScheduleState[] {
@@ -50,6 +64,7 @@ export class BackupSchedules {
   }
 
   async stop(): Promise<void> {
+    this.#stopKeyWatch();
     await Promise.all(this.#schedules.map((schedule) => schedule.stop()));
   }
 }
@@ -72,8 +87,11 @@ function destinationsOf(member: Member, options: OptionValues): Destination[] {
   if (url === null) return local;
   const folder = options['server.data_dir'];
   const reader = new FederationReader();
+  const settings = providerSettingsOf(options);
+  const algorithm = options['backup.s3_encryption'];
+  const encryption = algorithm === 'default' ? undefined : { algorithm, kmsKey: options['backup.s3_kms_key'] };
   const remote: Destination = {
-    store: new ObjectStore(url, providerSettingsOf(options)),
+    store: new ObjectStore(url, { ...settings, aws: { ...settings.aws, encryption } }),
     folder,
     // The start of a member deletes spool files.
     temporaryPrefix: basename(newSpoolPath(folder)),

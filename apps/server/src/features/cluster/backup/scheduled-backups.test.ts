@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { backupName, backupsIn, DirectoryStore, expiredBackups } from '@env-cli/provider-registry';
 import { checkBackup } from '@env-cli/snapshot-file';
 
+import { proposeKeyringCommand } from '../../../calls/secrets/keyring-proposals.ts';
 import { FakeMember } from '../../../testing/fake-member.ts';
 import { directoryDestination } from './backup-schedules.ts';
 import { ScheduledBackups, type ScheduleOptions } from './scheduled-backups.ts';
@@ -75,6 +76,7 @@ function scheduled(options: Partial<ScheduleOptions> = {}, of: FakeMember = memb
 }
 
 const names = (): string[] => (existsSync(folder) ? readdirSync(folder).toSorted() : []);
+const nameAt = (minute: number): string => backupName(cluster, begin + minute * 60_000, 7);
 
 describe('scheduled backups', () => {
   test('only the leader creates scheduled backups, at each interval, in complete files that sort by time', async () => {
@@ -207,7 +209,8 @@ describe('the store of scheduled backups', () => {
     const locked = backupName(cluster, 1_000, 0);
     for (const name of [locked, backupName(cluster, 0, 0)]) writeFileSync(join(folder, name), '');
     const store = new DirectoryStore(folder);
-    store.remove = async (name) => (name === locked ? Promise.reject(new Error('locked')) : rmSync(join(folder, name)));
+    store.remove = async (name) =>
+      name === locked ? Promise.reject(new Error('locked')) : new DirectoryStore(folder).remove(name);
     const { made, waits } = scheduled({ store, keepCount: 1 });
     member.reportLeadership({ term: 1 });
     await waits();
@@ -262,7 +265,107 @@ describe('the store of scheduled backups', () => {
   });
 });
 
+describe('backups on request', () => {
+  test('a follower stores no requested backup, and a request that waits ends with the leadership', async () => {
+    const { made, waits } = scheduled();
+    expect(await made.takeNow()).toBeNull();
+    member.reportLeadership({ term: 1 });
+    await waits();
+    const requested = made.takeNow();
+    member.reportLeadership(null);
+    expect([await requested, names().length]).toEqual([null, 1]);
+  });
+
+  test('requests during a backup share the next one, which begins in a later second', async () => {
+    const { made, pass } = scheduled();
+    member.reportLeadership({ term: 1 });
+    const requested = Promise.all([made.takeNow(), made.takeNow()]);
+    await pass();
+    const location = join(folder, backupName(cluster, begin + 1_000, 0));
+    expect([await requested, names().length]).toMatchObject([[{ location }, { location }], 2]);
+  });
+
+  test('a requested backup is the newest one even if the clock of the earlier leader was ahead', async () => {
+    mkdirSync(folder);
+    writeFileSync(join(folder, backupName(cluster, begin + 60_000, 0)), '');
+    const { made } = scheduled();
+    member.reportLeadership({ term: 1 });
+    expect(await made.takeNow()).toMatchObject({ location: join(folder, backupName(cluster, begin + 61_000, 0)) });
+  });
+
+  test('a request returns the reason why the state must not go to the store', async () => {
+    const { made } = scheduled({ obstacle: async () => 'no key' });
+    member.reportLeadership({ term: 1 });
+    expect(await made.takeNow()).toEqual({ destination: folder, problem: 'no key' });
+  });
+});
+
+const backupNames = (): string[] => names().filter((name) => name.endsWith('.backup'));
+/** As with a key command, the id of the master key does not change. */
+async function wrapKeys(byte: number): Promise<void> {
+  const key = { wrapped: Uint8Array.of(byte), check: new Uint8Array(16) };
+  const keys = { masterKey: new Uint8Array(), hashKey: key };
+  await proposeKeyringCommand(
+    member,
+    byte === 1 ? { kind: 'found-keyring', ...keys, dataKey: key } : { kind: 'rewrap-keys', version: 1, ...keys, dataKeys: [key] },
+  );
+}
+async function newLeader(options: Partial<ScheduleOptions> = {}) {
+  for (const schedule of schedules) await schedule.stop();
+  const leader = scheduled(options);
+  member.reportLeadership({ term: schedules.length });
+  await leader.waits();
+  return leader;
+}
+
+describe('backups after a change of the master key', () => {
+  test('a new leader stores a backup only if the keys have changed since the newest one', async () => {
+    const counts: number[] = [];
+    for (const byte of [1, 1, 2, 2]) {
+      await wrapKeys(byte);
+      await newLeader();
+      counts.push(backupNames().length);
+    }
+    expect([counts, names().length]).toEqual([[1, 1, 2, 2], 4]);
+  });
+
+  test('a change of the keys during a copy causes a further backup', async () => {
+    await wrapKeys(1);
+    member.backUp = async (path) => {
+      const copied = await FakeMember.prototype.backUp.call(member, path);
+      await wrapKeys(2);
+      return copied;
+    };
+    const { made, waits } = await newLeader();
+    await made.watchKey();
+    await waits();
+    expect([backupNames().length, made.state().hasEarlierKey]).toEqual([2, false]);
+  });
+
+  test('a store that refuses the mark of the key causes no further backups', async () => {
+    await wrapKeys(1);
+    const store = new DirectoryStore(folder);
+    store.add = (name, path) =>
+      name.startsWith('.') ? Promise.reject(new Error('denied')) : DirectoryStore.prototype.add.call(store, name, path);
+    const { pass, waits } = await newLeader({ store, intervalMs: 2 * hour });
+    await pass();
+    await waits();
+    expect([names().length, errors]).toEqual([1, ['warning', 'warning']]);
+  });
+});
+
 describe('retention of scheduled backups', () => {
+  test('backups within the intervals displace no regular one, and their number is limited', () => {
+    const retention = { keepCount: 3, keepMs: 0, intervalMs: hour };
+    let kept: string[] = [];
+    for (let minute = 0; minute <= 290; minute++) {
+      const backups = backupsIn([...kept, nameAt(minute)], cluster);
+      const expired = expiredBackups(backups, retention, begin + minute * 60_000);
+      kept = backups.filter((backup) => !expired.includes(backup)).map(({ name }) => name);
+    }
+    expect(kept).toEqual([290, 289, 288, 240, 180, 120].map(nameAt));
+  });
+
   const at = (hours: number) => backupName(cluster, begin + hours * hour, 7);
   const all = backupsIn([0, 1, 2, 3, 4].map(at), cluster);
   const cases = [
@@ -275,7 +378,7 @@ describe('retention of scheduled backups', () => {
     ['the newest one with a limit of one', 1, 0, 4, [3, 2, 1, 0]],
   ] as const;
   test.each(cases)('retention keeps %s', (_why, keepCount, keepMs, hours, expired) => {
-    const found = expiredBackups(all, { keepCount, keepMs }, begin + hours * hour).map(({ name }) => name);
+    const found = expiredBackups(all, { keepCount, keepMs, intervalMs: hour }, begin + hours * hour).map(({ name }) => name);
     expect(found).toEqual(expired.map(at));
   });
 });

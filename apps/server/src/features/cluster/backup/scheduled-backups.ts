@@ -1,58 +1,22 @@
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 
 import { restoreRevisionStep } from '@env-cli/environments';
-import { readProgress } from '@env-cli/keyspace';
-import {
-  backupName,
-  backupsOf,
-  type BackupStore,
-  expiredBackups,
-  isFromFuture,
-  type NamedBackup,
-  type Retention,
-} from '@env-cli/provider-registry';
+import { readProgress, type ReadTables } from '@env-cli/keyspace';
+import { backupName, backupsIn, backupsOf, isFromFuture, type NamedBackup, type Retention } from '@env-cli/provider-registry';
 import { hexOf } from '@env-cli/support';
 
 import type { Log } from '../../../base/observability/log.ts';
 import { localReadNeed } from '../../../calls/secrets/keyring-proposals.ts';
 import { missingSpace } from '../../../member/backup/disk-space.ts';
-import type { BackupRequest, Member } from '../../../member/member.ts';
+import type { Member } from '../../../member/member.ts';
+import { type Destination, newTemporaryPath, prepareFolder } from './destination.ts';
+import { KeyMarks, keyTagOf } from './key-marks.ts';
+import type { ScheduleState } from './schedule-state.ts';
+import { type HiddenBackups, StoreUpkeep } from './store-upkeep.ts';
 
-export interface Destination {
-  readonly store: BackupStore;
-  /** The folder in which a backup is written and verified. It is created if its parent exists. */
-  readonly folder: string;
-  /** The start of the names of unfinished backups in that folder. */
-  readonly temporaryPrefix: string;
-  readonly copy: Pick<BackupRequest, 'acceptsCompression' | 'requiresEncryption'>;
-  /** Why the present state must not go to the store; null if it may. */
-  readonly obstacle: () => Promise<string | null>;
-}
-
-export interface ScheduleState {
-  /** The directory or the URL. */
-  readonly destination: string;
-  readonly intervalMs: number;
-  /** Time of the newest backup of this cluster in the last list. 0 if there is none; null before the first list of this leadership. */
-  readonly newestMs: number | null;
-  /** The name of a backup in the last list whose time is in the future. */
-  readonly futureName?: string | undefined;
-  /** Why the last check failed; empty if it succeeded. */
-  readonly problem: string;
-  /** Why an expired backup remains; empty if none does. */
-  readonly retentionProblem?: string;
-  /** Whether another cluster with the same id stores its backups in the same place. */
-  readonly hasRival?: boolean;
-  /** Null on a follower, whose other fields are stale. */
-  readonly leadingSinceMs: number | null;
-}
+export type { ScheduleState };
 
 export interface ScheduleOptions extends Retention, Destination {
-  /** Interval between two backups in milliseconds. */
-  readonly intervalMs: number;
   readonly storageBytes: () => number;
   readonly log: Pick<Log, 'error' | 'warn' | 'info'>;
   /** Wall clock and timer. Tests replace them. */
@@ -60,8 +24,10 @@ export interface ScheduleOptions extends Retention, Destination {
   readonly after: (milliseconds: number, run: () => void) => () => void;
 }
 
-/** Number of failed deletions that ends a run of the retention. */
-const failedDeletionsMax = 10;
+/** The end of a requested backup. */
+export type BackupOutcome = { readonly destination: string } & (
+  { readonly location: string; readonly revision: number; readonly bytes: number } | { readonly problem: string }
+);
 
 /** Maximum delay in milliseconds before a failed backup is retried. */
 const retryMsMax = 300_000;
@@ -72,8 +38,11 @@ const stateWaitMs = 1_000;
 /** Maximum delay in milliseconds between two checks. Clocks may change, and members may share the folder. */
 const checkIntervalMsMax = 3_600_000;
 
+/** Minimum time between two backups in milliseconds, so that their names differ and sort by time. */
+const spacingMs = 1_000;
+
 /**
- * Writes periodic backups to a store while this member is the leader.
+ * Writes backups to a store while this member is the leader: periodically, on request, and after a change of the master key.
  *
  * The names in the store show when the next backup is due. With a shared store, a new leader or a restart therefore causes no
  * extra backup. A backup gets its name only after it was synced, read again and verified. Older ones are deleted only after that.
@@ -82,38 +51,40 @@ export class ScheduledBackups {
   readonly #member: Member;
   readonly #options: ScheduleOptions;
   readonly #clusterId: string;
+  readonly #marks: KeyMarks;
+  readonly #upkeep: StoreUpkeep;
   readonly #unsubscribe: () => void;
   readonly #stop = new AbortController();
   #leadingSinceMs: number | null = null;
-  #newestMs: number | null = null;
+  /** The newest backup in the last list. Undefined before the first list of this leadership. */
+  #newest: NamedBackup | null | undefined;
   #futureName: string | undefined;
   #problem = '';
   #retentionProblem = '';
-  /** Time of the newest known backup of this cluster's own history. Null until the first one. */
-  #ownMs: number | null = null;
+  #hidden: HiddenBackups | null = null;
+  /** The newest known backup of this cluster's own history. Its key is unknown if version 0.5.0 wrote it. */
+  #own: (NamedBackup & { readonly keyTag: string | null }) | null = null;
+  /** The key of the cluster when it was last read. */
+  #keyTag = '';
   /** Time of the last list in which another cluster had the newest backup. */
   #rivalSeenMs = -Infinity;
   #cancel: (() => void) | null = null;
   #running: Promise<void> | null = null;
+  /** All requests that wait for the next check share its backup. */
+  #requested: PromiseWithResolvers<BackupOutcome | null> | null = null;
   /** True from a stored backup until the expired ones are deleted. */
   #isRetentionDue = false;
   #taken = 0;
   #failed = 0;
-  #lastTakenMs = 0;
-  #lastBytes = 0;
+  #last = { startedAtMs: 0, location: '', revision: 0, bytes: 0 };
 
   constructor(member: Member, options: ScheduleOptions) {
     this.#member = member;
     this.#options = options;
     this.#clusterId = hexOf(member.identity.clusterId);
-    this.#unsubscribe = member.onLeadership((leading) => {
-      this.#leadingSinceMs = leading === null ? null : options.nowMs();
-      this.#newestMs = null;
-      this.#problem = '';
-      this.#cancel?.();
-      this.#cancel = null;
-      this.#check();
-    });
+    this.#marks = new KeyMarks(options.store, this.#clusterId);
+    this.#upkeep = new StoreUpkeep(options, this.#clusterId, this.#stop.signal);
+    this.#unsubscribe = member.onLeadership((leading) => this.#lead(leading === null ? null : options.nowMs()));
   }
 
   state(): ScheduleState {
@@ -121,7 +92,10 @@ export class ScheduledBackups {
     return {
       destination: store.location,
       intervalMs,
-      newestMs: this.#newestMs,
+      newestMs: this.#newest === undefined ? null : (this.#newest?.takenAtMs ?? 0),
+      newestRevision: this.#newest?.revision,
+      hasEarlierKey: this.#newest !== undefined && (this.#own?.keyTag ?? this.#keyTag) !== this.#keyTag,
+      hidden: this.#hidden,
       futureName: this.#futureName,
       problem: this.#problem,
       retentionProblem: this.#retentionProblem,
@@ -134,54 +108,89 @@ export class ScheduledBackups {
     return {
       'backup_scheduled_total{outcome="taken"}': this.#taken,
       'backup_scheduled_total{outcome="failed"}': this.#failed,
-      backup_last_timestamp_seconds: Math.max(this.#lastTakenMs, this.#newestMs ?? 0) / 1_000,
+      backup_last_timestamp_seconds: Math.max(this.#last.startedAtMs, this.#newest?.takenAtMs ?? 0) / 1_000,
       backup_interval_seconds: this.#options.intervalMs / 1_000,
-      backup_last_bytes: this.#lastBytes,
+      backup_last_bytes: this.#last.bytes,
     };
+  }
+
+  /** Stores a backup that begins after this call. Null if this member is not the leader by then. */
+  takeNow(): Promise<BackupOutcome | null> {
+    if (this.#leadingSinceMs === null) return Promise.resolve(null);
+    const { promise } = (this.#requested ??= Promise.withResolvers());
+    this.#check();
+    return promise;
+  }
+
+  /** Starts a check if the master key has changed since the last one. Call it periodically. */
+  async watchKey(): Promise<void> {
+    if (this.#leadingSinceMs === null || this.#running !== null) return;
+    // The next call repeats a failed read.
+    const keyTag = await this.#read('any', keyTagOf).catch(() => this.#keyTag);
+    if (keyTag !== this.#keyTag) this.#check();
   }
 
   /** Stops the schedule and cancels a running backup. */
   async stop(): Promise<void> {
     this.#unsubscribe();
-    this.#leadingSinceMs = null;
-    this.#cancel?.();
+    this.#lead(null);
     this.#stop.abort();
     await this.#running;
   }
 
+  #lead(sinceMs: number | null): void {
+    this.#leadingSinceMs = sinceMs;
+    this.#newest = undefined;
+    this.#problem = '';
+    this.#requested?.resolve(null);
+    this.#requested = null;
+    this.#check();
+  }
+
   /** Starts a check if this member is the leader and none is running. */
   #check(): void {
+    this.#cancel?.();
+    this.#cancel = null;
     if (this.#leadingSinceMs === null || this.#running !== null) return;
-    this.#running = this.#runCheck();
+    const sinceLastMs = this.#options.nowMs() - this.#last.startedAtMs;
+    if (this.#requested === null || sinceLastMs < 0 || sinceLastMs >= spacingMs) this.#running = this.#runCheck();
+    else this.#cancel = this.#options.after(spacingMs - sinceLastMs, () => this.#check());
   }
 
   async #runCheck(): Promise<void> {
-    const waitMs = await this.#takeIfDue();
+    const [requested, before] = [this.#requested, this.#last];
+    this.#requested = null;
+    const waitMs = await this.#takeIfDue(requested !== null);
     this.#running = null;
-    if (this.#leadingSinceMs !== null)
+    const destination = this.#options.store.location;
+    if (this.#last !== before) requested?.resolve({ destination, ...this.#last });
+    else requested?.resolve(this.#problem === '' ? null : { destination, problem: this.#problem });
+    if (this.#requested !== null) this.#check();
+    else if (this.#leadingSinceMs !== null)
       this.#cancel = this.#options.after(Math.min(waitMs, checkIntervalMsMax), () => this.#check());
   }
 
   /** Writes a backup if one is due. Returns the delay until the next check. */
-  async #takeIfDue(): Promise<number> {
+  async #takeIfDue(isRequested: boolean): Promise<number> {
     const { store, intervalMs, nowMs, log } = this.#options;
     // The first entry of a new cluster is not applied yet.
     if (this.#member.view().appliedIndex === 0) return stateWaitMs;
     try {
+      // Read before the copy, so that a change during the copy causes a further backup.
+      this.#keyTag = await this.#read('any', keyTagOf);
       if (await this.#isBlocked()) return stateWaitMs;
-      await this.#prepareFolder();
-      const [newest] = await this.#list();
-      const isForeign = newest !== undefined && (await this.#isOfOtherHistory(newest));
-      // Before the first own backup, another history is that of the cluster before its restore.
-      if (!isForeign) this.#ownMs = newest?.takenAtMs ?? null;
-      else if (this.#ownMs !== null) this.#rivalSeenMs = nowMs();
-      const waitMs = this.#ownMs === null ? 0 : this.#ownMs + intervalMs - nowMs();
+      await prepareFolder(this.#options);
+      const isForeign = await this.#findOwn();
+      const waitMs =
+        isRequested || this.#own === null || (await this.#lacksKey()) ? 0 : this.#own.takenAtMs + intervalMs - nowMs();
       if (waitMs <= 0) await this.#take();
       this.#problem = '';
+      await this.#markKey();
       // The first backup after a restore deletes none, because the operator may need another attempt.
       this.#isRetentionDue = (this.#isRetentionDue || waitMs <= 0) && !isForeign && !this.#hasRival();
-      this.#retentionProblem = this.#isRetentionDue ? await this.#removeExpired() : '';
+      this.#retentionProblem = this.#isRetentionDue ? await this.#upkeep.removeExpired(await this.#list()) : '';
       this.#isRetentionDue = this.#retentionProblem !== '';
+      this.#hidden = await this.#upkeep.hidden();
       return Math.min(waitMs <= 0 ? intervalMs : waitMs, this.#isRetentionDue ? retryMsMax : Infinity);
     } catch (error) {
       if (this.#stop.signal.aborted) return intervalMs;
@@ -198,6 +207,39 @@ export class ScheduledBackups {
     }
   }
 
+  /** Updates the own backup from the store. Returns whether the newest backup is of another history. */
+  async #findOwn(): Promise<boolean> {
+    const [newest] = await this.#list();
+    if (newest !== undefined && (await this.#isOfOtherHistory(newest))) {
+      // Before the first own backup, another history is that of the cluster before its restore.
+      if (this.#own !== null) this.#rivalSeenMs = this.#options.nowMs();
+      return true;
+    }
+    if (newest === undefined) this.#own = null;
+    else if (newest.name !== this.#own?.name)
+      this.#own = { ...newest, keyTag: await this.#marks.tagOf(newest, this.#stop.signal) };
+    return false;
+  }
+
+  async #lacksKey(): Promise<boolean> {
+    const isOther = (): boolean => (this.#own?.keyTag ?? '') !== this.#keyTag;
+    // A new leader may still be applying its log.
+    if (isOther()) this.#keyTag = await this.#read('strong', keyTagOf);
+    return isOther();
+  }
+
+  /** A missing mark only causes a further backup at the next leader, so its failure is not that of the backup. */
+  async #markKey(): Promise<void> {
+    const [own, { signal }, { store, log }] = [this.#own, this.#stop, this.#options];
+    try {
+      if (own?.keyTag && (await this.#marks.tagOf(own, signal)) !== own.keyTag)
+        await this.#marks.add(own, own.keyTag, newTemporaryPath(this.#options), signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      log.warn({ folder: store.location, problem: (error as Error).message }, 'the mark of the master key was not stored');
+    }
+  }
+
   /** The two clusters take turns, so a single list proves no end. */
   #hasRival(): boolean {
     return this.#options.nowMs() - this.#rivalSeenMs < 2 * this.#options.intervalMs;
@@ -205,11 +247,14 @@ export class ScheduledBackups {
 
   /** A restore raises the revision by a large step. A further restore of an earlier backup lowers it. */
   async #isOfOtherHistory(backup: NamedBackup): Promise<boolean> {
-    const growth = (kind: 'any' | 'strong'): Promise<number> =>
-      this.#member.read({ ...localReadNeed(), freshness: { kind } }, (tables) => readProgress(tables).revision - backup.revision);
-    const local = await growth('any');
+    const growth = (tables: ReadTables): number => readProgress(tables).revision - backup.revision;
+    const local = await this.#read('any', growth);
     // A new leader may still be applying its log.
-    return local > restoreRevisionStep / 2 || (local < 0 && (await growth('strong')) < 0);
+    return local > restoreRevisionStep / 2 || (local < 0 && (await this.#read('strong', growth)) < 0);
+  }
+
+  #read<T>(kind: 'any' | 'strong', work: (tables: ReadTables) => T): Promise<T> {
+    return this.#member.read({ ...localReadNeed(), freshness: { kind } }, work);
   }
 
   async #isBlocked(): Promise<boolean> {
@@ -221,69 +266,39 @@ export class ScheduledBackups {
     return true;
   }
 
-  async #prepareFolder(): Promise<void> {
-    const { folder, temporaryPrefix } = this.#options;
-    if (!existsSync(folder)) await mkdir(folder, { mode: 0o700 });
-    for (const name of await readdir(folder)) if (name.startsWith(temporaryPrefix)) await rm(join(folder, name), { force: true });
-  }
-
   async #list(): Promise<NamedBackup[]> {
     const { store, nowMs } = this.#options;
     const all = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#stop.signal });
     // A backup from a wrong clock neither delays the schedule nor displaces other backups.
     const backups = all.filter((backup) => !isFromFuture(backup, nowMs()));
-    this.#newestMs = backups[0]?.takenAtMs ?? 0;
+    this.#newest = backups[0] ?? null;
     this.#futureName = all.find((backup) => isFromFuture(backup, nowMs()))?.name;
     return backups;
   }
 
   async #take(): Promise<void> {
-    const { store, folder, temporaryPrefix, copy, storageBytes, nowMs, log } = this.#options;
+    const { store, folder, copy, storageBytes, nowMs, log } = this.#options;
     const { signal } = this.#stop;
     const missing = missingSpace(folder, storageBytes());
     if (missing !== null)
       throw new Error(`the disk of the folder has ${missing.freeBytes} bytes free, but a backup may need ${missing.neededBytes}`);
-    const temporary = join(folder, `${temporaryPrefix}${randomBytes(6).toString('hex')}`);
+    const temporary = newTemporaryPath(this.#options);
     try {
-      const takenAtMs = nowMs();
+      const startedAtMs = nowMs();
+      // The clock of the earlier leader can be ahead, but a restore must select this backup.
+      const takenAtMs = Math.max(startedAtMs, (this.#newest?.takenAtMs ?? -Infinity) + spacingMs);
       const { revision, bytes } = await this.#member.backUp(temporary, { checked: true, ...copy, signal });
       // The copy can be newer than the state of the first check.
       if (await this.#isBlocked()) throw new Error(this.#problem);
       const name = backupName(this.#clusterId, takenAtMs, revision);
       await store.add(name, temporary, signal);
-      this.#newestMs = takenAtMs;
-      this.#ownMs = takenAtMs;
+      this.#own = { ...backupsIn([name], this.#clusterId)[0]!, keyTag: this.#keyTag };
+      this.#newest = this.#own;
       this.#taken++;
-      this.#lastTakenMs = takenAtMs;
-      this.#lastBytes = bytes;
-      log.info({ file: store.locationOf(name), revision, bytes }, 'the scheduled backup is complete and verified');
+      this.#last = { startedAtMs, location: store.locationOf(name), revision, bytes };
+      log.info({ file: this.#last.location, revision, bytes }, 'the scheduled backup is complete and verified');
     } finally {
       await rm(temporary, { force: true });
     }
-  }
-
-  /** Returns why an expired backup remains, or an empty string. */
-  async #removeExpired(): Promise<string> {
-    const { store, intervalMs, nowMs, log } = this.#options;
-    const backups = await this.#list();
-    // After an outage or a jump of the clock, the first new backup must not expire all others.
-    const agedUntilMs = Math.min(nowMs(), (backups[1]?.takenAtMs ?? Infinity) + 2 * intervalMs);
-    const files: string[] = [];
-    const problems: string[] = [];
-    // Oldest first, because a bucket can lock its recent objects.
-    for (const { name } of expiredBackups(backups, this.#options, agedUntilMs).toReversed()) {
-      try {
-        await store.remove(name, this.#stop.signal);
-        files.push(name);
-      } catch (error) {
-        this.#stop.signal.throwIfAborted();
-        problems.push(`${name} cannot be deleted: ${(error as Error).message}`);
-        if (problems.length === failedDeletionsMax) break;
-      }
-    }
-    const [problem = ''] = problems;
-    if (files.length > 0) log.info({ folder: store.location, files }, 'old backups were deleted');
-    if (problem !== '') log.warn({ folder: store.location, problem }, 'expired backups remain');
-    return problem;
   }
 }

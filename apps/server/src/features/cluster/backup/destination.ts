@@ -1,0 +1,29 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import type { BackupStore } from '@env-cli/provider-registry';
+
+import type { BackupRequest } from '../../../member/member.ts';
+
+export interface Destination {
+  readonly store: BackupStore;
+  /** The folder in which a backup is written and verified. It is created if its parent exists. */
+  readonly folder: string;
+  /** The start of the names of unfinished backups in that folder. */
+  readonly temporaryPrefix: string;
+  readonly copy: Pick<BackupRequest, 'acceptsCompression' | 'requiresEncryption'>;
+  /** Why the present state must not go to the store; null if it may. */
+  readonly obstacle: () => Promise<string | null>;
+}
+
+/** Creates the folder, and deletes what an interrupted backup has left in it. */
+export async function prepareFolder({ folder, temporaryPrefix }: Destination): Promise<void> {
+  if (!existsSync(folder)) await mkdir(folder, { mode: 0o700 });
+  for (const name of await readdir(folder)) if (name.startsWith(temporaryPrefix)) await rm(join(folder, name), { force: true });
+}
+
+export function newTemporaryPath({ folder, temporaryPrefix }: Destination): string {
+  return join(folder, `${temporaryPrefix}${randomBytes(6).toString('hex')}`);
+}

@@ -1,0 +1,83 @@
+import {
+  backupsOf,
+  type BackupStore,
+  BackupStoreError,
+  expiredBackups,
+  type NamedBackup,
+  nameStartOf,
+  type Retention,
+} from '@env-cli/provider-registry';
+
+import type { Log } from '../../../base/observability/log.ts';
+
+/** The backups that a bucket keeps behind delete markers. */
+export interface HiddenBackups {
+  readonly count: number;
+  /** Whether a rule of the bucket deletes them. */
+  readonly expires: boolean;
+  /** Why the rules are unknown. Empty if they are known. */
+  readonly problem: string;
+}
+
+interface UpkeepOptions extends Retention {
+  readonly store: BackupStore;
+  readonly log: Pick<Log, 'warn' | 'info'>;
+  readonly nowMs: () => number;
+}
+
+/** Number of failed deletions that ends a run of the retention. */
+const failedDeletionsMax = 10;
+
+/** Deletes the expired backups of a store, and finds those that it keeps nevertheless. */
+export class StoreUpkeep {
+  readonly #options: UpkeepOptions;
+  readonly #clusterId: string;
+  readonly #signal: AbortSignal;
+  #markersAdded = 0;
+
+  constructor(options: UpkeepOptions, clusterId: string, signal: AbortSignal) {
+    this.#options = options;
+    this.#clusterId = clusterId;
+    this.#signal = signal;
+  }
+
+  /** Returns why an expired backup remains, or an empty string. */
+  async removeExpired(backups: readonly NamedBackup[]): Promise<string> {
+    const { store, nowMs, log } = this.#options;
+    const files = { deleted: [] as string[], hidden: [] as string[] };
+    const problems: string[] = [];
+    // Oldest first, because a bucket can lock its recent objects.
+    for (const { name } of expiredBackups(backups, this.#options, nowMs()).toReversed()) {
+      try {
+        files[await store.remove(name, this.#signal)].push(name);
+      } catch (error) {
+        this.#signal.throwIfAborted();
+        problems.push(`${name} cannot be deleted: ${(error as Error).message}`);
+        if (problems.length === failedDeletionsMax) break;
+      }
+    }
+    const folder = store.location;
+    const [problem = ''] = problems;
+    this.#markersAdded += files.hidden.length;
+    if (files.deleted.length > 0) log.info({ folder, files: files.deleted }, 'old backups were deleted');
+    if (files.hidden.length > 0) log.info({ folder, files: files.hidden }, 'the bucket keeps old backups behind delete markers');
+    if (problem !== '') log.warn({ folder, problem }, 'expired backups remain');
+    return problem;
+  }
+
+  /** Null if there are none. Both rights are optional, because the policies for version 0.5.0 lack them. */
+  async hidden(): Promise<HiddenBackups | null> {
+    const { store } = this.#options;
+    const count = await backupsOf(store, { clusterId: this.#clusterId, signal: this.#signal }, 'hidden').then(
+      ({ length }) => length,
+      () => this.#markersAdded,
+    );
+    if (count === 0) return null;
+    try {
+      return { count, expires: await store.expiresHidden(nameStartOf(this.#clusterId), this.#signal), problem: '' };
+    } catch (error) {
+      if (!(error instanceof BackupStoreError)) throw error;
+      return { count, expires: false, problem: error.message };
+    }
+  }
+}
