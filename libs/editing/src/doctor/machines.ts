@@ -92,7 +92,7 @@ export function* keys(facts: Facts): Check {
 
 export function* backups(facts: Facts): Check {
   const voters = (yield* seenHealth(facts)).filter(({ role }) => role !== 'learner');
-  const reported = reportedBy(facts, 'backup-');
+  const reported = reportedBy(facts, 'backup');
   yield* reported;
   // Each voter can become the leader, and then uses its own options.
   const without = voters.filter((voter) => voter.backups.length === 0);

@@ -2,7 +2,14 @@ import type { Facts, MemberReport } from './facts.ts';
 import { type Finding, problem, warning as warn } from './finding.ts';
 
 /** All other kinds are problems. */
-const mildKinds = ['certificate-ends', 'ca-not-retired', 'master-key-old', 'backup-not-deleted'];
+const mildKinds = [
+  'certificate-ends',
+  'ca-not-retired',
+  'master-key-old',
+  'backup-not-deleted',
+  'backups-earlier-key',
+  'backups-hidden',
+];
 
 /** `Member 1`, `Members 1, 2`. */
 export function formatMembers(members: readonly { readonly memberId: number }[]): string {

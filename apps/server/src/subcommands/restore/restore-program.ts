@@ -33,7 +33,8 @@ export async function runRestore(
   choices: RestoreChoices = {},
 ): Promise<void> {
   const { signal } = new AbortController();
-  const source = { location, clusterId: options['server.cluster_id'], settings: providerSettingsOf(options), signal };
+  const warn = (message: string): unknown => output.write(`${message}\n`);
+  const source = { location, clusterId: options['server.cluster_id'], settings: providerSettingsOf(options), signal, warn };
   try {
     await withStoredBackup(source, (file, origin) => {
       if (origin !== location) output.write(`Restoring ${origin}\n`);

@@ -60,10 +60,14 @@ export class MemberHealth {
       time: timestampFromMs(nowMs),
       ...diskOf(this.options['server.data_dir']),
       certificates: certificates.map(({ use, endMs }) => ({ use, endTime: timestampFromMs(endMs) })),
-      backups: schedules.map(({ destination, intervalMs, newestMs, problem, leadingSinceMs }) => ({
+      backups: schedules.map(({ destination, intervalMs, newestMs, newestRevision, hidden, problem, leadingSinceMs }) => ({
         destination,
         interval: durationFromMs(intervalMs),
-        ...(leadingSinceMs !== null && { problem, ...(newestMs ? { newestTime: timestampFromMs(newestMs) } : {}) }),
+        ...(leadingSinceMs !== null && {
+          problem,
+          hiddenCount: hidden?.count ?? 0,
+          ...(newestMs ? { newestTime: timestampFromMs(newestMs), newestRevision: BigInt(newestRevision ?? 0) } : {}),
+        }),
       })),
       masterKeyProblem: keys === undefined ? '' : masterKeyProblemOf(keys),
       mirrorsDisabled: !this.options['mirrors.enabled'],

@@ -1,7 +1,9 @@
 import type { X509Certificate } from 'node:crypto';
 
+import { shellWord } from '@env-cli/support';
+
 import type { KeyringStatus } from '../../../calls/secrets/keyring.ts';
-import type { ScheduleState } from '../backup/scheduled-backups.ts';
+import type { ScheduleState } from '../backup/schedule-state.ts';
 
 /** Never an alarm: an alarm stops the rolling restart that installs the repair. */
 interface Warning {
@@ -9,6 +11,7 @@ interface Warning {
   readonly kind:
     | 'ca-not-retired'
     | 'master-key-old'
+    | `backups-${'earlier-key' | 'hidden'}`
     | `certificate-${'ends' | 'ended'}`
     | `backup-${'overdue' | 'failed' | 'conflict' | 'in-future' | 'not-deleted'}`;
   readonly description: string;
@@ -73,6 +76,22 @@ export function certificateWarnings({ use, endMs }: CertificateEnd, nowMs: numbe
 }
 
 export function backupWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
+  if (schedule.leadingSinceMs === null) return [];
+  const { destination, hasEarlierKey, hidden } = schedule;
+  const warnings = scheduleWarnings(schedule, nowMs);
+  if (hasEarlierKey === true) {
+    const description = `The newest backup in ${destination} is from before the last change of the master key.`;
+    warnings.push({ kind: 'backups-earlier-key', description, command: 'env-cli backup --now' });
+  }
+  if (hidden?.expires === false) {
+    const unknown = hidden.problem && ` The leader cannot read the rules: ${hidden.problem.replace(`${destination}: `, '')}.`;
+    const description = `${destination} keeps deleted backups behind delete markers. The bucket needs a lifecycle rule with NoncurrentVersionExpiration.${unknown}`;
+    warnings.push({ kind: 'backups-hidden', description, command: `env-cli backup list --hidden ${shellWord(destination)}` });
+  }
+  return warnings;
+}
+
+function scheduleWarnings(schedule: ScheduleState, nowMs: number): Warning[] {
   const { destination, intervalMs, newestMs, problem, leadingSinceMs, futureName, hasRival, retentionProblem = '' } = schedule;
   if (leadingSinceMs === null) return [];
   const isShared = destination.includes('://');
