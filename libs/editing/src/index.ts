@@ -56,8 +56,11 @@ export { promotionWrite } from './promotion-write.ts';
 export { planPromotion, planSelection, type PromotionStep } from './promotion.ts';
 export { rowsOfCheck, showsAllMirrors } from './report-pages.ts';
 export {
+  changeSinceRun,
   encodeState,
+  findChangeSinceRun,
   type RotationState,
+  runRecordMs,
   stateIn,
   stateLabel,
   stateVariable,

@@ -1,5 +1,13 @@
 import { timestampDate } from '@bufbuild/protobuf/wkt';
-import { type DoctorFacts, type EnvironmentFinding, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
+import {
+  type DoctorFacts,
+  type EnvironmentFinding,
+  findChangeSinceRun,
+  type Gap,
+  type Scan,
+  type Seen,
+  stateLabel,
+} from '@env-cli/editing';
 import { Consistency, DeliveryState, FindingKind, type Mirror } from '@env-cli/wire/messages';
 
 import { api } from '../api/clients.ts';
@@ -51,6 +59,16 @@ async function retryErrorOf({ name, pendingCount, paused }: Mirror): Promise<str
   );
 }
 
+async function readPublished(name: string, variables: string[]) {
+  const { environment, header } = await api.environments.get({
+    namespace,
+    name,
+    variables,
+    options: { consistency: Consistency.EVENTUAL },
+  });
+  return { variables: environment!.variables, revision: Number(header!.revision) };
+}
+
 type ScannedFacts = Pick<DoctorFacts, 'keys' | 'tokens' | 'mirrors' | 'environments' | 'rotations' | 'federation'>;
 
 /** The facts that the status of the members lacks, for this namespace. It never rejects. */
@@ -87,9 +105,15 @@ export async function scanFacts(missing: RightCheck): Promise<ScannedFacts> {
         page.environments.map(({ name, variables }) => ({
           name,
           namespace,
-          variables: variables.map((each) => ({ name: each.name, value: each.value ?? null })),
+          variables: variables.map((each) => ({ ...each, value: each.value ?? null })),
         })),
-    ),
+    ).then(async ({ items, gap }) => {
+      const checked = items.map(async (own) => ({
+        ...own,
+        change: await see(null, () => findChangeSinceRun(own, readPublished)),
+      }));
+      return { items: await Promise.all(checked), gap };
+    }),
     see(noInspect, async () => {
       if ((await api.regions.list({})).region === '') return null;
       const status = await api.regions.status({});

@@ -75,11 +75,29 @@ export function* environments(facts: Facts): Check {
 export function* rotations(facts: Facts): Check {
   yield* gapsOf(facts, facts.rotations);
   for (const environment of facts.rotations.items) {
+    const { name, namespace, change } = environment;
     const trouble = troubleOf(stateIn(environment), facts.now.getTime());
-    if (trouble === null) continue;
-    const message = `The rotation in ${environment.name} is ${trouble.kind}: ${trouble.problem}.`;
-    const next = `env-cli rotate --status -f FILE${namespaceFlag(facts, environment.namespace)}`;
-    yield (trouble.kind === 'stuck' ? problem : warning)(`rotation-${trouble.kind}`, message, next);
+    const commandWith = (flag: string): string => `env-cli rotate ${flag}-f FILE${namespaceFlag(facts, namespace)}`;
+    if (trouble !== null) {
+      const { kind } = trouble;
+      const message = `The rotation in ${name} is ${kind}: ${trouble.problem}.`;
+      yield (kind === 'stuck' ? problem : warning)(
+        `rotation-${kind}`,
+        message,
+        commandWith(kind === 'silent' ? '' : '--status '),
+      );
+    }
+    if (trouble?.kind === 'stuck' || change === undefined || change.value === null) continue;
+    if (change.gap !== undefined) {
+      if (change.gap.cause !== 'denied')
+        yield unseen({ ...change.gap, message: `The rotation in ${name}: ${change.gap.message}` });
+      continue;
+    }
+    const cause = change.value === 'restore' ? 'The cluster was restored' : 'Its variables were changed';
+    const message = `The rotation in ${name} may publish a password that does not work. ${cause} after its last run.`;
+    // A region gets the two environments of a new copy in any order.
+    const isCertain = change.value === 'variables' && !facts.federation.value;
+    yield (isCertain ? problem : warning)('rotation-unverified', message, commandWith(''));
   }
   return `${formatCount(facts.rotations.items.length, 'rotation')}, none overdue or stuck`;
 }

@@ -1,4 +1,4 @@
-import type { StateEnvironment } from '../rotation-state.ts';
+import type { RotationChange, StateEnvironment } from '../rotation-state.ts';
 
 /** Why a fact is missing. */
 export interface Gap {
@@ -120,7 +120,9 @@ export interface Facts {
   readonly mirrors: Scan<MirrorFacts>;
   readonly environments: Scan<EnvironmentFinding>;
   /** The masked states of `env-cli rotate`. */
-  readonly rotations: Scan<StateEnvironment & { readonly name: string; readonly namespace: string }>;
+  readonly rotations: Scan<
+    StateEnvironment & { readonly name: string; readonly namespace: string; readonly change?: Seen<RotationChange> }
+  >;
   /** Null outside of a federation. */
   readonly federation: Seen<FederationStatus | null>;
 }

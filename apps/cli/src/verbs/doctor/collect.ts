@@ -1,13 +1,12 @@
 import { type CallOptions, type Client, type Credentials, EnvCliError, type Mirror } from '@env-cli/client';
-import { type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
-import { shellWord } from '@env-cli/support';
+import { findChangeSinceRun, type Gap, type Scan, type Seen, stateLabel } from '@env-cli/editing';
 
 import { exitCodes } from '../../errors/cli-error.ts';
 import { failureOf } from '../../errors/failure.ts';
 import { inputLimits, readFileWithin } from '../../formats/bounded-input.ts';
 import { type Invocation, lazyClient } from '../../invocation.ts';
+import { connectionFlagsOf } from '../../settings/connection-flags.ts';
 import { noteIgnoredToken, readyCredentialsOf } from '../../settings/credentials.ts';
-import { fileOptionNames, longFlagOf } from '../../settings/global-options.ts';
 import { requireContextFiles, type Settings } from '../../settings/settings.ts';
 import { certificatesIn } from '../identities/invitation.ts';
 import type { ClusterFacts, Facts } from './facts.ts';
@@ -80,13 +79,6 @@ function endsIn(file: string | undefined): Date[] {
   }
 }
 
-function connectionFlagsOf({ origins }: Settings): string {
-  return (['context', 'endpoint', ...fileOptionNames] as const)
-    .filter((option) => origins[option].from.startsWith('flag '))
-    .map((option) => ` ${longFlagOf(option)} ${shellWord(origins[option].value)}`)
-    .join('');
-}
-
 function addressesOf({ endpoint }: Settings): string[] {
   return [...new Set(endpoint.split(',').map((address) => address.trim()))].filter((address) => address !== '');
 }
@@ -130,9 +122,15 @@ async function askCluster(client: Client, { io, settings }: Invocation, hasToken
     inNamespaces(async function* findingsOf(namespace) {
       for await (const finding of client.schemas.check({ ...call, namespace })) yield { ...finding, namespace };
     }),
-    inNamespaces((namespace) =>
-      client.environments.list({ ...call, namespace, selector: stateLabel, consistency: 'eventual', home: false }),
-    ),
+    inNamespaces(async function* rotationsOf(namespace) {
+      const options = { ...call, namespace, consistency: 'eventual', home: false } as const;
+      const read = async (name: string, variables: string[]) => {
+        const { environment, header } = await client.environments.get(name, { ...options, variables });
+        return { ...environment, revision: header.revision };
+      };
+      for await (const own of client.environments.list({ ...options, selector: stateLabel }))
+        yield { ...own, change: await see(() => findChangeSinceRun(own, read)) };
+    }),
     see(async () => ((await client.regions.list(call)).regions.length === 0 ? null : await client.regions.status(call))),
   ] as const;
   const [identity, readsAll, members, keys, tokens, mirrors, environments, rotations, federation] = await Promise.all(pending);

@@ -6,7 +6,7 @@ export type EventType =
   | `request.${'submitted' | 'approved' | 'applied' | 'closed' | 'failed'}`
   | 'secrets.expiring'
   | 'mirror.failed'
-  | `rotation.${'overdue' | 'stuck'}`
+  | `rotation.${'overdue' | 'stuck' | 'silent' | 'waiting'}`
   | 'alarm.raised'
   | 'gap'
   | 'test';
