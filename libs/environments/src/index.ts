@@ -60,6 +60,7 @@ export {
   regionsLevel,
   requestsLevel,
   undeclaredLevel,
+  returnsLevel,
   writeBufferLevel,
 } from './commands/feature-levels.ts';
 export { limitsOf } from './limits/limits-codec.ts';
@@ -137,8 +138,8 @@ export {
   refusalOfApproval,
   type RequestState,
 } from './change-requests/request-status.ts';
-export { inputsOfRequestRow } from './change-requests/stored-inputs.ts';
-export { dueReverts, revertsIn } from './temporary/revert-rows.ts';
+export { contentOfInput, inputsOfRequestRow, storedInputsFrom } from './change-requests/stored-inputs.ts';
+export { dueReverts, type Revert, revertsIn } from './temporary/revert-rows.ts';
 export { protectedAmong } from './protections/protected-writes.ts';
 export { partsWithOrigins, RedactedValues, type RedactionOf, refusalOfRedacted } from './redactions/redacted-values.ts';
 export type { Redaction } from './redactions/redaction.ts';

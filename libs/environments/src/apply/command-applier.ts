@@ -224,8 +224,9 @@ export class CommandApplier {
   }
 
   #write(write: Write): CommandResult {
-    const temporaryMs = write.body.options?.temporaryMs;
-    return temporaryMs === undefined ? this.#writer.write(write) : this.#temporary.start(write, temporaryMs);
+    const { options } = write.body;
+    if (options?.temporaryMs !== undefined) return this.#temporary.start(write, options.temporaryMs);
+    return options?.isPermanent ? this.#temporary.makePermanent(write) : this.#writer.write(write);
   }
 
   #applyToRequest(command: Command, body: RequestBody, work: WorkMeter): CommandResult {

@@ -33,7 +33,7 @@ export class EntryApplier {
     this.#caches = caches;
     this.#mirrors = new MirrorState(transaction, caches);
     this.#access = new AccessCommands(transaction, caches);
-    const gate = new ChangeGate(transaction, this.#mirrors);
+    const gate = new ChangeGate(transaction, this.#mirrors, caches);
     this.#commands = new CommandApplier(transaction, this.#mirrors, gate, caches, this.#access);
     this.#singleSets = hasDirectWrites ? new SingleSetApplier(transaction, this.#mirrors, gate, caches) : null;
     this.#space = new QuotaMonitor(transaction, caches);

@@ -16,6 +16,7 @@ import {
   expireMsOf,
   lackingApprovals,
   obstacle,
+  obstacleIn,
   obstacleOf,
   protectionsOfRequest,
   refusalOfApproval,
@@ -132,14 +133,6 @@ export class RequestCommands {
     );
     return 'applied';
   }
-}
-
-function obstacleIn(refusal: Refusal): Obstacle {
-  return obstacle(
-    refusal.code,
-    'environment' in refusal ? refusal.environment : '',
-    'variable' in refusal ? refusal.variable : '',
-  );
 }
 
 /** The reason in the history, such as `request 17, approved by bob: more load`. */

@@ -73,6 +73,14 @@ export function obstacle(code: string, environment = '', variable = ''): Obstacl
   return { code, environment, variable };
 }
 
+export function obstacleIn(refusal: Refusal): Obstacle {
+  return obstacle(
+    refusal.code,
+    'environment' in refusal ? refusal.environment : '',
+    'variable' in refusal ? refusal.variable : '',
+  );
+}
+
 /** Why a person cannot approve a request, apart from the access rules. */
 export function refusalOfApproval(state: RequestState, request: ChangeRequest, approver: Person): Refusal | null {
   const { number, author, closure } = request;

@@ -1,19 +1,66 @@
-import { binaryString, type Row } from '@env-cli/keyspace';
+import { binaryString, type ReadTables, type Row, type VariableContent } from '@env-cli/keyspace';
 import { ByteReader } from '@env-cli/support';
 
 import type { VariableInput } from '../commands/operation.ts';
 import { readWrite } from '../commands/write-codec.ts';
-import { decodeReverts } from '../temporary/revert-rows.ts';
-import { requestKeys, sortableLength } from './request-keys.ts';
+import { decodeReverts, encodeReverts, placeOfSubject } from '../temporary/revert-rows.ts';
+import { encodeWrite } from './request-codec.ts';
+import { requestKeys, rowsWith, sortableLength } from './request-keys.ts';
+import { findRequest } from './request-rows.ts';
 
 const writePrefix = requestKeys.write(0).slice(0, -sortableLength);
 
-/** The variables with values in a row of the table `requests`: those of an open request, or the earlier definitions of temporary values. */
-export function inputsOfRequestRow({ key, value }: Row): VariableInput[] {
-  const text = binaryString(key);
-  if (text.startsWith(requestKeys.reverts)) return decodeReverts(value).flatMap(({ previous }) => previous ?? []);
-  if (!text.startsWith(writePrefix)) return [];
-  return readWrite(new ByteReader(value)).operations.flatMap((each) =>
-    'variables' in each && each.kind !== 'unset' ? each.variables : [],
+/** A row of the table `requests` with values: those of an open request, or the earlier definitions of temporary values. */
+export interface StoredInputs {
+  readonly key: string;
+  readonly namespace: string;
+  readonly lengthBytes: number;
+  readonly inputs: readonly { readonly environment: string; readonly input: VariableInput }[];
+}
+
+/** The row with other inputs. Null if such a row has none. */
+export function mapStoredInputs(
+  key: string,
+  bytes: Uint8Array,
+  map: (input: VariableInput, environment: string) => VariableInput,
+): Uint8Array | null {
+  if (key.startsWith(requestKeys.reverts)) {
+    const { environment } = placeOfSubject(key.slice(requestKeys.reverts.length));
+    return encodeReverts(
+      decodeReverts(bytes).map((each) => ({ ...each, previous: each.previous && map(each.previous, environment) })),
+    );
+  }
+  if (!key.startsWith(writePrefix)) return null;
+  const write = readWrite(new ByteReader(bytes));
+  const operations = write.operations.map((each) =>
+    'variables' in each && each.kind !== 'unset'
+      ? { ...each, variables: each.variables.map((input) => map(input, each.environment)) }
+      : each,
   );
+  return encodeWrite({ ...write, operations });
+}
+
+export function inputsOfRequestRow({ key, value }: Row): StoredInputs['inputs'] {
+  const inputs: StoredInputs['inputs'][number][] = [];
+  mapStoredInputs(binaryString(key), value, (input, environment) => {
+    inputs.push({ environment, input });
+    return input;
+  });
+  return inputs;
+}
+
+/** The rows with values, from a key on. */
+export function* storedInputsFrom(tables: ReadTables, from: string): Generator<StoredInputs> {
+  for (const prefix of [writePrefix, requestKeys.reverts])
+    for (const row of rowsWith(tables, prefix, from > prefix ? from : prefix)) {
+      const key = binaryString(row.key);
+      const subject = key.slice(prefix.length);
+      const { namespace } = prefix === writePrefix ? findRequest(tables, Number(subject))! : placeOfSubject(subject);
+      yield { key, namespace, lengthBytes: row.value.length, inputs: inputsOfRequestRow(row) };
+    }
+}
+
+/** The value of an input in the form of a stored one. Null if it has none. */
+export function contentOfInput({ name, value, secret, hash }: VariableInput): VariableContent | null {
+  return value && { name, value, secret: secret === true, hash, type: null, comment: new Uint8Array(0) };
 }

@@ -1,17 +1,26 @@
 import { decodeLabels, type NetChange, type Revision, type StateTransaction, type VariableDraft } from '@env-cli/keyspace';
 import type { MirrorState, OutboxChange } from '@env-cli/mirroring';
 
+import type { StateCaches } from '../apply/state-caches.ts';
+import { returnsLevel } from '../commands/feature-levels.ts';
 import { cancelReverts } from '../temporary/cancel-reverts.ts';
+import type { Write } from '../writes/write.ts';
 import type { UncheckedCause } from './change-rules.ts';
+import { bringsStoredValues, noteReturnedKeys } from './returned-values.ts';
 
 export const noOutboxRows: readonly OutboxChange[] = [];
 
-/** The only place that gives a revision to changes of environments. It also fills the outbox, and cancels outdated reverts. */
+/**
+ * The only place that gives a revision to changes of environments. It also fills the outbox, cancels outdated reverts, and notes values
+ * that return with an earlier key.
+ */
 export class ChangeGate {
   readonly #transaction: StateTransaction;
   readonly #mirrors: MirrorState;
+  readonly #caches: StateCaches;
 
-  constructor(transaction: StateTransaction, mirrors: MirrorState) {
+  constructor(transaction: StateTransaction, mirrors: MirrorState, caches: StateCaches) {
+    this.#caches = caches;
     this.#transaction = transaction;
     this.#mirrors = mirrors;
   }
@@ -29,14 +38,18 @@ export class ChangeGate {
   }
 
   /** Commits changes that have passed the rules of their cause. */
-  commitChecked(changed: readonly NetChange[], outboxRows = this.outboxRowsOf(changed)): void {
-    cancelReverts(this.#transaction.requests, changed);
+  commitChecked(changed: readonly NetChange[], outboxRows = this.outboxRowsOf(changed), write?: Write): void {
+    const known = this.#tracksReturns ? write : undefined;
+    if (known !== undefined && bringsStoredValues(known)) noteReturnedKeys(this.#transaction, changed);
+    cancelReverts(this.#transaction.requests, changed, known?.body);
     this.#transaction.commit(changed);
     this.#mirrors.enqueueAll(outboxRows, this.#transaction.progress.revision);
   }
 
   /** Commits changes without a check. The call does not compile if a rule applies to the cause. */
-  commitUnchecked(_cause: UncheckedCause, changed: readonly NetChange[]): void {
+  commitUnchecked(cause: UncheckedCause, changed: readonly NetChange[]): void {
+    // A merge takes values from the stored registers.
+    if (cause === 'merge' && this.#tracksReturns) noteReturnedKeys(this.#transaction, changed);
     this.commitChecked(changed);
   }
 
@@ -45,5 +58,9 @@ export class ChangeGate {
     const revision = this.#transaction.commitVariable(draft);
     this.#mirrors.enqueueAll(outboxRows, revision);
     return revision;
+  }
+
+  get #tracksReturns(): boolean {
+    return (this.#caches.identity?.featureLevel ?? 0) >= returnsLevel;
   }
 }

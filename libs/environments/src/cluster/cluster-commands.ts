@@ -9,13 +9,14 @@ import {
 import { assert, equalBytes, unreachable } from '@env-cli/support';
 
 import type { CommandBody } from '../commands/command.ts';
-import { correctionsLevel, featureLevelMax } from '../commands/feature-levels.ts';
+import { correctionsLevel, featureLevelMax, returnsLevel } from '../commands/feature-levels.ts';
 import type { Limits } from '../limits/cluster-limits.ts';
 import { encodeLimitsRow } from '../limits/limits-codec.ts';
 import { scheduleFrozenMarks } from '../links/link-index.ts';
 import { UnsupportedVersion } from '../commands/unsupported-version.ts';
 import { refusalOfRevision } from '../reads/state-position.ts';
 import type { CommandResult } from '../results/command-result.ts';
+import { requireScan } from '../secrets/keyring-commands.ts';
 import type { StateCaches } from '../apply/state-caches.ts';
 
 type Bodies = Extract<
@@ -80,6 +81,8 @@ export class ClusterCommands {
     if (featureLevel <= identity.featureLevel) return { kind: 'unchanged', revision };
     if (featureLevel > featureLevelMax) throw new UnsupportedVersion('level', featureLevel, featureLevelMax);
     if (identity.featureLevel < correctionsLevel && featureLevel >= correctionsLevel) scheduleFrozenMarks(this.#transaction);
+    // Below this level, values have returned unnoticed, and no scan has read requests and reverts.
+    if (identity.featureLevel < returnsLevel && featureLevel >= returnsLevel) requireScan(this.#transaction, 0);
     this.#caches.identity = { ...identity, featureLevel };
     this.#transaction.putMeta('cluster', encodeClusterIdentity(this.#caches.identity));
     return { kind: 'applied', revision };

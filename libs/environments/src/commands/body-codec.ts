@@ -190,10 +190,12 @@ export function writeBody(writer: ByteWriter, body: CommandBody): void {
       return;
     case 'mark-resealed':
       writer.varint(body.id);
+      if (body.round) writer.varint(body.round);
       return;
     case 'reseal':
       writer.varint(body.values.length);
       for (const value of body.values) writeResealed(writer, value);
+      if (body.row !== undefined) writer.text(body.row);
       return;
     case 'raise-level':
       writer.varint(body.featureLevel);
@@ -349,7 +351,7 @@ export function readBody(reader: ByteReader): CommandBody {
         ...readWrappedKeys(reader),
       };
     case 'mark-resealed':
-      return { kind, id: reader.varint() };
+      return { kind, id: reader.varint(), ...(reader.remaining > 0 && { round: reader.varint() }) };
     case 'reseal':
       return readReseal(reader);
     case 'raise-level':
@@ -460,5 +462,5 @@ function readReseal(reader: ByteReader): ResealBody {
     assert(value.kind === 'sealed', 'the value of a reseal command is sealed');
     values.push({ ...place, ...before, value });
   }
-  return { kind: 'reseal', values };
+  return { kind: 'reseal', values, ...(reader.remaining > 0 && { row: reader.text() }) };
 }

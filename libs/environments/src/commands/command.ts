@@ -76,6 +76,8 @@ export interface WriteOptions {
   readonly cause?: 'import' | 'emergency';
   /** The values end this long after the write. Feature level 5. */
   readonly temporaryMs?: number;
+  /** A temporary variable loses its expiry and its revert, also if it gets the same value. Feature level 6. */
+  readonly isPermanent?: true;
 }
 
 /** Resolves the next environments of a propagation. Changes nothing unless `after` is its position. Feature level 4. */
@@ -174,6 +176,8 @@ export interface ResealedValue {
 export interface ResealBody {
   readonly kind: 'reseal';
   readonly values: readonly ResealedValue[];
+  /** The key of a row of the table `requests` that has the values, in place of their environments. Feature level 6. */
+  readonly row?: string;
 }
 
 /** The version of the access rules in commands that no caller requested. */
@@ -271,8 +275,8 @@ export type CommandBody =
   | RedactBody
   | ResealBody
   | RegionBody
-  /** A scan of all environments found no secret under a data key older than `id`. */
-  | { readonly kind: 'mark-resealed'; readonly id: number }
+  /** A scan found no secret under a data key older than `id`. `round` is the `scanRound` at its start (feature level 6). */
+  | { readonly kind: 'mark-resealed'; readonly id: number; readonly round?: number }
   /** Enables the commands of a feature level. The leader proposes it when every member supports the level. */
   | { readonly kind: 'raise-level'; readonly featureLevel: number }
   /** Whether the leader must not raise the feature level automatically. */

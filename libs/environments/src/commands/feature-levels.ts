@@ -81,6 +81,9 @@ export const correctionsLevel = 5;
 /** From this level on, a cluster can have protections, change requests and temporary values. */
 export const requestsLevel = 5;
 
+/** From this level on, values that return get the newest data key, a kept value keeps its revert, and a refused revert stores its obstacle. */
+export const returnsLevel = 6;
+
 /** Members below feature level 3 cannot decode commands with these alarms. */
 const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'audit-deleted-early']);
 
@@ -88,6 +91,8 @@ const alarmsOfLevel3: ReadonlySet<AlarmKind> = new Set(['emergency-access', 'aud
 export function commandLevel(body: CommandBody): number {
   if (body.kind === 'write') return levelOfWrite(body);
   if (body.kind === 'create-mirror' || body.kind === 'update-mirror') return levelOfMirror(body.definition);
+  if ((body.kind === 'reseal' && body.row !== undefined) || (body.kind === 'mark-resealed' && body.round)) return returnsLevel;
+  if (body.kind === 'submit-request' && body.write.options?.isPermanent) return returnsLevel;
   if (body.kind === 'delete-mirror' && body.release) return adoptionLevel;
   if (body.kind === 'change-regions' && (body.event.kind.endsWith('-reservation') || containsFailover(body.event)))
     return correctionsLevel;
@@ -122,6 +127,7 @@ function isOfLevel6({ key, value }: MirrorOption): boolean {
 }
 
 function levelOfWrite({ conditions, operations, options }: WriteBody): number {
+  if (options?.isPermanent) return returnsLevel;
   if (options !== undefined) return options.cause === undefined && options.temporaryMs === undefined ? linksLevel : requestsLevel;
   let level = conditions.some(comparesText) ? undeclaredLevel : 1;
   for (const operation of operations) {

@@ -85,6 +85,7 @@ export class KeyringCommands {
         };
       }
       case 'mark-resealed':
+        if (body.round !== before.scanRound) return null;
         return body.id <= newest.id && body.id > before.resealedId ? { ...before, resealedId: body.id } : null;
       default:
         return unreachable(body);
@@ -114,6 +115,17 @@ export class KeyringCommands {
 /** Copies a key of a command. Its arrays are views of the entry, which is valid only during its transaction. */
 function copyWrappedKey({ wrapped, check }: WrappedKey): WrappedKey {
   return { wrapped: wrapped.slice(), check: check.slice() };
+}
+
+/** Records that secrets can use this data key again, or none if it is 0. A scan that has begun no longer counts. */
+export function requireScan(transaction: StateTransaction, keyId: number): void {
+  const keyring = readKeyring(transaction.tables);
+  if (keyring === null) return;
+  const { resealedId, scanRound = 0 } = keyring;
+  transaction.putMeta(
+    'keyring',
+    encodeKeyring({ ...keyring, resealedId: Math.min(resealedId, keyId), scanRound: scanRound + 1 }),
+  );
 }
 
 /** The encryption keys of the cluster. Null if it has none. */

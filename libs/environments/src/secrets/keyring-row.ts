@@ -33,8 +33,10 @@ export interface KeyringRow {
   readonly hashKey: WrappedKey;
   /** Ordered by id. At least one. */
   readonly dataKeys: readonly DataKey[];
-  /** No secret in an environment uses a data key older than this one. 0 before the first scan. */
+  /** No secret in an environment, an open request or a revert uses a data key older than this one. 0 before the first scan. */
   readonly resealedId: number;
+  /** Rises when a value returns with an earlier key, which a running scan can have missed. Absent before that. Feature level 6. */
+  readonly scanRound?: number;
 }
 
 /** Length of a wrapped key. A key service can add more data than the built-in encryption. */
@@ -67,8 +69,8 @@ export const sealsTakenAtOnceMax = 2 ** 20;
 
 const format = 1;
 
-/** Format u8, version, master key, hash key, resealed id, number of data keys, then each: id, time, seals taken, wrapped, check. */
-export function encodeKeyring({ version, masterKey, hashKey, dataKeys, resealedId }: KeyringRow): Uint8Array {
+/** Format u8, version, master key, hash key, resealed id, number of data keys, then each: id, time, seals taken, wrapped, check; [round]. */
+export function encodeKeyring({ version, masterKey, hashKey, dataKeys, resealedId, scanRound }: KeyringRow): Uint8Array {
   const writer = new ByteWriter(512).u8(format).varint(version).bytes(masterKey);
   writeWrappedKey(writer, hashKey);
   writer.varint(resealedId).varint(dataKeys.length);
@@ -76,6 +78,7 @@ export function encodeKeyring({ version, masterKey, hashKey, dataKeys, resealedI
     writer.varint(key.id).varint(key.createdAtMs).varint(key.sealsTaken);
     writeWrappedKey(writer, key);
   }
+  if (scanRound !== undefined) writer.varint(scanRound);
   return writer.take();
 }
 
@@ -92,8 +95,9 @@ export function decodeKeyring(bytes: Uint8Array): KeyringRow {
     const head = { id: reader.varint(), createdAtMs: reader.varint(), sealsTaken: reader.varint() };
     dataKeys.push({ ...head, ...readWrappedKey(reader) });
   }
+  const round = reader.remaining > 0 && { scanRound: reader.varint() };
   reader.end();
-  return { version, masterKey, hashKey, dataKeys, resealedId };
+  return { version, masterKey, hashKey, dataKeys, resealedId, ...round };
 }
 
 /** Writes the wrapped key, then its check value. */

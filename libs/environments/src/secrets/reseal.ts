@@ -9,6 +9,7 @@ import {
 } from '@env-cli/keyspace';
 import { ByteWriter, equalBytes, sha256 } from '@env-cli/support';
 
+import { contentOfInput, mapStoredInputs } from '../change-requests/stored-inputs.ts';
 import type { ResealedValue, ResealBody } from '../commands/command.ts';
 import type { CommandResult } from '../results/command-result.ts';
 
@@ -18,8 +19,9 @@ import type { CommandResult } from '../results/command-result.ts';
  *
  * A variable that has a newer value, with another key or nonce, stays as it is.
  */
-export function reseal(transaction: StateTransaction, namespace: string, { values }: ResealBody): CommandResult {
+export function reseal(transaction: StateTransaction, namespace: string, { values, row: key }: ResealBody): CommandResult {
   const { revision } = transaction.progress;
+  if (key !== undefined) return { kind: resealStored(transaction, key, values) ? 'applied' : 'unchanged', revision };
   const byEnvironment = new Map<string, ResealedValue[]>();
   for (const value of values) {
     const others = byEnvironment.get(value.environment);
@@ -46,6 +48,21 @@ export function reseal(transaction: StateTransaction, namespace: string, { value
     changed = true;
   }
   return { kind: changed ? 'applied' : 'unchanged', revision };
+}
+
+/** Replaces the values of an open request or of reverts. Returns whether it has found one. */
+function resealStored({ requests: table }: StateTransaction, key: string, values: readonly ResealedValue[]): boolean {
+  const before = table.get(key);
+  if (before === undefined) return false;
+  const after = mapStoredInputs(key, before, (input, environment) => {
+    const part = contentOfInput(input);
+    const found =
+      part && values.find((one) => one.environment === environment && one.variable === input.name && isSourceOf(one, part));
+    return found ? { ...input, hash: found.hash, value: found.value } : input;
+  });
+  if (after === null || equalBytes(before, after)) return false;
+  table.put(key, after);
+  return true;
 }
 
 /** Whether the variable still has the value that was encrypted again. */

@@ -1,6 +1,7 @@
 import { binaryString, bytesOfBinaryString, type CachedTable, type ReadTables } from '@env-cli/keyspace';
 import { ByteReader, ByteWriter } from '@env-cli/support';
 
+import type { Obstacle } from '../change-requests/change-request.ts';
 import { addTo, dueSubjects, marker, requestKeys, rowsWith, sortable } from '../change-requests/request-keys.ts';
 import { readVariableInput, writeVariableInput } from '../commands/operation-codec.ts';
 import type { VariableInput } from '../commands/operation.ts';
@@ -16,6 +17,8 @@ export interface Revert {
   readonly principal: string;
   /** The own definition from before. Null if there was none. */
   readonly previous: VariableInput | null;
+  /** Why its last attempt was refused. Feature level 6. */
+  readonly obstacle?: Obstacle;
 }
 
 export interface RevertPlace {
@@ -58,15 +61,19 @@ export function* revertsIn(
 }
 
 export function* dueReverts(tables: ReadTables, nowMs: number): Generator<RevertPlace> {
-  for (const subject of dueSubjects(tables, requestKeys.dueReverts, nowMs)) {
-    const [namespace = '', environment = ''] = subject.split('\0');
-    yield { namespace, environment };
-  }
+  for (const subject of dueSubjects(tables, requestKeys.dueReverts, nowMs)) yield placeOfSubject(subject);
 }
 
+export function placeOfSubject(subject: string): RevertPlace {
+  const [namespace = '', environment = ''] = subject.split('\0');
+  return { namespace, environment };
+}
+
+/** The reverts, and then their obstacles if one of them has any. */
 export function encodeReverts(reverts: readonly Revert[]): Uint8Array {
   const writer = new ByteWriter().varint(reverts.length);
-  for (const { variable, endMs, dueMs, principal, previous } of reverts.toSorted((a, b) => (a.variable < b.variable ? -1 : 1))) {
+  const sorted = reverts.toSorted((a, b) => (a.variable < b.variable ? -1 : 1));
+  for (const { variable, endMs, dueMs, principal, previous } of sorted) {
     writer
       .text(variable)
       .varint(endMs)
@@ -75,17 +82,29 @@ export function encodeReverts(reverts: readonly Revert[]): Uint8Array {
       .u8(Number(previous !== null));
     if (previous !== null) writeVariableInput(writer, previous);
   }
+  if (reverts.some(({ obstacle }) => obstacle !== undefined))
+    for (const { obstacle } of sorted)
+      writer
+        .text(obstacle?.code ?? '')
+        .text(obstacle?.environment ?? '')
+        .text(obstacle?.variable ?? '');
   return writer.take();
 }
 
 export function decodeReverts(bytes: Uint8Array): Revert[] {
-  return new ByteReader(bytes).list((reader) => ({
+  const reader = new ByteReader(bytes);
+  const reverts = reader.list(() => ({
     variable: reader.text(),
     endMs: reader.varint(),
     dueMs: reader.varint(),
     principal: reader.text(),
     previous: reader.u8() === 0 ? null : readVariableInput(reader),
   }));
+  if (reader.remaining === 0) return reverts;
+  return reverts.map((revert) => {
+    const obstacle = { code: reader.text(), environment: reader.text(), variable: reader.text() };
+    return obstacle.code === '' ? revert : { ...revert, obstacle };
+  });
 }
 
 function subjectOf({ namespace, environment }: RevertPlace): string {

@@ -3,7 +3,9 @@ import { encodeUtf8 } from '@env-cli/support';
 
 import { numberIn, requestKeys } from '../change-requests/request-keys.ts';
 import { requestLimits } from '../change-requests/request-limits.ts';
+import { obstacle, obstacleIn } from '../change-requests/request-status.ts';
 import type { RevertBody } from '../commands/command.ts';
+import { returnsLevel } from '../commands/feature-levels.ts';
 import type { Operation, VariableInput } from '../commands/operation.ts';
 import { rowsOfBytes, type WorkMeter } from '../limits/work-meter.ts';
 import { isInherited } from '../links/definition.ts';
@@ -48,6 +50,24 @@ export class TemporaryValues {
     const { namespace } = write.author;
     for (const [environment, reverts] of byEnvironment) storeReverts(table, { namespace, environment }, reverts);
     return result;
+  }
+
+  /** Applies a write that also cancels the reverts of the variables to which it gives their present values. */
+  makePermanent(write: Write): CommandResult {
+    const { namespace } = write.author;
+    const temporary = new Map<string, ReadonlySet<string>>();
+    const operations = write.body.operations.map((operation) => {
+      if (operation.kind !== 'set' && operation.kind !== 'replace') return operation;
+      const { environment, variables } = operation;
+      if (!temporary.has(environment))
+        temporary.set(
+          environment,
+          new Set(revertsOf(this.#transaction.requests, { namespace, environment }).map(({ variable }) => variable)),
+        );
+      const names = temporary.get(environment)!;
+      return { ...operation, variables: variables.map((input) => (names.has(input.name) ? { expireMs: 0, ...input } : input)) };
+    });
+    return this.#writer.write({ ...write, body: { ...write.body, operations } });
   }
 
   /** Adds all reverts that the environments have after the write to `byEnvironment`. */
@@ -121,9 +141,18 @@ export class TemporaryValues {
     if (result?.kind === 'refused' && asksForAnotherAttempt(result.refusal)) return result;
     const ended = new Set(result?.kind === 'refused' ? [] : possible.map(({ variable }) => variable));
     const postponed = new Set(due);
-    const rest = all
-      .filter(({ variable }) => !ended.has(variable))
-      .map((each) => (postponed.has(each) ? { ...each, dueMs: nowMs + requestLimits.revertRetryMs } : each));
+    // A preview stores nothing, so it needs no level.
+    const hasObstacles = isAtHome && (settings.featureLevel >= returnsLevel || settings.missingChecks !== null);
+    const postpone = (revert: Revert): Revert => {
+      const later = { ...revert, dueMs: nowMs + requestLimits.revertRetryMs };
+      if (!hasObstacles) return later;
+      if (result?.kind !== 'refused' || !possible.some(({ variable }) => variable === revert.variable))
+        return { ...later, obstacle: obstacle('became-secret', environment, revert.variable) };
+      // Each reader of the environment sees the obstacle, so it must not name another one.
+      const found = obstacleIn(result.refusal);
+      return { ...later, obstacle: found.environment === environment ? found : obstacle(found.code) };
+    };
+    const rest = all.filter(({ variable }) => !ended.has(variable)).map((each) => (postponed.has(each) ? postpone(each) : each));
     storeReverts(table, place, rest);
     return { kind: 'applied', revision: progress.revision };
   }

@@ -122,7 +122,8 @@ export class WriteApplier {
     return { revision: (revision + 1) as Revision, timeMs, principal, reason };
   }
 
-  #commitWrite(changed: readonly NetChange[], { cause, author, body, settings, work }: Write): CommandResult {
+  #commitWrite(changed: readonly NetChange[], write: Write): CommandResult {
+    const { cause, author, body, settings, work } = write;
     const { progress } = this.#transaction;
     const { federation, hashKey, featureLevel } = settings;
     const shared = federation && new SharedWrites({ transaction: this.#transaction, federation, hashKey, featureLevel });
@@ -132,7 +133,7 @@ export class WriteApplier {
       shared?.prepare(author, body, changed) ??
       work.charge(rowsOf(changed) + outboxRows.length + (shared?.rows ?? 0));
     if (refusal !== null) return { kind: 'refused', refusal };
-    if (changed.length > 0) this.#gate.commitChecked(changed, outboxRows);
+    if (changed.length > 0) this.#gate.commitChecked(changed, outboxRows, write);
     shared?.store();
     return { kind: changed.length > 0 ? 'applied' : 'unchanged', revision: progress.revision };
   }

@@ -22,6 +22,18 @@ const problems: Readonly<Record<string, (place: Place) => string>> = {
   'too-large': () => 'the result would exceed a limit',
 };
 
+const problemsOfReturns: typeof problems = {
+  'became-secret': ({ variable }) => `${variable} has become a secret, and its earlier value is not stored as one`,
+  'reference-missing': (place) => `the template ${subjectOf(place)} would refer to a missing variable`,
+  'link-not-granted': (place) => `${subjectOf(place)} would lack a link grant`,
+  'secret-not-sealed': (place) => `the earlier value of ${subjectOf(place)} is not encrypted yet`,
+};
+
+/** Why a temporary value cannot return. The obstacle names only the environment of that value. */
+export function problemOfReturn(obstacle: Obstacle): string {
+  return problemsOfReturns[obstacle.code]?.(obstacle) ?? problemOfObstacle(obstacle);
+}
+
 /** Why a request is outdated or has failed. */
 export function problemOfObstacle(obstacle: Obstacle): string {
   const where = obstacle.environment === '' ? '' : ` for ${subjectOf(obstacle)}`;

@@ -1,7 +1,7 @@
 import type { EnvironmentReader } from '@env-cli/keyspace';
 
 /** A step takes about a microsecond. */
-const stepsMax = 20_000;
+export const stepsMax = 20_000;
 const stepsPerRow = 10;
 /** This also keeps a page below 2 MB, plus its last item. */
 const bytesPerStep = 100;

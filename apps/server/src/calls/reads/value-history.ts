@@ -1,10 +1,17 @@
 import { getEnvironment, history, isInherited } from '@env-cli/environments';
-import type { ChangeReader, EnvironmentReader, Revision, Variable, VariableContent } from '@env-cli/keyspace';
+import {
+  type ChangeReader,
+  type EnvironmentReader,
+  readChangesAfter,
+  type Revision,
+  type Variable,
+  type VariableContent,
+} from '@env-cli/keyspace';
 import { storedOrigin } from '@env-cli/regions';
 import { equalBytes } from '@env-cli/support';
 
 import { storedTextOf } from '../secrets/secrets.ts';
-import type { PageWork } from './page-work.ts';
+import { type PageWork, stepsMax } from './page-work.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** A variable in the row of an environment. */
@@ -24,6 +31,9 @@ export interface ValueStart extends StoredVariable {
 const skippedVariablesPerStep = 16;
 /** The search for a change reads O(log n) rows. */
 const stepsPerSearch = 40;
+/** How far the search for a value that has returned goes back: states of its variable, and changes during which the variable was absent. */
+const earlierStatesMax = 32;
+const absence = { rowsMax: 64, bytesMax: 256 * 1024 } as const;
 
 /** Traces values to the writes that set them. Valid during one read. */
 export class ValueHistory {
@@ -32,6 +42,7 @@ export class ValueHistory {
   readonly #work: PageWork;
   readonly #environments = new Map<string, EnvironmentReader | null>();
   readonly #starts = new Map<string, ValueStart>();
+  readonly #deletions = new Map<Revision, readonly ChangeReader[]>();
 
   constructor(snapshot: Snapshot, namespace: string, work: PageWork) {
     this.#snapshot = snapshot;
@@ -83,6 +94,72 @@ export class ValueHistory {
     return this.#starts.get(key)!;
   }
 
+  /** Like {@link startOf}, but also goes back over a rollback, a revert, an undelete, a rename and a move. */
+  firstStartOf(stored: StoredVariable, limit: PageWork): ValueStart {
+    for (let start = this.startOf(stored, limit); ;) {
+      if (!start.isFirst || start.change === null || start.variable.details?.template) return start;
+      const { steps } = this.#work;
+      let found: StoredVariable | null = null;
+      for (const earlier of this.#earlierStatesOf(start, start.change)) {
+        const { details, changedRevision } = earlier.variable;
+        if (!details?.origin && changedRevision < start.variable.changedRevision && this.#isSame(start, earlier)) found = earlier;
+        if (found !== null || limit.steps + this.#work.steps - steps >= stepsMax) break;
+      }
+      limit.steps += this.#work.steps - steps;
+      if (found === null) return start;
+      start = this.startOf(found, limit);
+    }
+  }
+
+  /** The variables from which a change can have taken a value: those that its revision has removed, and the earlier states of its own. */
+  *#earlierStatesOf({ environment, variable: { name } }: StoredVariable, first: ChangeReader): Iterable<StoredVariable> {
+    const { tables } = this.#snapshot;
+    for (const { before, after } of first.variableChanges())
+      if (before !== null && after === null) yield { environment, variable: before.variable() };
+    for (const deletion of first.kind === 'created' ? this.#deletionsAt(first.revision) : []) {
+      const variable = variableBefore(deletion, name);
+      if (variable !== null) yield { environment: deletion.name, variable };
+    }
+    let change: ChangeReader | null = first;
+    for (let states = 0; change !== null && states < earlierStatesMax; states++) {
+      let variable = variableBefore(change, name);
+      if (variable === null && change.previous.revision > 0) {
+        const page = history(tables, {
+          namespace: this.#namespace,
+          name: environment,
+          upTo: change.previous.revision,
+          ...absence,
+        });
+        this.#work.steps += stepsPerSearch;
+        for (const each of page.kind === 'page' ? page.changes : []) {
+          this.#work.addRow({ lengthBytes: 0, variableCount: each.variableChangeCount });
+          variable = variableBefore(each, name);
+          if (variable !== null) break;
+        }
+      }
+      if (variable === null) return;
+      yield { environment, variable };
+      change = this.changeOf({ environment, variable });
+      this.#work.addRow({ lengthBytes: 0, variableCount: change?.variableChangeCount ?? 0 });
+    }
+  }
+
+  #deletionsAt(revision: Revision): readonly ChangeReader[] {
+    if (!this.#deletions.has(revision)) {
+      // A batch never splits a revision.
+      const { changes } = readChangesAfter(this.#snapshot.tables, (revision - 1) as Revision, revision, {
+        rowsMax: 1,
+        bytesMax: 1,
+      });
+      this.#work.steps += stepsPerSearch + changes.length;
+      this.#deletions.set(
+        revision,
+        changes.filter(({ kind, namespace }) => kind === 'deleted' && namespace === this.#namespace),
+      );
+    }
+    return this.#deletions.get(revision)!;
+  }
+
   #search(stored: StoredVariable, limit: PageWork): ValueStart {
     for (let present = stored; ;) {
       const { steps } = this.#work;
@@ -91,21 +168,26 @@ export class ValueHistory {
       this.#work.addRow({ lengthBytes: 0, variableCount: change.variableChangeCount });
       const { environment, variable } = present;
       const before = variableBefore(change, variable.name);
-      const isKept = before !== null && before.changedRevision < variable.changedRevision && this.#isSame(present, before);
+      const isKept =
+        before !== null &&
+        before.changedRevision < variable.changedRevision &&
+        this.#isSame(present, { environment, variable: before });
       if (isKept) present = this.originalOf({ environment, variable: before }, before) ?? { environment, variable: before };
       limit.steps += this.#work.steps - steps;
       if (!isKept) return { ...present, change, isFirst: (variable.details?.origin || environment) === environment };
     }
   }
 
-  #isSame({ environment, variable }: StoredVariable, before: Variable): boolean {
+  #isSame({ environment, variable }: StoredVariable, { environment: holder, variable: before }: StoredVariable): boolean {
     const [template, earlier] = [variable.details?.template, before.details?.template];
     if (template && variable.details!.origin !== before.details?.origin) return false;
     if (JSON.stringify(template?.references) !== JSON.stringify(earlier?.references)) return false;
-    if (variable.hash !== null && before.hash !== null) return equalBytes(variable.hash, before.hash);
+    // A secret from before the master key has the hash of another key.
+    if (variable.hash !== null && before.hash !== null && variable.value.kind === before.value.kind)
+      return equalBytes(variable.hash, before.hash);
     this.#work.addRow({ lengthBytes: before.value.bytes.length, variableCount: 0 });
     const [{ secrets }, place] = [this.#snapshot, { namespace: this.#namespace, environment }];
-    return equalBytes(storedTextOf(secrets, place, variable), storedTextOf(secrets, place, before));
+    return equalBytes(storedTextOf(secrets, place, variable), storedTextOf(secrets, { ...place, environment: holder }, before));
   }
 }
 

@@ -1,11 +1,12 @@
 import { originOf } from '@env-cli/encryption';
-import { type ResealedValue, sealIdOf } from '@env-cli/environments';
+import { contentOfInput, readKeyring, type ResealedValue, returnsLevel, sealIdOf, storedInputsFrom } from '@env-cli/environments';
 import {
   type EnvironmentReader,
   keyAfter,
   nameOfKey,
   namespaceOfKey,
   partsOf,
+  readClusterIdentity,
   readLive,
   type ReadTables,
   type VariableContent,
@@ -32,8 +33,23 @@ const pauseFactor = 4;
 const pauseMsMax = 200;
 
 /**
- * Encrypts secrets again that use an older data key or were stored in plain text. The leader scans all environments in small
- * steps, and proposes the values under the newest key. It records a complete scan without findings, so that the next leader does
+ * The key at which a scan continues. It reads the table `requests` last, because a temporary value moves a secret there. A secret that
+ * moves the other way raises `scanRound`.
+ */
+type Position =
+  { readonly table: 'environments'; readonly from?: Uint8Array } | { readonly table: 'requests'; readonly from: string };
+
+/** The values of one command. `next` is null at the end of the scan. */
+interface Step {
+  readonly namespace: string;
+  readonly values: readonly ResealedValue[];
+  readonly row?: string;
+  readonly next: Position | null;
+}
+
+/**
+ * Encrypts secrets again that use an older data key or were stored in plain text. The leader scans all environments, open requests
+ * and reverts in small steps, and proposes the values under the newest key. It records a complete scan without findings, so that the next leader does
  * not start again.
  *
  * Values in the history keep their encryption until they are compacted.
@@ -42,7 +58,9 @@ export class Resealer {
   readonly #member: Member;
   readonly #keyring: Keyring;
   readonly #log: Pick<Log, 'info' | 'warn'>;
-  #from: Uint8Array | undefined;
+  #position: Position | null = null;
+  /** The key and the `scanRound` with which the scan has begun. */
+  #goal: { readonly id: number; readonly round?: number } = { id: 0 };
   #found = 0;
   #resealed = 0;
   #scanMs = 0;
@@ -104,54 +122,61 @@ export class Resealer {
   async #step(): Promise<void> {
     const { sealingId } = this.#keyring;
     await this.#keyring.ensureSeals(valuesAtOnce);
-    const { namespace, values, next } = await this.#member.read(localReadNeed(), (tables) => {
+    const { namespace, next, ...found } = await this.#member.read(localReadNeed(), (tables) => {
       const beganMs = performance.now();
-      const scanned = this.#scan(tables, sealingId);
+      if (this.#position === null) {
+        const round = readKeyring(tables)?.scanRound;
+        this.#goal = { id: sealingId, ...(round !== undefined && { round }) };
+      }
+      const position = this.#position ?? { table: 'environments' };
+      const scanned =
+        position.table === 'requests'
+          ? this.#scanStored(tables, position.from, sealingId)
+          : this.#scan(tables, position.from, sealingId);
       this.#scanMs = performance.now() - beganMs;
       return scanned;
     });
+    const { values } = found;
     if (values.length > 0) {
-      const { result } = await proposeKeyringCommand(this.#member, { kind: 'reseal', values }, namespace);
+      const { result } = await proposeKeyringCommand(this.#member, { kind: 'reseal', ...found }, namespace);
       // For example, the log entry was full. The next step reads the same rows again.
       if (result.kind === 'refused') throw new Refused(result.refusal);
       this.#found += values.length;
       this.#resealed += values.length;
     }
-    this.#from = next;
-    if (next !== undefined) return;
+    this.#position = next;
+    if (next !== null) return;
     if (this.#found > 0)
       this.#log.info({ values: this.#found, dataKey: sealingId }, 'encrypted existing secrets with the newest data key');
     const clean = this.#found === 0;
     this.#found = 0;
     // Other members may have written values with the older key during the scan. Scan again until nothing is found.
     if (!clean) return;
-    await proposeKeyringCommand(this.#member, { kind: 'mark-resealed', id: sealingId });
+    await proposeKeyringCommand(this.#member, { kind: 'mark-resealed', ...this.#goal });
     await this.#keyring.refresh();
   }
 
-  /**
-   * Encrypts the values of the next rows again. All of them belong to one namespace. `next` is the key to continue from, or
-   * undefined at the end.
-   */
-  #scan(tables: ReadTables, keyId: number): { namespace: string; values: ResealedValue[]; next: Uint8Array | undefined } {
-    const rows = tables.range('environments', { ...(this.#from && { from: this.#from }), limit: rowsAtOnce });
+  /** Encrypts the values of the next environments again. All of them belong to one namespace. */
+  #scan(tables: ReadTables, from: Uint8Array | undefined, keyId: number): Step {
+    const rows = tables.range('environments', { ...(from && { from }), limit: rowsAtOnce });
     const values: ResealedValue[] = [];
     let namespace = '';
     let environments = 0;
     let readBytes = 0;
     let valueBytes = 0;
     for (const { key, value } of rows) {
+      const next = { table: 'environments', from: key } as const;
       const name = nameOfKey(key);
       const rowNamespace = namespaceOfKey(key);
       const isFull = environments >= environmentsAtOnce || valueBytes >= valueBytesAtOnce || readBytes >= rowBytesAtOnce;
-      if (isFull || (values.length > 0 && rowNamespace !== namespace)) return { namespace, values, next: key };
+      if (isFull || (values.length > 0 && rowNamespace !== namespace)) return { namespace, values, next };
       const live = readLive(rowNamespace, name, value);
       readBytes += value.length;
       if (live === null) continue;
       const before = values.length;
       for (const [variable, part] of oldValuesOf(live, keyId)) {
         // The next step continues in this environment and skips the values that are already encrypted again.
-        if (values.length >= valuesAtOnce) return { namespace, values, next: key };
+        if (values.length >= valuesAtOnce) return { namespace, values, next };
         const sealed = this.#reseal({ namespace: rowNamespace, environment: name, variable }, part);
         if (sealed === null) continue;
         values.push(sealed);
@@ -160,7 +185,36 @@ export class Resealer {
       }
       if (values.length > before) environments++;
     }
-    return { namespace, values, next: rows.length < rowsAtOnce ? undefined : keyAfter(rows.at(-1)!.key) };
+    if (rows.length === rowsAtOnce)
+      return { namespace, values, next: { table: 'environments', from: keyAfter(rows.at(-1)!.key) } };
+    return {
+      namespace,
+      values,
+      next: readClusterIdentity(tables)!.featureLevel < returnsLevel ? null : { table: 'requests', from: '' },
+    };
+  }
+
+  /** Encrypts values of one open request, or of the reverts of one environment, again. The next step reads that row again. */
+  #scanStored(tables: ReadTables, from: string, keyId: number): Step {
+    let [rows, readBytes] = [0, 0];
+    for (const { key, namespace, lengthBytes, inputs } of storedInputsFrom(tables, from)) {
+      const next = { table: 'requests', from: key } as const;
+      if (rows++ >= rowsAtOnce || readBytes >= rowBytesAtOnce) return { namespace, values: [], next };
+      readBytes += lengthBytes;
+      const [values, environments] = [[] as ResealedValue[], new Set<string>()];
+      let valueBytes = 0;
+      for (const { environment, input } of inputs) {
+        if (values.length >= valuesAtOnce || environments.size >= environmentsAtOnce || valueBytes >= valueBytesAtOnce) break;
+        const part = contentOfInput(input);
+        const sealed = part && isOld(part, keyId) && this.#reseal({ namespace, environment, variable: input.name }, part);
+        if (!sealed) continue;
+        values.push(sealed);
+        environments.add(environment);
+        valueBytes += sealed.value.bytes.length;
+      }
+      if (values.length > 0) return { namespace, values, row: key, next };
+    }
+    return { namespace: '', values: [], next: null };
   }
 
   #reseal(holder: SecretPlace, part: VariableContent): ResealedValue | null {
@@ -191,7 +245,10 @@ export class Resealer {
 function* oldValuesOf(environment: EnvironmentReader, keyId: number): Iterable<readonly [string, VariableContent]> {
   for (const cursor = environment.variables(); cursor.next();) {
     if (cursor.hash === null) continue;
-    for (const part of partsOf(cursor.variable()))
-      if (part.hash !== null && (part.value.kind === 'plain' || part.value.keyId < keyId)) yield [cursor.name, part];
+    for (const part of partsOf(cursor.variable())) if (isOld(part, keyId)) yield [cursor.name, part];
   }
+}
+
+function isOld({ hash, value }: VariableContent, keyId: number): boolean {
+  return hash !== null && (value.kind === 'plain' || value.keyId < keyId);
 }

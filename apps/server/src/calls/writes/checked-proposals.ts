@@ -44,10 +44,10 @@ export async function withMissingChecks(
 export function previewOf(
   tables: ReadTables,
   proposal: Proposal,
-  options: Omit<Parameters<typeof previewCommand>[2], 'stampMs'>,
+  options: Omit<Parameters<typeof previewCommand>[2], 'stampMs'> & { readonly stampMs?: number },
 ): Preview {
   const command = encodeCommand({ ...proposal, session: null, requestId: { member: 0, startNonce: 0, counter: 0 } });
-  return previewCommand(tables, command, { ...options, stampMs: Date.now() });
+  return previewCommand(tables, command, { stampMs: Date.now(), ...options });
 }
 
 /** Decrypts and checks values. */

@@ -16,6 +16,7 @@ import { type ChangeRequestsListRequest, ChangeRequestsListResponseSchema, type 
 import { decodePageToken, encodePageToken, type PageScope } from '../../calls/cursors/page-token.ts';
 import type { TokenIssuer } from '../../calls/cursors/token-format.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
+import { problemOfReturn } from '../../calls/errors/request-problems.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { natural } from '../../calls/requests/integers.ts';
 import { namespaceOf, scopeNames } from '../../calls/requests/requested-names.ts';
@@ -24,6 +25,7 @@ import { responseOf } from '../../calls/responses/response.ts';
 import { isFolder } from '../../calls/rights/demand.ts';
 import { requestMessageOf } from './request-messages.ts';
 import { seesRequest } from './request-rights.ts';
+import { forecastReturns } from './return-forecast.ts';
 
 /** The work of one page. A row costs one step for each environment or value, and a listed request reads its environments. */
 const pageStepsMax = 1_000;
@@ -101,17 +103,32 @@ function* merged(one: Iterator<ChangeRequest, undefined>, other: Iterator<Change
   }
 }
 
-function pageOfValues({ tables, rights }: Snapshot, request: ChangeRequestsListRequest, start: string): Page {
+function pageOfValues(snapshot: Snapshot, request: ChangeRequestsListRequest, start: string): Page {
+  const { tables, rights } = snapshot;
   const namespace = namespaceOf(request);
   const temporaryValues: MessageInitShape<typeof TemporaryValueSchema>[] = [];
   let steps = 0;
   // The page token contains a name, so the page reads only names that the caller may read.
   for (const { environment, reverts } of revertsIn(tables, { namespace, scope: request.scope }, start)) {
     if (!rights.allows('read', { namespace, name: environment })) continue;
-    for (const { variable, endMs, principal, previous } of reverts)
-      temporaryValues.push({ environment, variable, endTime: timestampFromMs(endMs), principal, removes: previous === null });
+    const forecast = request.scope === environment ? forecastOf(snapshot, namespace, environment) : null;
+    for (const { variable, endMs, principal, previous, obstacle } of reverts) {
+      const found = obstacle ?? forecast?.get(variable);
+      const state = { removes: previous === null, problem: found ? problemOfReturn(found) : '', refused: obstacle !== undefined };
+      temporaryValues.push({ environment, variable, endTime: timestampFromMs(endMs), principal, ...state });
+    }
     steps += reverts.length;
     if (steps >= pageStepsMax) return { fields: { temporaryValues }, after: environment };
   }
   return { fields: { temporaryValues }, after: null };
+}
+
+/** Null if this member cannot open a value. The list must not fail because of that. */
+function forecastOf(snapshot: Snapshot, namespace: string, environment: string): ReturnType<typeof forecastReturns> | null {
+  try {
+    return forecastReturns(snapshot, { namespace, environment });
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
 }

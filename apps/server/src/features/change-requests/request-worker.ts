@@ -12,6 +12,7 @@ import { type Federation, FederationReader } from '@env-cli/regions';
 
 import type { Log } from '../../base/observability/log.ts';
 import { Refused } from '../../calls/errors/refusal.ts';
+import { problemOfReturn } from '../../calls/errors/request-problems.ts';
 import { internalProposal } from '../../calls/requests/internal-proposal.ts';
 import type { AccessControl } from '../../calls/rights/access-control.ts';
 import type { Secrets } from '../../calls/secrets/secrets.ts';
@@ -19,6 +20,7 @@ import { propose } from '../../calls/writes/proposer.ts';
 import { type Member, MemberUnavailable, type Proposal } from '../../member/member.ts';
 import { demandsOfApprover, demandsOfAuthor } from './request-rights.ts';
 import { requestStateOf } from './request-state.ts';
+import { revertsAt } from './return-forecast.ts';
 
 /** Commands that are proposed at the same time. Each takes a whole entry. */
 const batchMax = 16;
@@ -127,7 +129,11 @@ export class RequestWorker {
   async #execute({ subject, proposal }: Task): Promise<number> {
     try {
       const deadline = performance.now() + commandMsMax;
+      const known = await this.#obstaclesOf(proposal, 0);
       const { result, appliedIndex } = await propose(this.#parts, proposal, { deadline, resultOf: (applied) => applied });
+      for (const problem of await this.#obstaclesOf(proposal, appliedIndex))
+        if (!known.has(problem))
+          this.#parts.log.warn({ subject, problem }, 'cannot end a temporary value; see env-cli request list');
       if (result.kind === 'unchanged') this.#skipped.add(subject);
       // After `rights-changed`, the next search has the newer rules.
       if (result.kind === 'refused' && result.refusal.code !== 'rights-changed') throw new Refused(result.refusal);
@@ -138,6 +144,16 @@ export class RequestWorker {
       this.#parts.log.warn({ subject, why: error.refusal.code }, 'cannot execute a due change at the moment');
       return 0;
     }
+  }
+
+  /** Why the reverts of a proposal were refused. The state has them, so that no retry and no new leader logs them again. */
+  async #obstaclesOf({ namespace, body }: Proposal, appliedIndex: number): Promise<ReadonlySet<string>> {
+    if (body.kind !== 'revert') return new Set();
+    const need = { freshness: { kind: 'any' }, appliedIndex, deadline: performance.now() + readMsMax } as const;
+    return await this.#parts.member.read(need, (tables) => {
+      const reverts = revertsAt(tables, { namespace, environment: body.environment });
+      return new Set(reverts.flatMap(({ obstacle }) => (obstacle ? problemOfReturn(obstacle) : [])));
+    });
   }
 }
 

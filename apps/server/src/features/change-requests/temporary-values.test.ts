@@ -109,6 +109,7 @@ test('a value that is stored unsealed never returns in place of a secret', async
   await app.write([set('app/dev', { LEVEL: { keepValue: true, secret: true } })]);
   await app.work(minuteMs);
   expect((await app.get('app/dev')).variables).toMatchObject([{ value: 'debug', secret: true }]);
+  expect(app.warnings.splice(0)).toHaveLength(1);
 });
 
 test('dependents follow a temporary value and its end, and an inherited value returns after a temporary override', async () => {
@@ -135,6 +136,7 @@ test('a schema can refuse the end, which `check` then reports, and the leader re
   expect(await findings()).toEqual([]);
   await app.work(minuteMs);
   expect([await levelOf(), await findings()]).toEqual(['debug', [FindingKind.EXPIRED]]);
+  expect(app.warnings.splice(0)).toMatchObject([{ problem: 'LEVEL in app/dev would violate a schema' }]);
   await app.schema({ LEVEL: { allowed: ['debug', 'info'] } });
   await app.work(minuteMs);
   expect(await levelOf()).toBe('info');

@@ -5,6 +5,7 @@ import {
   type SchemaPolicy,
   type PolicySet,
   isSchemaHead,
+  type Revert,
   revertsIn,
   problemOfViolation,
   type VariableRule,
@@ -15,6 +16,7 @@ import { type EnvironmentReader, partsOf, type Variable } from '@env-cli/keyspac
 import { FindingKind, type FindingSchema } from '@env-cli/wire';
 
 import { addOrigins } from '../../calls/audit/secret-origins.ts';
+import { problemOfReturn } from '../../calls/errors/request-problems.ts';
 import type { PageWork } from '../../calls/reads/page-work.ts';
 import type { Snapshot } from '../../calls/reads/snapshot.ts';
 import { ValueHistory } from '../../calls/reads/value-history.ts';
@@ -50,8 +52,8 @@ export class EnvironmentCheck {
   readonly #snapshot: Snapshot;
   readonly #settings: CheckSettings;
   readonly #history: ValueHistory;
-  /** The variables with a temporary value, by environment. */
-  readonly #temporary = new Map<string, ReadonlySet<string>>();
+  /** By environment and variable. */
+  readonly #reverts = new Map<string, ReadonlyMap<string, Revert>>();
   readonly #rules = new Map<SchemaPolicy, ReadonlyMap<string, VariableRule>>();
   readonly #patterns = new Set<string>();
 
@@ -78,8 +80,12 @@ export class EnvironmentCheck {
         const step = { policy: '', variable: name };
         if (!details?.expireMs || isDone(step)) continue;
         // A temporary value ends by itself, so it needs attention only if it has not.
-        if (details.expireMs <= nowMs || !this.#isTemporary(environment, name, details.origin))
-          this.#add(environment, step, problemOfExpiry(details.expireMs, nowMs));
+        const revert = this.#revertOf(environment, name, details.origin);
+        const found = details.expireMs <= nowMs || revert === undefined ? problemOfExpiry(details.expireMs, nowMs) : null;
+        // The caller may lack the right to read the origin of an inherited value.
+        const obstacle = (details.origin || environment.name) === environment.name ? revert?.obstacle : undefined;
+        const cause = obstacle ? `, and cannot return, because ${problemOfReturn(obstacle)}` : '';
+        this.#add(environment, step, found && { ...found, problem: found.problem + cause });
         yield step;
       }
     }
@@ -102,13 +108,13 @@ export class EnvironmentCheck {
     }
   }
 
-  #isTemporary({ namespace, name }: EnvironmentReader, variable: string, origin: string): boolean {
+  #revertOf({ namespace, name }: EnvironmentReader, variable: string, origin: string): Revert | undefined {
     const scope = origin || name;
-    if (!this.#temporary.has(scope)) {
+    if (!this.#reverts.has(scope)) {
       const [found] = revertsIn(this.#snapshot.tables, { namespace, scope });
-      this.#temporary.set(scope, new Set(found?.reverts.map((each) => each.variable)));
+      this.#reverts.set(scope, new Map(found?.reverts.map((each) => [each.variable, each])));
     }
-    return this.#temporary.get(scope)!.has(variable);
+    return this.#reverts.get(scope)!.get(variable);
   }
 
   /** Sorted by name. Each is decoded only when it is needed. */

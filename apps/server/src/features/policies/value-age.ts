@@ -34,7 +34,7 @@ export function writeTimeOf(history: ValueHistory, stored: StoredVariable, progr
   const limit = new PageWork();
   const times = (secrets.length > 0 ? secrets : [stored.variable]).map((part) => {
     const original = history.originalOf(stored, part);
-    if (original !== null) return timeOfStart(history, history.startOf(original, limit), progress);
+    if (original !== null) return timeOfStart(history, history.firstStartOf(original, limit), progress);
     return { ...timeOfStart(history, { ...stored, change: history.changeOf(stored), isFirst: false }, progress), earliestMs: 0 };
   });
   return {

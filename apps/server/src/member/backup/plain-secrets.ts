@@ -8,7 +8,8 @@ const problems = {
   present: "some secrets are not encrypted yet. See the progress with 'env-cli cluster keys'",
   history: "the history contains secrets that are not encrypted. Remove it with 'env-cli cluster compact'",
   conflicts: "a conflict contains secrets that are not encrypted. Resolve those in 'env-cli conflicts list'",
-  requests: "a change request or a temporary value contains secrets that are not encrypted. End those in 'env-cli request list'",
+  requests:
+    "a change request or a temporary value contains secrets that are not encrypted yet. See the progress with 'env-cli cluster keys'",
 } as const;
 
 /** Rejects if a backup has a secret from before the cluster got its master key. */
@@ -17,7 +18,8 @@ export async function refusePlainSecrets(path: string): Promise<void> {
   try {
     for await (const rows of reader.rows())
       for (const row of rows) {
-        if (row.table === 'requests' && inputsOfRequestRow(row).some(isPlainPart)) throw new Error(problems.requests);
+        if (row.table === 'requests' && inputsOfRequestRow(row).some(({ input }) => isPlainPart(input)))
+          throw new Error(problems.requests);
         const stored = storedVariablesOf(row.table, row);
         if (stored === null) continue;
         for (const cursor of stored.variables) if (isPlainSecret(cursor)) throw new Error(problems[stored.place]);

@@ -1,0 +1,47 @@
+import { checkValue, type Obstacle, type Revert, revertsIn } from '@env-cli/environments';
+import type { ReadTables } from '@env-cli/keyspace';
+
+import type { Snapshot } from '../../calls/reads/snapshot.ts';
+import { internalProposal } from '../../calls/requests/internal-proposal.ts';
+import { resolvedTextOf } from '../../calls/secrets/secrets.ts';
+import { previewOf, withChecks } from '../../calls/writes/checked-proposals.ts';
+import { matchesPattern } from '../../calls/writes/patterns.ts';
+import type { Proposal } from '../../member/member.ts';
+
+/** The values of one write return together. Each write needs one preview, and a second one under a schema. */
+const previewsMax = 16;
+
+interface Place {
+  readonly namespace: string;
+  readonly environment: string;
+}
+
+export function revertsAt(tables: ReadTables, { namespace, environment }: Place): readonly Revert[] {
+  const [found] = revertsIn(tables, { namespace, scope: environment });
+  return found?.reverts ?? [];
+}
+
+/** Tries the next returns of an environment in their order. Returns the obstacles that they would meet, by variable. */
+export function forecastReturns({ tables: present, secrets }: Snapshot, place: Place): ReadonlyMap<string, Obstacle> {
+  const { namespace, environment } = place;
+  const first: Proposal = internalProposal({ kind: 'revert', environment, checks: [] }, { principal: 'forecast', namespace });
+  const obstacles = new Map<string, Obstacle>();
+  let [tables, proposal] = [present, first];
+  for (let previews = 0; previews < previewsMax; previews++) {
+    const open = revertsAt(tables, place).filter(({ obstacle }) => obstacle === undefined);
+    if (open.length === 0) break;
+    const stampMs = Math.min(...open.map(({ dueMs }) => dueMs));
+    const preview = previewOf(tables, proposal, { isAtCopy: false, stampMs });
+    if (preview.missingChecks.length > 0) {
+      const checks = preview.missingChecks.map(({ id, rule, environment: holder, variable }) => ({
+        id,
+        result: checkValue(rule, resolvedTextOf(secrets, { namespace, environment: holder }, variable), matchesPattern),
+      }));
+      proposal = withChecks(proposal, checks);
+      continue;
+    }
+    [tables, proposal] = [preview.tables, first];
+    for (const { variable, obstacle } of revertsAt(tables, place)) if (obstacle) obstacles.set(variable, obstacle);
+  }
+  return obstacles;
+}
