@@ -180,6 +180,8 @@ export function requestJourneys(stage: Stage): void {
     await visitor.inspect('temporary');
     await visitor.edit('POOL', '9');
     await visitor.save();
+    await visitor.sees('LOG_LEVEL in web/staging is still temporary until');
+    await visitor.inspect('temporary-kept');
     await visitor.visit('/environments/web/');
     await visitor.push('Promote');
     await visitor.sees('skips the temporary values of web/staging: LOG_LEVEL');
@@ -188,5 +190,9 @@ export function requestJourneys(stage: Stage): void {
     await visitor.sees('Promoted web/staging');
     expect(await stage.stored('web/prod')).toEqual({ LICENCE: 'k', POOL: '9' });
     expect([before.length, await temporaryValues()]).toEqual([1, before]);
+    await visitor.visit('/environments/web/staging');
+    await visitor.edit('LOG_LEVEL', 'warn');
+    await visitor.save();
+    await visitor.sees('The return of LOG_LEVEL in web/staging on');
   });
 }

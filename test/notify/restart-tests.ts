@@ -1,8 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { until } from '@env-cli/support/testing';
 import { expect, test } from '@jest/globals';
 
+import { all } from '../support/all-items.ts';
 import { admin, viewer, viewerGrant, world, write } from './notified-cluster.ts';
 
 /** `count` changes wait for the receiver. With `waitsForLock`, the lock of the killed process expires in real time. */
@@ -70,5 +72,23 @@ export function polledEventsTest({ waitsForPoll }: { readonly waitsForPoll: bool
     );
     await admin.environments.delete('payments/live');
     await admin.mirrors.delete('files');
+  });
+
+  test('a refused return is sent with its obstacle', async () => {
+    const { environments, requests } = admin;
+    const variables = { HOST: 'hush', URL: { template: '${HOST}' } };
+    await environments.create('payments/stuck');
+    // The template outlasts the variable that it needs.
+    await environments.set('payments/stuck', variables, { temporaryMs: 3_600_000 });
+    await environments.set('payments/stuck', { HOST: 'hush' }, { temporaryMs: 1_000 });
+    const notifier = await viewer('returns');
+    await until(
+      async () => (await all(requests.temporaryValues({ scope: 'payments/stuck' }))).some(({ refused }) => refused),
+      60_000,
+    );
+    await notifier.start();
+    const { data } = await notifier.event('return.refused', { environment: 'payments/stuck' });
+    expect(data).toMatchObject({ variables: ['HOST'], problem: expect.stringContaining('the template URL') });
+    await environments.delete('payments/stuck');
   });
 }

@@ -77,7 +77,7 @@ test('the SDK can send every field of the calls in a pipeline', () => {
     { operations, conditions },
     'why',
     { names: ['m'], timeoutMs: 1 },
-    { atomic: true, freezeDependents: true, emergency: true, temporaryMs: 1_000 },
+    { atomic: true, freezeDependents: true, emergency: true, temporaryMs: 1_000, permanent: true },
   );
   const bytes = encodePipelineRequest([
     { id: 1, kind: 'get', request: encodeGet('n', environment, options, ['A']), session: null, traceparent: 't' },

@@ -201,7 +201,7 @@ export class Client {
     });
     this.#calls = calls;
     this.#watches = new WatchStreams(this.#members, { backoff, random, connectTimeoutMs, tokens });
-    const writes = new Writes(calls);
+    const writes = new Writes(calls, this);
     this.environments = new Environments(calls, this.#watches, writes);
     this.links = new Links(calls, writes, this.environments);
     this.instances = new Instances(calls);

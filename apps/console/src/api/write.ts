@@ -19,6 +19,7 @@ import { isTemporary, problemOf } from './problem.ts';
 import { requestAction, rereadProtections } from './protections.ts';
 import { queries } from './queries.ts';
 import { rereadRequests } from './requests.ts';
+import { returnNotes, watchReturns } from './return-notes.ts';
 
 export type OperationInit = MessageInitShape<typeof OperationSchema>;
 export type ActionInit = NonNullable<OperationInit['action']>;
@@ -57,8 +58,9 @@ const retryPauseMs = 500;
 /** The only way of the console to change an environment. Returns null for a request, whose result is in {@link submitted}. */
 export async function write({ isRequest, ...content }: Write): Promise<WriteResponse | null> {
   submitted.set(null);
+  returnNotes.set([]);
   try {
-    if (!isRequest) return await apply(content);
+    if (!isRequest) return await applyAndNote(content);
     submitted.set(await submit(content));
     return null;
   } catch (error) {
@@ -92,6 +94,20 @@ async function submit(content: Omit<Write, 'isRequest'>): Promise<ChangeRequests
   if (content.home !== '') throw new Error(inOtherRegion(content.home));
   const request = { write: requestOf(content), submissionId: crypto.getRandomValues(new Uint8Array(16)) };
   return await retriedChange(() => api.requests.submit(request), 'The cluster may have stored the request. Check the requests.');
+}
+
+const namesOf = (operations: readonly OperationInit[]): string[] => [
+  ...new Set(operations.map(({ environment = '' }) => environment)),
+];
+
+async function applyAndNote(content: Omit<Write, 'isRequest'>): Promise<WriteResponse> {
+  const report = await watchReturns(
+    namesOf(content.operations.filter(({ action }) => action?.case !== 'create')),
+    namesOf(content.operations.filter(({ action }) => action?.case === 'restore')),
+  );
+  const response = await apply(content);
+  await report();
+  return response;
 }
 
 /** Sends one write in a session of its own, so that the cluster applies it once, however often it is repeated. */

@@ -76,7 +76,13 @@ export async function scanFacts(missing: RightCheck): Promise<ScannedFacts> {
   const [noInspect, noRead] = [missing('inspect'), missing('read')];
   const options = { consistency: Consistency.EVENTUAL };
   const [keys, tokens, mirrors, environments, rotations, federation] = await Promise.all([
-    see(noInspect, () => api.cluster.keys({})),
+    see(noInspect, async () => {
+      const found = await api.cluster.keys({});
+      const dataKeys = found.dataKeys.map(({ createdTime }) => ({
+        createdTime: createdTime ? timestampDate(createdTime) : null,
+      }));
+      return { ...found, dataKeys, resealedDataKeyId: Number(found.resealedDataKeyId) };
+    }),
     scan(
       missing('grant'),
       (pageToken) => api.access.tokens({ namespace, pageToken }),

@@ -6,6 +6,7 @@ import { counted } from '../base/wording.ts';
 import { Checkbox } from '../controls/fields.tsx';
 import { Callout, Failure } from '../controls/states.tsx';
 import { DifferenceList } from '../values/difference-list.tsx';
+import { CancelledReturns } from './cancelled-returns.tsx';
 
 interface EffectsProps {
   readonly preview: Preview;
@@ -51,6 +52,7 @@ export function IndirectChanges({
   const hidden = (dependents?.changed ?? 0) - others.length;
   return (
     <>
+      <CancelledReturns changes={changes} />
       {dependents !== undefined && dependents.frozen > 0 && (
         <Callout tone="warn">
           Freezes {counted(dependents.frozen, 'dependent')}

@@ -4,15 +4,19 @@ import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
 
 import { useEnvironments } from '../api/environments.ts';
+import { returnNotes } from '../api/return-notes.ts';
 import { submitted } from '../api/write.ts';
 import { useStore } from '../base/store.ts';
 import { counted } from '../base/wording.ts';
 import { Button } from '../controls/button.tsx';
+import { Callout } from '../controls/states.tsx';
 import { Deliveries } from '../mirrors/deliveries.tsx';
 import { DependentDeliveries } from '../mirrors/dependent-mirrors.tsx';
 import { RequestLink } from '../requests/request-labels.tsx';
 import { RunAfterImport } from './import-run.tsx';
 import { closeReceipt, savedDependents, savedNames } from './pending.ts';
+
+const notesMax = 4;
 
 /** Confirms a write, and shows how it reaches the mirrors. It ends on another screen. */
 export function Receipt(): ReactNode {
@@ -21,9 +25,14 @@ export function Receipt(): ReactNode {
   const { data = [] } = useEnvironments(names);
   const [route] = useLocation();
   const submission = useStore(submitted);
+  const notes = useStore(returnNotes);
   useEffect(() => closeReceipt(), [route]);
   if (submission !== null) return <Submission request={submission.request} />;
-  if (names.length === 0) return null;
+  if (names.length === 0 && notes.length === 0) return null;
+  const close = (): void => {
+    returnNotes.set([]);
+    closeReceipt();
+  };
   return (
     <aside className="receipt stack tight" aria-label="Last save" aria-live="polite">
       <div className="line">
@@ -31,8 +40,14 @@ export function Receipt(): ReactNode {
         <strong className="grow" role="alert">
           Saved {names.join(', ')}
         </strong>
-        <Button look="quiet" icon={X} label="Close" onClick={closeReceipt} />
+        <Button look="quiet" icon={X} label="Close" onClick={close} />
       </div>
+      {notes.slice(0, notesMax).map((note) => (
+        <Callout key={note} tone="warn">
+          {note}
+        </Callout>
+      ))}
+      {notes.length > notesMax && <small>{counted(notes.length - notesMax, 'further note')} on temporary values</small>}
       <RunAfterImport key={names.join()} saved={names} />
       {dependents && (
         <small>

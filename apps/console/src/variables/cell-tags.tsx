@@ -56,10 +56,11 @@ export function ComparisonTag({
 
 const endIntervalMs = 10_000;
 
-function TemporaryTag({ value: { endTime, principal, removes } }: { readonly value: TemporaryValue }): ReactNode {
+function TemporaryTag({ value: { endTime, principal, removes, problem } }: { readonly value: TemporaryValue }): ReactNode {
   const end = timestampDate(endTime!);
   const leftMs = end.getTime() - useNow(endIntervalMs);
-  const then = removes ? 'is removed' : 'returns to its earlier definition';
+  const then =
+    problem !== '' ? `cannot return, because ${problem}` : removes ? 'is removed' : 'returns to its earlier definition';
   return (
     <Tag tone="warn" title={`A temporary value of ${authorOf(principal)}. On ${formatTime(end)}, the variable ${then}.`}>
       temporary, {leftMs <= -60_000 ? 'overdue' : `ends ${leftMs < 60_000 ? 'soon' : formatRelative(leftMs)}`}

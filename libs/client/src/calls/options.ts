@@ -87,6 +87,14 @@ export interface WriteOptions extends CallOptions, HomeOptions {
   readonly at?: Date;
   /** Lets the variables of a `set` return to their earlier definitions after this time. Whole seconds, at most 30 days. */
   readonly temporaryMs?: number;
+  /** Cancels the return of each temporary variable that the write sets, also to its present value. Needs feature level 6. Defaults to false. */
+  readonly permanent?: boolean;
+  /**
+   * Reports the effects on temporary values in `returns` of the result. This costs a read before the write, which later writes can overtake.
+   * With `keep`, an unchanged value keeps its return. `cancel` is like `permanent`, and also works with version 0.5.0. `restore` is like
+   * `keep`, for a write of earlier values with their expiries.
+   */
+  readonly returns?: 'keep' | 'cancel' | 'restore';
   /** Writes to protected environments without a request, and raises an alarm. Needs `reason` and the right `administer`. Defaults to false. */
   readonly emergency?: boolean;
 }

@@ -67,6 +67,10 @@ export interface TemporaryValue {
   readonly principal: string;
   /** The environment had no own variable of this name before. */
   readonly removes: boolean;
+  /** Why the value cannot return, or empty. In the list of one environment, it is known before the end. */
+  readonly problem: string;
+  /** The leader has tried the return in vain. */
+  readonly refused: boolean;
 }
 
 const states: Readonly<Record<number, RequestState>> = {
@@ -107,8 +111,9 @@ export function requestOf(message: RequestMessage): ChangeRequest {
   };
 }
 
-export function temporaryValueOf({ environment, variable, endTime, principal, removes }: ValueMessage): TemporaryValue {
-  return { environment, variable, endTime: dateOf(endTime)!, principal, removes };
+export function temporaryValueOf(message: ValueMessage): TemporaryValue {
+  const { environment, variable, endTime, principal, removes, problem, refused } = message;
+  return { environment, variable, endTime: dateOf(endTime)!, principal, removes, problem, refused };
 }
 
 function dateOf(time: Timestamp | undefined): Date | null {

@@ -82,7 +82,7 @@ export function encodeWrite(
   write: { readonly operations: readonly Operation[]; readonly conditions?: readonly Condition[] },
   reason: string,
   awaited?: AwaitMirrors,
-  options?: Pick<WriteOptions, 'atomic' | 'freezeDependents' | 'emergency' | 'temporaryMs'>,
+  options?: Pick<WriteOptions, 'atomic' | 'freezeDependents' | 'emergency' | 'temporaryMs' | 'permanent'>,
 ): Uint8Array {
   return message(() => {
     writer.string(1, namespace);
@@ -102,6 +102,7 @@ export function encodeWrite(
     if (options?.freezeDependents) writer.uint(9, 1);
     if (options?.emergency) writer.uint(10, 1);
     if (options?.temporaryMs !== undefined) writer.uint(11, temporarySecondsOf(options.temporaryMs));
+    if (options?.permanent) writer.uint(12, 1);
   });
 }
 

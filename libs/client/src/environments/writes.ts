@@ -14,6 +14,8 @@ import type { Calls } from '../calls/calls.ts';
 import { headerOf } from '../calls/header.ts';
 import type { WriteOptions } from '../calls/options.ts';
 import { requestOf } from '../change-requests/change-request.ts';
+import { notedWrite } from '../change-requests/noted-write.ts';
+import type { ReturnReaders } from '../change-requests/return-reads.ts';
 import { numberOf } from '../encoding/numbers.ts';
 import { encodeWrite, writeAtHome } from '../encoding/request-codec.ts';
 import { EnvCliError } from '../errors/error.ts';
@@ -41,9 +43,11 @@ interface Write {
 /** Sends the writes and previews of a client. The public methods have checked the arguments. */
 export class Writes {
   readonly #calls: Calls;
+  readonly #readers: ReturnReaders;
   #hasLevel4 = false;
 
-  constructor(calls: Calls) {
+  constructor(calls: Calls, readers: ReturnReaders) {
+    this.#readers = readers;
     this.#calls = calls;
   }
 
@@ -55,6 +59,10 @@ export class Writes {
   }
 
   async write(request: Write, options: WriteOptions): Promise<WriteAnswer> {
+    if (options.returns !== undefined)
+      return await notedWrite(this.#readers, request.operations, options, (operations, rest) =>
+        this.write({ ...request, operations }, rest),
+      );
     if (options.dryRun) return await this.#preview(request, options);
     if (options.request || options.at !== undefined) return await this.#submit(request, options);
     if (options.awaitSent !== undefined) return await this.#sent(request, options);

@@ -115,6 +115,9 @@ export interface Facts {
     readonly masterKey: string;
     readonly masterKeysHere: readonly string[];
     readonly keyHolders: readonly unknown[];
+    /** Their ids count from 1. */
+    readonly dataKeys: readonly { readonly createdTime: Date | null }[];
+    readonly resealedDataKeyId: number;
   }>;
   readonly tokens: Scan<ServiceToken>;
   readonly mirrors: Scan<MirrorFacts>;

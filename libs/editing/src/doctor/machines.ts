@@ -62,6 +62,9 @@ export function* disks(facts: Facts): Check {
   return `Each member has at least ${formatSize(Math.min(...members.map(({ disk }) => disk?.freeBytes ?? 0)))} free.`;
 }
 
+/** A new cluster has not scanned its secrets yet, which is no finding. */
+const firstScanMs = 60_000;
+
 export function* keys(facts: Facts): Check {
   const { value, gap } = facts.keys;
   if (gap?.reason === 'NOTHING_SEALED')
@@ -81,7 +84,14 @@ export function* keys(facts: Facts): Check {
       );
   yield* reportedBy(facts, 'master-key-');
   if (gap) return facts.members.gap ? undefined : yield unseen(gap);
-  const { masterKey, masterKeysHere, keyHolders } = value;
+  const { masterKey, masterKeysHere, keyHolders, dataKeys, resealedDataKeyId } = value;
+  const isNew = dataKeys.length === 1 && facts.now.getTime() - Number(dataKeys[0]!.createdTime) < firstScanMs;
+  if (resealedDataKeyId < dataKeys.length && !isNew)
+    yield warning(
+      'secrets-resealing',
+      'Some secrets can have an earlier data key or none, until the leader has encrypted them again.',
+      'env-cli cluster keys',
+    );
   if (keyHolders.length > 0) return 'Each member names a key service that holds the master key.';
   if (masterKeysHere.slice(0, -1).includes(masterKey) && masterKeysHere.at(-1) !== masterKey)
     yield warning('master-key-unused', 'A newer master key is installed, but not in use.', 'env-cli cluster keys list');

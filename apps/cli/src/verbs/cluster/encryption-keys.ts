@@ -22,6 +22,11 @@ export async function keys(invocation: Invocation): Promise<void> {
     id === sealingDataKeyId ? invocation.style.green('seals') : id < resealedDataKeyId ? 'for the past only' : '',
   ]);
   await printData(invocation.io, formatTable(columns, rows, invocation));
+  if (resealedDataKeyId < (dataKeys.at(-1)?.id ?? 0))
+    await printMessage(
+      invocation.io,
+      'The leader is still encrypting secrets again. Until then, some can have an earlier key or none.',
+    );
   const cipher = dataKeys.find(({ id }) => id === sealingDataKeyId)?.cipher;
   if (cipher !== undefined) await printMessage(invocation.io, `Data key ${sealingDataKeyId} uses the cipher ${cell(cipher)}.`);
   await printMessage(

@@ -6,6 +6,7 @@ import { printData, printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { oneLine } from '../../output/text.ts';
 import { formatSpan } from '../requests/request-text.ts';
+import { printReturnNotes } from '../requests/return-notes.ts';
 import type { SubmitFlags } from '../requests/submission.ts';
 import { changeLines, variableLine } from './change-lines.ts';
 
@@ -33,10 +34,11 @@ export async function printDryRun(invocation: Invocation, response: WriteAnswer,
 
 /** Prints the changes of one write among several. As data, each change is a line or a document. */
 export async function printPreview(
-  { io, output, style, settings }: Invocation,
-  { preview, dependents }: Pick<WriteAnswer, 'preview' | 'dependents'>,
+  invocation: Invocation,
+  { preview, dependents, returns }: Pick<WriteAnswer, 'preview' | 'dependents' | 'returns'>,
   formatVariable = variableLine,
 ): Promise<void> {
+  const { io, output, style, settings } = invocation;
   for (const change of preview?.changes ?? []) {
     await printData(
       io,
@@ -51,6 +53,7 @@ export async function printPreview(
   if (note) await printMessage(io, preview.frozen === undefined ? note : `${note} Frozen: ${preview.frozen.join(', ')}.`);
   if (preview?.truncated)
     await printMessage(io, 'The changes are too large to show in full: variables or their earlier values are missing.');
+  await printReturnNotes(invocation, returns, false);
 }
 
 export function endDryRun({ io }: Invocation, changed: boolean): Promise<void> {

@@ -1,4 +1,4 @@
-import type { ChangeRequest, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
+import type { ChangeRequest, ReturnNote, Sent, WriteAnswer, WriteOptions } from '@env-cli/client';
 import { shellWord } from '@env-cli/support';
 
 import { CliError, exitCodes } from '../../errors/cli-error.ts';
@@ -7,7 +7,8 @@ import { printMessage } from '../../output/io.ts';
 import { formatDependents } from '../../output/link-text.ts';
 import { formatSent, sentErrorOf } from '../instances/sent-text.ts';
 import { formatStuckMirrors, hiddenMirror } from '../mirrors/stuck-mirrors.ts';
-import type { SubmitFlags } from '../requests/submission.ts';
+import { printReturnNotes } from '../requests/return-notes.ts';
+import { type SubmitFlags, submits } from '../requests/submission.ts';
 
 export interface WaitFlags extends SubmitFlags {
   /** The reason of an emergency. */
@@ -15,11 +16,14 @@ export interface WaitFlags extends SubmitFlags {
   readonly wait?: 'mirrored' | 'resolved' | 'sent';
   readonly freeze?: boolean;
   readonly atomic?: boolean;
+  /** No flag, but the choice of the verb. Defaults to `keep`. */
+  readonly returns?: NonNullable<WriteOptions['returns']>;
 }
 
 /** The options of a write for these flags. */
-export function writeModeOf({ wait, dryRun, freeze, atomic, request, at, emergency }: WaitFlags): WriteOptions {
+export function writeModeOf({ wait, dryRun, freeze, atomic, request, at, emergency, returns = 'keep' }: WaitFlags): WriteOptions {
   const common = {
+    returns,
     ...(freeze && { freezeDependents: true }),
     ...(atomic && { atomic }),
     ...(emergency !== undefined && { emergency: true, reason: emergency }),
@@ -34,9 +38,11 @@ export function writeModeOf({ wait, dryRun, freeze, atomic, request, at, emergen
   };
 }
 
-/** Reports the dependents of a write. Throws if it waited in vain. */
-export async function endWrite({ io, output, settings }: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
+/** Reports the temporary values and the dependents of a write. Throws if it waited in vain. */
+export async function endWrite(invocation: Invocation, response: WriteAnswer, flags: WaitFlags): Promise<void> {
   if (response.preview !== undefined) return;
+  await printReturnNotes(invocation, response.returns, true);
+  const { io, output, settings } = invocation;
   const { dependents, sent } = response;
   const note = dependents && formatDependents(dependents, settings.namespace);
   if (note && output === 'table') await printMessage(io, note);
@@ -71,6 +77,7 @@ export class MirrorWait {
   /** The requests that the writes have submitted. */
   readonly requests: ChangeRequest[] = [];
   readonly #flags: WaitFlags;
+  #returns: readonly ReturnNote[] = [];
   #error: CliError | null = null;
   #warning = '';
   /** The sum for all writes. It is enough if one of them has an instance. */
@@ -86,6 +93,7 @@ export class MirrorWait {
     const response = await send(writeModeOf(hasFailed ? withoutWait : this.#flags));
     if (response.preview !== undefined) return response;
     if (response.request !== undefined) this.requests.push(response.request);
+    if (response.returns !== undefined) this.#returns = [...this.#returns, ...response.returns];
     this.#error ??= waitErrorOf(response, this.#flags);
     if (response.sent !== undefined) this.#sent = { ...response.sent, count: response.sent.count + (this.#sent?.count ?? 0) };
     this.#warning ||= formatStuckMirrors(response.mirrorsStuck);
@@ -96,11 +104,17 @@ export class MirrorWait {
   }
 
   /** Like `endWrite`. The data output of an import has no dependents, so the note appears with each output format. */
-  async end({ io, settings }: Invocation): Promise<void> {
+  async end(invocation: Invocation): Promise<void> {
+    const { io, settings } = invocation;
+    await this.printReturns(invocation);
     const note = formatDependents(this.dependents, settings.namespace);
     if (note !== '') await printMessage(io, note);
     this.assertMirrored(settings.namespace);
     await this.warn(io);
+  }
+
+  printReturns(invocation: Invocation): Promise<void> {
+    return printReturnNotes(invocation, this.#returns, !submits(this.#flags));
   }
 
   assertMirrored(namespace: string): void {

@@ -11,6 +11,7 @@ import { formatLinkScope } from '../../output/link-text.ts';
 import { writtenRevision } from '../../output/written-revision.ts';
 import { expiryWarnings } from '../lifecycle/expiry.ts';
 import { keepRotated, readRotated, type RotatedFlags } from '../lifecycle/rotated-values.ts';
+import { printReturnNotes } from '../requests/return-notes.ts';
 import { printSubmission, submits } from '../requests/submission.ts';
 import { printDiff } from './diff.ts';
 import { printDryRun } from './dry-run.ts';
@@ -159,6 +160,7 @@ async function showRollback(
     return;
   }
   await printDiff(invocation, sides, difference);
+  await printReturnNotes(invocation, tried?.returns, false);
   if (isDerived)
     await printMessage(invocation.io, 'This compares resolved values. A rollback keeps the present values of sources.');
   if (invocation.output === 'table') await printMessage(invocation.io, 'Nothing was written.');

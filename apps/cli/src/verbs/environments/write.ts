@@ -77,7 +77,7 @@ export async function set(
   hint.add(environment, variables);
   await withClient(invocation, async (client) => {
     const expiry = await expiryChangeOf(invocation, client, environment, flags);
-    const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions(flags);
+    const { ifRevision: _revision, createIfAbsent = false, ...options } = setOptions({ ...flags, returns: 'cancel' });
     const response = await client.environments.write(
       {
         operations: [

@@ -161,7 +161,7 @@ async function importFolder(invocation: Invocation, folder: string, prefix: stri
   }
   if (submits(flags)) {
     if (!(await printAsData(invocation, { requests: wait.requests }))) await printRequests(invocation, wait.requests);
-    return;
+    return await wait.printReturns(invocation);
   }
   if (!(await printAsData(invocation, { environments: imports.map(({ environment }) => environment), changed })))
     await printMessage(

@@ -20,7 +20,11 @@ export async function undelete(invocation: Invocation, environment: string, flag
     const { operations, omitted } = await planOf(client, environment, { revision, home }, deletion);
     const response = await client.environments.write(
       { operations, conditions: [{ kind: 'absent', environment }] },
-      { reason: flags.reason ?? `undo of the deletion at revision ${deletion.revision}`, ...writeModeOf(flags), home },
+      {
+        reason: flags.reason ?? `undo of the deletion at revision ${deletion.revision}`,
+        ...writeModeOf({ ...flags, returns: 'restore' }),
+        home,
+      },
     );
     // A deletion ends the link grants like a revocation, so only a maintainer can give them again.
     const grants = (deletion.linksBefore?.grants ?? []).map(

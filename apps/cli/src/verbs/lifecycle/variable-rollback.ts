@@ -50,7 +50,7 @@ export async function rollbackVariables(
         operations: planVariableRollback(names, present, past),
         conditions: [...revisionConditions(environment, flags), ...pins],
       },
-      { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf(flags) },
+      { reason: flags.reason ?? `rollback to revision ${revision}`, ...writeModeOf({ ...flags, returns: 'restore' }) },
     );
     const notes = [
       ...revealed

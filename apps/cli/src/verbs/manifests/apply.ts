@@ -9,6 +9,7 @@ import { cell, type Column, formatTable } from '../../output/table.ts';
 import { formatCount } from '../../output/text.ts';
 import { warnOfLostOverrides } from '../links/lost-overrides.ts';
 import { emptyScopeWarnings } from '../schemas/scope-warnings.ts';
+import { keepCommand } from '../requests/return-notes.ts';
 import { printRequests, submits } from '../requests/submission.ts';
 import { withNothingWritten } from './located-error.ts';
 import { makePlan } from './make-plan.ts';
@@ -76,11 +77,13 @@ export async function apply(invocation: Invocation, flags: ApplyFlags): Promise<
         ...(Object.values(dependents).some(Boolean) && { dependents }),
       }).catch(ignoreClosedPipe);
     }
+    await writer.wait.printReturns(invocation);
+    await printDoubts(invocation, plan);
     if (submits(flags)) return invocation.output === 'table' ? await printRequests(invocation, writer.wait.requests) : undefined;
-    const isPending = dryRun && items.length > 0;
+    const isPending = dryRun && items.length > plan.doubts.length;
     const outcome = isPending
       ? `${countsOf(items)}. Nothing was written. To apply the plan, omit --dry-run.`
-      : outcomeOf(writer, invocation.settings.namespace);
+      : outcomeOf(writer, plan, invocation.settings.namespace);
     if (invocation.output === 'table') await printMessage(io, [...notes, outcome].join('\n'));
     for (const { manifest } of dryRun ? [] : plan.environments)
       if (manifest) await warnOfLostOverrides(invocation, client, manifest.name, manifest.parents ?? []);
@@ -98,6 +101,7 @@ export async function diffManifests(invocation: Invocation, flags: ManifestFlags
   const effects = plan.schemas.flatMap((step) => step.effects);
   await printAsData(invocation, { items, ...(effects.length > 0 && { effects }) }).catch(ignoreClosedPipe);
   await printTable(invocation, [...items, ...effects]).catch(ignoreClosedPipe);
+  await printDoubts(invocation, plan).catch(ignoreClosedPipe);
   if (invocation.output === 'table') await printMessage(io, items.length === 0 ? noDifference : `${countsOf(items)}.`);
   return items.length === 0 ? exitCodes.ok : exitCodes.refused;
 }
@@ -132,6 +136,14 @@ async function printTable(invocation: Invocation, items: readonly (PlanItem | Ef
   await printData(invocation.io, formatTable(columns, rows, invocation));
 }
 
+async function printDoubts({ io, settings }: Invocation, { doubts }: Plan): Promise<void> {
+  for (const { name, key, note } of doubts)
+    await printMessage(
+      io,
+      `${key} in ${name} ${note}. To make it permanent, run ${keepCommand(settings.namespace, name, [key])}.`,
+    );
+}
+
 /** A closed pipe ends other verbs with the exit code 0. Here, that would report a success without a write. */
 function ignoreClosedPipe(error: unknown): void {
   if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error;
@@ -143,13 +155,20 @@ function countsOf(items: readonly PlanItem[]): string {
   return unknown === 0 ? known : `${known}, and ${formatCount(unknown, 'secret')} that you have no right to compare`;
 }
 
-function outcomeOf({ schemas, revisions, mirrors, wait: { dependents } }: PlanWriter, namespace: string): string {
+function outcomeOf(
+  { schemas, revisions, mirrors, wait: { dependents } }: PlanWriter,
+  { doubts }: Plan,
+  namespace: string,
+): string {
   const parts: string[] = [];
   if (schemas.length > 0) parts.push(formatCount(schemas.length, 'schema'));
   if (revisions.length === 1) parts.push(`the environments at revision ${revisions[0]}`);
   if (revisions.length > 1) parts.push(`the environments in ${revisions.length} writes, up to revision ${revisions.at(-1)}`);
   if (mirrors.length > 0) parts.push(formatCount(mirrors.length, 'mirror'));
-  if (parts.length === 0) return noDifference;
+  if (parts.length === 0)
+    return doubts.length === 0
+      ? noDifference
+      : `Nothing was written, but ${formatCount(doubts.length, 'variable')} may not keep the declared value.`;
   const sentences = [`Applied ${parts.join(', and ')}.`];
   if (dependents.changed > 0) sentences.push(`${formatCount(dependents.changed, 'dependent')} changed too.`);
   if (dependents.pending) sentences.push('Further dependents follow in later revisions.');

@@ -11,7 +11,7 @@ import { ownVariables, variableStepOf } from './variable-step.ts';
 export function environmentStepOf(
   manifest: EnvironmentManifest,
   current: Environment | null,
-  comparisons: readonly SecretComparison[],
+  { comparisons, temporary }: { readonly comparisons: readonly SecretComparison[]; readonly temporary: ReadonlySet<string> },
   flags: PlanFlags,
 ): EnvironmentStep | null {
   const { name: environment, variables, providers } = manifest;
@@ -24,7 +24,7 @@ export function environmentStepOf(
   const stored = new Map(current?.variables.map((variable) => [variable.name, variable]));
   const compared = new Map(comparisons.map((comparison) => [comparison.name, comparison]));
   const written = (variables ?? []).flatMap((variable) => {
-    const step = variableStepOf(variable, stored.get(variable.name), compared.get(variable.name));
+    const step = variableStepOf(variable, stored.get(variable.name), compared.get(variable.name), temporary.has(variable.name));
     return step === null ? [] : [{ change: step.change, entry: [variable.name, step.update] as const }];
   });
   const wanted = new Map(providers.map((provider) => [providerLabelPrefix + provider, 'true']));

@@ -6,11 +6,12 @@ import { environmentStepOf } from './environment-step.ts';
 import { locatedError, locatedSchemaError } from './located-error.ts';
 import { type EnvironmentManifest, type Manifest, type MirrorManifest } from './manifest.ts';
 import { mirrorStepOf } from './mirror-step.ts';
-import type { MirrorStep, Plan, PlanFlags, SchemaStep } from './plan.ts';
+import type { MirrorStep, Plan, PlanFlags, PlanItem, SchemaStep } from './plan.ts';
 import { brakeOf, deletionOf } from './prune.ts';
 import { ifPermitted } from './rights.ts';
 import { schemaStepOf } from './schema-step.ts';
 import { inLinkOrder } from './step-order.ts';
+import { temporariesOf } from './temporary-step.ts';
 import { candidatesOf, ownVariables } from './variable-step.ts';
 
 /** Number of environments whose secrets are compared at the same time. */
@@ -36,25 +37,37 @@ async function planEnvironments(
   manifests: readonly EnvironmentManifest[],
   flags: PlanFlags,
   now: Date,
-): Promise<Pick<Plan, 'environments' | 'brake'>> {
+): Promise<Pick<Plan, 'environments' | 'brake' | 'doubts'>> {
   const names = new Set(manifests.map(({ name }) => name));
   const found = names.size === 0 ? [] : (await client.environments.batchGet([...names], strong)).environments;
   const byName = new Map(found.map((environment) => [environment.name, requireHeld(environment)]));
+  const doubtsOf = new Map<string, readonly PlanItem[]>();
   const stepOf = async (manifest: EnvironmentManifest) => {
     const masked = byName.get(manifest.name);
     const current = masked === undefined ? null : await withTemplates(client, manifest, masked);
     const candidates = candidatesOf(manifest, current);
-    if (Object.keys(candidates).length === 0) return environmentStepOf(manifest, current, [], flags);
-    const { results } = await client.environments.compareSecrets(manifest.name, candidates).catch((error: unknown) => {
+    const locate = (error: unknown): never => {
       throw locatedError(error, manifest.source, now);
-    });
-    return environmentStepOf(manifest, current, results, flags);
+    };
+    const { results: comparisons } =
+      Object.keys(candidates).length === 0
+        ? { results: [] }
+        : await client.environments.compareSecrets(manifest.name, candidates).catch(locate);
+    const { names: temporary, doubts } = await temporariesOf(client, manifest, current, now).catch(locate);
+    const step = environmentStepOf(manifest, current, { comparisons, temporary }, flags);
+    doubtsOf.set(
+      manifest.name,
+      doubts.filter(({ key }) => !step?.items.some((item) => item.key === key)),
+    );
+    return step;
   };
   const steps = [];
   for (let at = 0; at < manifests.length; at += comparisonsMax) {
     steps.push(...(await Promise.all(manifests.slice(at, at + comparisonsMax).map(stepOf))).filter((step) => step !== null));
   }
-  if (flags.prune !== true || flags.set === undefined) return { environments: inLinkOrder(steps, manifests, found), brake: null };
+  const doubts = manifests.flatMap(({ name }) => doubtsOf.get(name) ?? []);
+  if (flags.prune !== true || flags.set === undefined)
+    return { environments: inLinkOrder(steps, manifests, found), doubts, brake: null };
 
   const owned = await environmentsOfSet(client, flags.set);
   const surplus = owned.filter(({ name }) => !names.has(name));
@@ -70,7 +83,7 @@ async function planEnvironments(
       : [];
   const environments = inLinkOrder([...steps, ...surplus.map(deletionOf)], manifests, [...found, ...deleted]);
   const variables = owned.reduce((sum, { name }) => sum + ownVariables(byName.get(name)).length, 0);
-  return { environments, brake: brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake) };
+  return { environments, doubts, brake: brakeOf(environments, { environments: owned.length, variables }, flags.deleteBrake) };
 }
 
 /** The masked view hides the string of a template whose result is secret. */

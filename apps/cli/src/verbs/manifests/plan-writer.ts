@@ -28,7 +28,7 @@ export class PlanWriter {
   #writtenObjects = 0;
 
   constructor(client: Client, flags: WriteFlags, now: () => Date) {
-    this.wait = new MirrorWait(flags);
+    this.wait = new MirrorWait({ ...flags, returns: 'cancel' });
     this.#client = client;
     this.#flags = flags;
     this.#now = now;

@@ -9,8 +9,8 @@ export interface PlanItem {
   readonly name: string;
   /** A variable, `label KEY`, `link parents`, `link grant SCOPE` or a field. Empty for the whole object. */
   readonly key: string;
-  /** `unknown`: the caller has no right to compare the secret. */
-  readonly action: 'create' | 'update' | 'delete' | 'unknown';
+  /** `unknown`: the caller has no right to compare the secret. `temporary`: the value can return to another one, and stays as it is. */
+  readonly action: 'create' | 'update' | 'delete' | 'unknown' | 'temporary';
   readonly note: string;
 }
 
@@ -51,6 +51,8 @@ export interface Plan {
   readonly schemas: readonly SchemaStep[];
   readonly environments: readonly EnvironmentStep[];
   readonly mirrors: readonly MirrorStep[];
+  /** The items with the action `temporary`. */
+  readonly doubts: readonly PlanItem[];
   /** Why the delete brake stops the plan, or null. */
   readonly brake: string | null;
 }
@@ -68,6 +70,6 @@ export interface WriteFlags extends WaitFlags, Pick<PlanFlags, 'split'> {
   readonly reason?: string;
 }
 
-export function itemsOf({ schemas, environments, mirrors }: Plan): readonly PlanItem[] {
-  return [...schemas, ...environments, ...mirrors].flatMap(({ items }) => items);
+export function itemsOf({ schemas, environments, mirrors, doubts }: Plan): readonly PlanItem[] {
+  return [...schemas, ...environments, { items: doubts }, ...mirrors].flatMap(({ items }) => items);
 }

@@ -34,6 +34,7 @@ export function variableStepOf(
   { name: key, source, update, expireMs }: DeclaredVariable,
   stored?: Variable,
   comparison?: SecretComparison,
+  isTemporary = false,
 ): { readonly change: Difference; readonly update: Updates[string] } | null {
   if (update === null) return null;
   if (comparison?.match === 'invalid') {
@@ -46,6 +47,8 @@ export function variableStepOf(
       change: { key, ...change },
       update: { ...('generate' in update ? generateSecret(update.generate) : update), ...expiry },
     };
+  if (isTemporary && expireMs === undefined && !('generate' in update))
+    return { change: { key, action: 'update', note: 'no longer temporary' }, update: { keepValue: true, expireTime: null } };
   if (expireMs === undefined || expireMs === (stored?.expireTime?.getTime() ?? 0)) return null;
   return { change: { key, action: 'update', note: 'expiry' }, update: { keepValue: true, ...expiry } };
 }

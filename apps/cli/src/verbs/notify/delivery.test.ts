@@ -109,7 +109,7 @@ test('the notifier is unhealthy until each source has worked, and while a part h
     (line) => void log.push(line),
     () => nowMs,
   );
-  for (const part of ['changes', 'requests', 'expiries', 'mirrors', 'rotations'] as const) health.worked(part);
+  for (const part of ['changes', 'requests', 'returns', 'expiries', 'mirrors', 'rotations'] as const) health.worked(part);
   expect(health.unhealthyParts).toEqual(['alarms']);
   health.worked('alarms');
   const seen = [0, 99, 100].map((ms) => {

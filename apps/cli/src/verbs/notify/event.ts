@@ -4,6 +4,7 @@ export type EventType =
   | 'environment.changed'
   | 'dependents.changed'
   | `request.${'submitted' | 'approved' | 'applied' | 'closed' | 'failed'}`
+  | 'return.refused'
   | 'secrets.expiring'
   | 'mirror.failed'
   | `rotation.${'overdue' | 'stuck' | 'silent' | 'waiting'}`

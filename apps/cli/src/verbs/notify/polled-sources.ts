@@ -1,4 +1,4 @@
-import { type ChangeRequest, EnvCliError, type Finding, type Reason } from '@env-cli/client';
+import { type ChangeRequest, EnvCliError, type Finding, type Reason, type TemporaryValue } from '@env-cli/client';
 import { stateLabel } from '@env-cli/editing';
 
 import { type Event, namesMax } from './event.ts';
@@ -6,6 +6,7 @@ import type { Part } from './health.ts';
 import { expiryIntervalMs } from './position.ts';
 import { alarmEvent, expiryEvent, mirrorEvent, newProblems, rotationEvent } from './problem-events.ts';
 import { requestEvents } from './request-events.ts';
+import { returnEvents } from './return-events.ts';
 import { isDenial, isFolder, recover, type SourceContext } from './source.ts';
 
 const pollIntervalMs = 5_000;
@@ -26,6 +27,7 @@ const absences: Partial<Record<Reason, string>> = {
 export function pollSources(context: SourceContext): readonly Promise<void>[] {
   return [
     repeat(context, 'requests', requestPoll(context)),
+    repeat(context, 'returns', returnPoll(context)),
     repeat(context, 'expiries', expiryPoll(context)),
     repeat(context, 'mirrors', mirrorPoll(context)),
     repeat(context, 'rotations', rotationPoll(context), rotationIntervalMs),
@@ -76,6 +78,17 @@ function requestPoll({ client, scope, consoleUrl, start, queue, signal, now }: S
     const next = requestEvents(position, list, { consoleUrl, now: now() });
     await queue.add('requests', next.events, (position = next.position));
     return absence;
+  };
+}
+
+function returnPoll(context: SourceContext): Poll {
+  const { client, namespace, scope, signal, now } = context;
+  const report = problemReporter(context, 'returns');
+  return async () => {
+    const refused: TemporaryValue[] = [];
+    for await (const value of client.requests.temporaryValues({ scope, signal })) if (value.refused) refused.push(value);
+    await report(returnEvents(namespace, refused, now()));
+    return null;
   };
 }
 
@@ -158,7 +171,7 @@ function alarmPoll(context: SourceContext): Poll {
 
 function problemReporter(
   { start, queue }: SourceContext,
-  source: 'mirrors' | 'rotations' | 'alarms',
+  source: 'returns' | 'mirrors' | 'rotations' | 'alarms',
 ): (active: Event[]) => Promise<void> {
   let position = start[source];
   return async (active) => {

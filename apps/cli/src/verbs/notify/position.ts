@@ -22,6 +22,7 @@ export interface Position {
   readonly requests: RequestPosition | null;
   /** The time of the last check, in milliseconds since 1970. */
   readonly expiries: number;
+  readonly returns: ProblemPosition;
   readonly mirrors: ProblemPosition;
   readonly rotations: ProblemPosition;
   readonly alarms: ProblemPosition;
@@ -31,7 +32,7 @@ export interface Position {
 
 export const expiryIntervalMs = 24 * 3_600_000;
 
-/** Part of the checksum. Raise it when a field of `Position` changes. A new field starts with its first value. */
+/** Part of the checksum. Raise it when an existing field of `Position` changes. A new field starts with its first value. */
 const formatVersion = 1;
 
 /** The counters start at the time, so that a new state file repeats no id of an earlier one. */
@@ -41,6 +42,7 @@ export function firstPosition(nowMs: number): Position {
     changes: '',
     requests: null,
     expiries: nowMs - expiryIntervalMs,
+    returns: none,
     mirrors: none,
     rotations: none,
     alarms: none,

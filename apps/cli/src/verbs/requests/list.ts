@@ -21,6 +21,7 @@ const valueColumns: readonly Column[] = [
   { title: 'ENVIRONMENT' },
   { title: 'AUTHOR' },
   { title: 'ENDS' },
+  { title: 'CANNOT RETURN, BECAUSE', optional: true, wraps: true },
 ];
 
 /** `env-cli request list [SCOPE]`. */
@@ -38,8 +39,8 @@ export async function list(invocation: Invocation, scope: string, { all = false 
       cell,
     );
   });
-  const valueRows = temporaryValues.map(({ variable, environment, principal, endTime }) =>
-    [variable, environment, principal, formatTime(endTime)].map(cell),
+  const valueRows = temporaryValues.map(({ variable, environment, principal, endTime, problem }) =>
+    [variable, environment, principal, formatTime(endTime), problem].map(cell),
   );
   if (requestRows.length === 0)
     await printMessage(io, all ? 'There are no requests.' : 'There are no open requests. For the others, add --all.');

@@ -4,6 +4,7 @@ import { type Invocation, withClient } from '../../invocation.ts';
 import { printAsData } from '../../output/data-output.ts';
 import { printData, printMessage } from '../../output/io.ts';
 import { formatState } from './request-text.ts';
+import { printReturnNotes } from './return-notes.ts';
 
 export interface SubmitFlags {
   readonly request?: boolean;
@@ -19,6 +20,7 @@ export function submits({ request, at, dryRun }: SubmitFlags): boolean {
 /** Prints the result of a verb with one write. */
 export async function printSubmission(invocation: Invocation, response: WriteAnswer): Promise<void> {
   if (!(await printAsData(invocation, response))) await printRequests(invocation, response.request ? [response.request] : []);
+  await printReturnNotes(invocation, response.returns, false);
 }
 
 /** Standard output gets only `request N`, so that a script can pass it on. */

@@ -94,6 +94,7 @@ const environments = {
       freezeDependents: 'harmless',
       emergency: 'checked',
       temporarySeconds: 'harmless',
+      permanent: 'harmless',
       home: 'harmless',
     },
   },

@@ -102,13 +102,26 @@ export function writeBodyOf(request: WriteRequest, inputs: VariableInputs): Writ
     conditions: request.conditions.map((condition, at) => conditionOf(condition, `conditions[${at}]`, inputs)),
     operations: request.operations.map((operation, at) => operationOf(operation, `operations[${at}]`, inputs)),
   };
-  const { atomic: isAtomic = false, freezeDependents: freezes = false, emergency = false, temporarySeconds } = request;
-  if (!isAtomic && !freezes && !emergency && temporarySeconds === undefined) return body;
+  const {
+    atomic: isAtomic = false,
+    freezeDependents: freezes = false,
+    emergency = false,
+    temporarySeconds,
+    permanent = false,
+  } = request;
+  if (!isAtomic && !freezes && !emergency && temporarySeconds === undefined && !permanent) return body;
+  if (permanent && temporarySeconds !== undefined) throw invalid('permanent', 'cannot be combined with temporary_seconds');
   if (emergency && request.reason.trim() === '') throw invalid('reason', 'is required for an emergency');
   // Apply refuses a time outside of its limits, but cannot encode every time.
   const temporaryMs =
     temporarySeconds === undefined ? null : Math.min(natural(temporarySeconds, 'temporary_seconds'), 2 ** 32) * 1_000;
-  const options = { isAtomic, freezes, checks: [], ...(temporaryMs !== null && { temporaryMs }) };
+  const options = {
+    isAtomic,
+    freezes,
+    checks: [],
+    ...(temporaryMs !== null && { temporaryMs }),
+    ...(permanent && { isPermanent: permanent }),
+  };
   return { ...body, options: emergency ? { ...options, cause: 'emergency' } : options };
 }
 

@@ -1,5 +1,5 @@
 import { durationMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type Alarm, alarmKinds, featureLevelMax, limitsOf, positionOf, readIntegrity } from '@env-cli/environments';
+import { type Alarm, alarmKinds, featureLevelMax, limitsOf, positionOf, readIntegrity, readKeyring } from '@env-cli/environments';
 import { metaKeys, type ReadTables, type Revision, revisionAtTime, tableNames, toRevision } from '@env-cli/keyspace';
 import { type LossScope, survivalOf } from '@env-cli/operating';
 import { hexOf } from '@env-cli/support';
@@ -211,8 +211,11 @@ export class ClusterController {
 
   @GrpcMethod(service, 'Keys')
   async keys(_request: ClusterKeysRequest, context: CallContext): Promise<Encoded> {
-    const { header } = await this.#readLocal(context, (snapshot) => snapshot);
-    return responseOf(ClusterKeysResponseSchema, header, keysResponse(this.keyring));
+    // The keyring in memory follows the state only once a second, and a rollback can just have lowered this number.
+    return await this.#readLocal(context, ({ header, tables }) => {
+      const resealedDataKeyId = BigInt(readKeyring(tables)?.resealedId ?? 0);
+      return responseOf(ClusterKeysResponseSchema, header, { ...keysResponse(this.keyring), resealedDataKeyId });
+    });
   }
 
   @GrpcMethod(service, 'RotateDataKey')

@@ -1,0 +1,48 @@
+import type { ReturnNote } from '@env-cli/client';
+import { unreachable } from '@env-cli/support';
+
+import { proposedCommand } from '../../errors/link-advice.ts';
+import type { Invocation } from '../../invocation.ts';
+import { printMessage } from '../../output/io.ts';
+import { formatTime, oneLine } from '../../output/text.ts';
+
+/** Prints what a write means for temporary values, also beside data output. Variables that return together share a line. */
+export async function printReturnNotes(
+  { io, settings }: Invocation,
+  notes: readonly ReturnNote[] | undefined,
+  isDone: boolean,
+): Promise<void> {
+  const groups = new Map<string, ReturnNote[]>();
+  for (const note of notes ?? []) {
+    const key = JSON.stringify({ ...note, variable: '' });
+    groups.set(key, [...(groups.get(key) ?? []), note]);
+  }
+  for (const group of groups.values()) await printMessage(io, oneLine(formatNotes(group, settings.namespace, isDone)));
+}
+
+function formatNotes(group: readonly ReturnNote[], namespace: string, isDone: boolean): string {
+  const { environment, effect, endTime, isCertain, problem } = group[0]!;
+  const names = group.map(({ variable }) => variable);
+  const [subject, time] = [`${names.join(', ')} in ${environment}`, formatTime(endTime)];
+  const keep = `To make the present value permanent, run ${keepCommand(namespace, environment, names)}.`;
+  switch (effect) {
+    case 'kept':
+      return isCertain
+        ? `Still temporary: ${subject}. The earlier definition returns at ${time}. ${keep}`
+        : `Possibly temporary until ${time}, which only the home region knows: ${subject}. ${keep}`;
+    case 'blocked':
+      return `Warning: ${subject} cannot return at ${time}, because ${problem}. Remove the cause, or set the value that you want.`;
+    case 'cancelled': {
+      const verb = isDone ? 'has cancelled' : 'would cancel';
+      return `The write ${verb} the return of ${subject} at ${time}${isCertain ? '' : ', if that expiry was one'}.`;
+    }
+    case 'absent':
+      return `The write ${isDone ? 'has brought' : 'would bring'} ${subject} back with the expiry ${time}, but without a return. If that value was temporary, it stays until you set another one.`;
+    default:
+      return unreachable(effect);
+  }
+}
+
+export function keepCommand(namespace: string, environment: string, variables: readonly string[]): string {
+  return proposedCommand(namespace, 'mark', environment, ...variables, '--expires', 'never');
+}

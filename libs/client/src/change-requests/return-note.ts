@@ -1,0 +1,20 @@
+/**
+ * What a write means for the return of a temporary value. After a dry run or a submission, it is what the write would mean.
+ *
+ * | effect | the variable |
+ * |---|---|
+ * | `kept` | still returns to its earlier definition |
+ * | `blocked` | is still temporary, but its return would be refused |
+ * | `cancelled` | no longer returns |
+ * | `absent` | has an earlier value again, with its expiry and without a return |
+ */
+export interface ReturnNote {
+  readonly environment: string;
+  readonly variable: string;
+  readonly effect: 'kept' | 'blocked' | 'cancelled' | 'absent';
+  readonly endTime: Date;
+  /** False if the variable may only have had an expiry. Neither a copy in another region nor the history shows the difference. */
+  readonly isCertain: boolean;
+  /** Why the return is blocked, or empty. */
+  readonly problem: string;
+}

@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+
+import { FakeMember } from '../../../apps/server/src/testing/fake-member.ts';
+import { TestRegions } from '../../../apps/server/src/testing/test-regions.ts';
+import { OperatedRegions } from './operated-regions.ts';
+
+const regions = await TestRegions.federated(['eu', 'us'], () => ({
+  member: Object.assign(FakeMember.alone({}, undefined, new Uint8Array(randomBytes(16))), { nowMs: Date.now() }),
+}));
+const cli = new OperatedRegions(regions);
+const folder = mkdtempSync(join(tmpdir(), 'env-cli-returns-'));
+let [name, count] = ['', 0];
+
+beforeAll(async () => {
+  await cli.run('eu', 'set pay/first A=1 --create');
+  await cli.run('eu', 'placement set pay/ --copies us');
+});
+afterAll(async () => {
+  await regions.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** Runs a command in which `E` is the environment of the test, and returns all its output. */
+async function say(command: string, region = 'eu'): Promise<string> {
+  const { exitCode, stdout, stderr } = await cli.attempt(region, command.replace(/\bE\b/, name));
+  assert.equal(exitCode, 0, stderr);
+  return (stdout + stderr).replaceAll(name, 'E');
+}
+
+function file(ending: string, text: string): string {
+  const path = join(folder, `${count}.${ending}`);
+  writeFileSync(path, text);
+  return path;
+}
+
+const manifest = (variable = "'40'"): string =>
+  file(
+    'yaml',
+    `apiVersion: env-cli.io/v1\nkind: Environment\nmetadata: { name: ${name.slice(4)}, namespace: pay }\nspec:\n  variables:\n    - { name: X, value: ${variable} }\n`,
+  );
+const isTemporary = async (): Promise<boolean> => (await say('request list E')).includes('TEMPORARY VALUE');
+const revision = (): number => regions.get('eu').member.revision;
+
+async function raise(flags = ''): Promise<void> {
+  name = `pay/e${++count}`;
+  await say('create E X=10');
+  await say(`set E X=40 --for 2h${flags}`);
+}
+
+const cancelled = 'The write has cancelled the return of X in E at';
+const wouldCancel = 'The write would cancel the return of X in E at';
+const kept = /Still temporary: X in E\. .* run 'env-cli mark E X --expires never'/;
+
+describe.each(['', ' --no-secret'])('a value from `set --for%s`', (flags) => {
+  test.each<[string, () => string, string | RegExp, boolean]>([
+    ['set', () => 'set E X=40', cancelled, false],
+    ['set with a mark', () => 'set E X=40 --no-secret', cancelled, false],
+    ['apply', () => `apply -f ${manifest()}`, /no longer temporary[^]*has cancelled[^]*Applied/, false],
+    ['the proposed command', () => 'mark E X --expires never', cancelled, false],
+    ['unset', () => 'unset E X', cancelled, false],
+    ['delete', () => 'delete E --yes', cancelled, false],
+    ['a dry run of set', () => 'set E X=40 --dry-run', wouldCancel, true],
+    ['a schedule', () => 'set E X=40 --at 1h', /^request \d+[^]*would cancel the return of X/, true],
+    ['a write of another variable', () => 'set E Y=1', kept, true],
+    ['mark --secret', () => 'mark E X --secret', kept, true],
+    ['mark --no-secret', () => 'mark E X --no-secret', kept, true],
+    ['import', () => `import ${file('env', 'X=40\n')} E`, kept, true],
+    ['an import as secrets', () => `import ${file('env', 'X=40\n')} E --secret`, kept, true],
+    ['an import of a new value', () => `import ${file('env', 'X=41\n')} E`, cancelled, false],
+  ])('%s says what becomes of the return of a temporary value', async (_what, command, message, stays) => {
+    await raise(flags);
+    expect(await say(command())).toMatch(message);
+    expect(await isTemporary()).toBe(stays);
+  });
+});
+
+test('a rollback and an undelete say that they bring a temporary value without its return', async () => {
+  const absent = /has brought X in E back with the expiry .*, but without a return/;
+  await raise();
+  const raised = revision();
+  await say('set E X=50');
+  expect(await say(`rollback E ${raised}`)).toMatch(absent);
+  await say('set E X=50');
+  expect(await say(`rollback E ${raised} --dry-run`)).toContain('would bring X in E back');
+  expect(await say(`rollback E ${raised} X`)).toMatch(absent);
+  await say('delete E --yes');
+  expect(await say('undelete E')).toMatch(absent);
+});
+
+test('the write that blocks a return warns, and the list shows the obstacle', async () => {
+  await raise();
+  await say('set E HOST=h --for 1h');
+  const cause = 'the template URL in E would refer to a missing variable';
+  expect(await say('set E --template URL=${HOST}/')).toMatch(
+    new RegExp(`Warning: HOST in E cannot return at .*, because ${cause}`),
+  );
+  expect(await say('request list E')).toContain(cause);
+});
+
+test('at a copy, `set` makes a temporary value permanent, and keeps any other expiry', async () => {
+  await raise();
+  await say('set E CERT=c --expires 7d');
+  const output = await say('set E X=40 CERT=c', 'us');
+  expect([output.includes('has cancelled the return of X in E'), output.includes('CERT'), await isTemporary()]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  expect(await say('get E -o json')).toContain('expireTime');
+});
+
+test('at a copy, `apply` and `diff` report a value that can be temporary, and propose a command that keeps it', async () => {
+  await raise();
+  const output = await say(`apply -f ${manifest()}`, 'us');
+  expect(output).toMatch(/X in E can return at .*'env-cli mark E X --expires never'[^]*1 variable may not keep/);
+  expect((await cli.attempt('us', `diff -f ${manifest()}`)).exitCode).toBe(1);
+  await say('mark E X --expires never', 'us');
+  expect([await say(`apply -f ${manifest()}`, 'us'), await isTemporary()]).toEqual([
+    expect.stringContaining('already matches'),
+    false,
+  ]);
+});
+
+test('`set` and `apply` keep an expiry that is no return', async () => {
+  name = 'pay/expiring';
+  await say('create E X=40 --expires 7d');
+  expect(await say('set E X=40')).toBe('Nothing was changed, because the environment already has these values.\n');
+  expect(await say(`apply -f ${manifest()}`)).toContain('already matches');
+});
